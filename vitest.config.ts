@@ -18,10 +18,12 @@ setFlagsFromString("--max-semi-space-size=64");
 setFlagsFromString(LATE_WASM_TIERING);
 // Later test files need the same functions again, so V8 should not discard their bytecode.
 setFlagsFromString("--no-flush-bytecode");
-// Most tests end before optimized code pays off, so V8 waits five times as long to optimize. The flag is specific to this version.
+// Most tests end before optimized code pays off, so V8 waits five times as long to optimize. The flag is
+// specific to this version.
 if (process.versions.node.startsWith("20.")) setFlagsFromString("--interrupt-budget=350000");
 
-// With this variable, each of hundreds of processes spends 0.1 s on reading certificates. Only npm needs them.
+// With this variable, each of hundreds of processes spends 0.1 s on reading certificates. Only npm needs
+// them.
 if (process.env["NODE_EXTRA_CA_CERTS"])
   process.env["npm_config_cafile"] ??= process.env["NODE_EXTRA_CA_CERTS"];
 delete process.env["NODE_EXTRA_CA_CERTS"];
@@ -81,7 +83,10 @@ const longer = (name: string, include: string, ...exclude: string[]) =>
     ...PATIENCE,
   });
 
-/** The slow tests that start services, commands, servers, studies or fuzzers. They run in the second job of CI. */
+/**
+ * The slow tests that start services, commands, servers, studies or fuzzers. They run in the second job of
+ * CI.
+ */
 const INTEGRATION =
   "{test/cli,test/services,test/docs,test/cache/{processes,server,redis-clients},test/{experiments,fuzz},examples}/**/*.slow.test.ts";
 
@@ -96,7 +101,8 @@ export default defineConfig({
       "cache-sim/fast-check": fileURLToPath(new URL("sim/cli/entries/fast-check.ts", import.meta.url)),
       "cache-sim/sim": fileURLToPath(new URL("sim/cli/entries/index.ts", import.meta.url)),
       "cache-sim/system": fileURLToPath(new URL("sim/cli/entries/system.ts", import.meta.url)),
-      // Compiled code gets this file from Node.js. Vite would give a test the other build, whose classes are not the same.
+      // Compiled code gets this file from Node.js. Vite would give a test the other build, whose classes are
+      // not the same.
       graphql: fileURLToPath(new URL("node_modules/graphql/index.js", import.meta.url)),
       "cache-sim": fileURLToPath(new URL("src/index.ts", import.meta.url)),
     },
@@ -106,7 +112,8 @@ export default defineConfig({
     // Keeps the transformed test files for the next run, each under the hash of its text.
     experimental: { fsModuleCache: !isFull },
     globalSetup: ["test/support/build-first.ts"],
-    // Vitest does not see the imports of built code, so in watch mode a changed source reruns all selected tests.
+    // Vitest does not see the imports of built code, so in watch mode a changed source reruns all selected
+    // tests.
     forceRerunTriggers: [...configDefaults.forceRerunTriggers, "**/{src,sim,scenarios}/**/*.ts"],
     // Time limits are for tests that hang. No test may come near them, even on a slow and busy computer.
     testTimeout: 180_000,
@@ -114,9 +121,11 @@ export default defineConfig({
     expect: { poll: { timeout: 60_000 } },
     ...(CPU_TIMES !== undefined && { setupFiles: ["test/support/cpu-time/name-thread.ts"] }),
     reporters: [new ProgressReporter(), ...(CPU_TIMES === undefined ? [] : [cpuTimeReporter(CPU_TIMES)])],
-    // In a full run some short test files take minutes, so they keep Vitest's order, which starts with the longest.
+    // In a full run some short test files take minutes, so they keep Vitest's order, which starts with the
+    // longest.
     ...(!isFull && { sequence: { sequencer: FolderSequencer } }),
-    // Projects start in the order of their names. So the short files come last, and keep all workers busy until the end.
+    // Projects start in the order of their names. So the short files come last, and keep all workers busy
+    // until the end.
     projects: [
       fromBuild({
         name: "together",

@@ -1,5 +1,5 @@
-// Packs the package once, and runs trials on it: `node .ci/installs.js [TRIAL...]`. The default is `lint` and the newest Node.js, and
-// with FULL=1 all of them.
+// Packs the package once, and runs trials on it: `node .ci/installs.js [TRIAL...]`. The default is `lint` and
+// the newest Node.js, and with FULL=1 all of them.
 //
 //   lint     checks the manifest and the types of the tarball
 //   node-N   installs the tarball into an empty project on Node.js N, and uses it: commands, a program, a test, the types
@@ -22,7 +22,10 @@ import { delimiter, dirname, join, resolve } from "node:path";
 import { lockedPackages, stop } from "../build/install.js";
 import { nodeBinary } from "./node-binary.js";
 
-/** Each with the newest Vitest and fast-check that run on it. Types depend only on these two, so each pair is compiled once. */
+/**
+ * Each with the newest Vitest and fast-check that run on it. Types depend only on these two, so each pair is
+ * compiled once.
+ */
 const VERSIONS = [
   { node: "20", vitest: "4", fastCheck: "4", checksTypes: true },
   { node: "22", vitest: "5", fastCheck: "5", checksTypes: false },
@@ -32,7 +35,10 @@ const VERSIONS = [
 /** The tests run on the oldest, so this one is tried each time. It also builds the package from a git URL. */
 const newest = VERSIONS.at(-1);
 
-/** Older versions of our dependencies, of theirs, and of optional peers. npm saves each with a caret, which admits ours. */
+/**
+ * Older versions of our dependencies, of theirs, and of optional peers. npm saves each with a caret, which
+ * admits ours.
+ */
 const OLDER = `zod@4.1.5 ws@8.18.0 yaml@2.6.0 graphql@16.8.1 immutable@5.0.3 prom-client@15.1.0 socket.io-client@4.7.5
   debug@4.3.4 ms@2.1.2 @opentelemetry/api@1.3.0 rolldown@1.0.0 fast-check@4.0.0 @electric-sql/pglite@0.3.14 smtp-server@2.0.3`;
 

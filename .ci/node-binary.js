@@ -3,14 +3,16 @@ import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs"
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
-/** The versions that are tested, oldest first. They are exact, since the hashes of services depend on them. */
+/**
+ * The versions that are tested, oldest first. They are exact, since the hashes of services depend on them.
+ */
 export const NODE_VERSIONS = { 20: "20.20.2", 22: "22.24.0", 24: "24.24.0", 26: "26.15.1" };
 
 const FOLDER = fileURLToPath(new URL("../node_modules/.cache/node", import.meta.url));
 
 /**
- * The executable of a version of Node, installed if it isn't the one that runs this. It comes from an npm package, since
- * that registry is all that a build machine may reach.
+ * The executable of a version of Node, installed if it isn't the one that runs this. It comes from an npm
+ * package, since that registry is all that a build machine may reach.
  *
  * @param {string} major such as "22"
  */

@@ -1,6 +1,6 @@
-// Replays the golden plans on every supported Node version: the hashes must be those that are committed. Those of the cache
-// are the same on all versions. Services run parts of Node itself, so each version has its own.
-// Then it runs the tests of the simulated Node.js on the newest version, or in a scheduled run on all.
+// Replays the golden plans on every supported Node version: the hashes must be those that are committed.
+// Those of the cache are the same on all versions. Services run parts of Node itself, so each version has its
+// own. Then it runs the tests of the simulated Node.js on the newest version, or in a scheduled run on all.
 // With --write it only writes the hashes.
 import { execFileSync, spawnSync } from "node:child_process";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -25,7 +25,10 @@ function hashesOn(major, { plans }, names = readdirSync(plans).toSorted()) {
   return JSON.parse(execFileSync(nodeBinary(major), args, { encoding: "utf8" }));
 }
 
-/** `golden.slow.test.ts` replays all plans of the cache on one version. Here each has another sample, except in a full run. */
+/**
+ * `golden.slow.test.ts` replays all plans of the cache on one version. Here each has another sample, except
+ * in a full run.
+ */
 function cacheHashesFor(major) {
   const all = Object.entries(read(CACHE.hashes));
   return Object.fromEntries(
@@ -33,7 +36,10 @@ function cacheHashesFor(major) {
   );
 }
 
-/** What is wrong on one version. One that cannot run the plans at all does not keep the others from being tried. */
+/**
+ * What is wrong on one version. One that cannot run the plans at all does not keep the others from being
+ * tried.
+ */
 function wrongHashesOn(major) {
   const version = NODE_VERSIONS[major];
   try {

@@ -1,5 +1,5 @@
-// Runs a campaign with the files of `cache-sim init ci slurm` on a real Slurm: its daemons, on this machine, reachable
-// only from here. One task is killed and repeated, and the merged reports must be complete.
+// Runs a campaign with the files of `cache-sim init ci slurm` on a real Slurm: its daemons, on this machine,
+// reachable only from here. One task is killed and repeated, and the merged reports must be complete.
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import {
@@ -119,7 +119,10 @@ function makeProject() {
   run("npx", ["cache-sim", "init", "ci", "slurm"]);
 }
 
-/** Kills a task in the middle of its hunt, so that Slurm repeats it. Meanwhile, one machine runs the whole campaign. */
+/**
+ * Kills a task in the middle of its hunt, so that Slurm repeats it. Meanwhile, one machine runs the whole
+ * campaign.
+ */
 async function runCampaign() {
   const campaign = spawn("bash", ["slurm/cache-sim.sh"], { cwd: project, env, stdio: "inherit" });
   const ended = new Promise((done) => campaign.on("exit", done));

@@ -1,5 +1,6 @@
-// Upgrades three server processes from a release without cluster identities, rolls them back, and upgrades them again.
-// The simulated upgrades do not cover this, because their nodes do not find each other as servers do.
+// Upgrades three server processes from a release without cluster identities, rolls them back, and upgrades
+// them again. The simulated upgrades do not cover this, because their nodes do not find each other as servers
+// do.
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -44,7 +45,10 @@ export async function upgradeServers(old, policy) {
   }
 }
 
-/** Runs an earlier cluster with the same names, up to a higher epoch. @param {Servers} servers @param {string} old */
+/**
+ * Runs an earlier cluster with the same names, up to a higher epoch. @param {Servers} servers @param {string}
+ * old
+ */
 async function keepLeftoverFolders(servers, old) {
   await Promise.all(MEMBERS.map((node) => servers.start(node, old)));
   await retry(() => servers.clientOf(0).set("foreign", "1"));
@@ -106,7 +110,10 @@ function startWriter(servers) {
 async function createServers(policy) {
   const root = mkdtempSync(join(tmpdir(), "upgrade-"));
   const ports = await freePorts(2 * (SPARE + 1));
-  /** @type {Map<number, { child: import("node:child_process").ChildProcess, exit: Promise<unknown>, output: string, client: Redis }>} */
+  /**
+   * @type {Map<number, { child: import("node:child_process").ChildProcess, exit: Promise<unknown>, output:
+   * string, client: Redis }>}
+   */
   const nodes = new Map();
   let isClosed = false;
   const nodeOf = (/** @type {number} */ node) => nodes.get(node) ?? assert.fail(`n${node} never ran`);

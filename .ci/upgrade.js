@@ -1,4 +1,5 @@
-// Upgrades clusters from earlier releases, and rolls them back: `node .ci/upgrade.js [simulated] [servers]`, by default both.
+// Upgrades clusters from earlier releases, and rolls them back: `node .ci/upgrade.js [simulated] [servers]`,
+// by default both.
 import { execFileSync, spawnSync } from "node:child_process";
 import {
   mkdirSync,
@@ -73,7 +74,10 @@ function build(folder) {
   execFileSync("npm", ["run", "-s", "build"], options);
 }
 
-/** Whether this checkout has a release's dependencies and compilers at the versions of its lock file. @param {string} folder */
+/**
+ * Whether this checkout has a release's dependencies and compilers at the versions of its lock file. @param
+ * {string} folder
+ */
 function hasPackagesOf(folder) {
   const ours = lockedPackages(".");
   return Object.entries(lockedPackages(folder))

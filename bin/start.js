@@ -1,4 +1,5 @@
-// Starts a command. Plain JavaScript that any Node can read, so that an old one gets a sentence and not a syntax error.
+// Starts a command. Plain JavaScript that any Node can read, so that an old one gets a sentence and not a
+// syntax error.
 import { existsSync } from "node:fs";
 import process from "node:process";
 

@@ -49,8 +49,8 @@ function pageOf({ specifier, file }, published) {
 }
 
 /**
- * The types that these entries mention directly, but that no module of the package exports. Following their own
- * references as well would pull in most of the package's internals.
+ * The types that these entries mention directly, but that no module of the package exports. Following their
+ * own references as well would pull in most of the package's internals.
  */
 function unexportedTypes(entries, published) {
   const shown = entries.flatMap(({ declarations }) => declarations);
@@ -125,7 +125,10 @@ function exportsOf(file) {
   return [...new Set(names)];
 }
 
-/** Follows an export to its declarations. There are several for overloads, and for a type and a value of one name. */
+/**
+ * Follows an export to its declarations. There are several for overloads, and for a type and a value of one
+ * name.
+ */
 function declarationsOf(file, name) {
   for (const statement of moduleOf(file).body) {
     if (statement.type === "ExportAllDeclaration") {

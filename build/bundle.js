@@ -1,6 +1,6 @@
 // Bundles the TypeScript sources into few files. Reading several hundred small modules takes longer than most
-// runs do, and a process and each of its threads would begin with half a second of it. No module is in two files, so
-// whoever loads it, by whatever name, has the same copy.
+// runs do, and a process and each of its threads would begin with half a second of it. No module is in two
+// files, so whoever loads it, by whatever name, has the same copy.
 import { copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { build } from "rolldown";
 import { esmExternalRequirePlugin } from "rolldown/plugins";
@@ -8,7 +8,9 @@ import { PG_DUMP } from "./freshness.js";
 import { noticesOf } from "./notices.js";
 import { TRANSFORM } from "./transpile.js";
 
-/** Runs Rolldown. The export condition `source` resolves the workspace's packages to their TypeScript files. */
+/**
+ * Runs Rolldown. The export condition `source` resolves the workspace's packages to their TypeScript files.
+ */
 export const bundleSources = (options) =>
   build({
     resolve: { conditionNames: ["source", "node", "import", "default"] },
@@ -17,7 +19,10 @@ export const bundleSources = (options) =>
     ...options,
   });
 
-/** The target of require("cache-sim/sim"). Node.js loads the ES module, but Jest's own loader would report a syntax error in it. */
+/**
+ * The target of require("cache-sim/sim"). Node.js loads the ES module, but Jest's own loader would report a
+ * syntax error in it.
+ */
 const REQUIRED_SIM = `try {
   module.exports = require("./sim.js");
 } catch (error) {
@@ -30,7 +35,10 @@ const REQUIRED_SIM = `try {
 }
 `;
 
-/** Users load these by the exports of the package, threads by their names: see `sim/engine/files/package-files.ts`. */
+/**
+ * Users load these by the exports of the package, threads by their names: see
+ * `sim/engine/files/package-files.ts`.
+ */
 const modules = {
   cli: "sim/cli/main.ts",
   worker: "sim/cli/worker.ts",
@@ -73,13 +81,19 @@ const modules = {
   process: "packages/process/src/index.ts",
 };
 
-/** The only dependencies whose code is merged with ours. docs/decisions/0020-one-package.md has the reason for each. */
+/**
+ * The only dependencies whose code is merged with ours. docs/decisions/0020-one-package.md has the reason for
+ * each.
+ */
 const BUNDLED = new Set(["fengari", "immutable", "zod"]);
 
 const { dependencies, peerDependencies } = JSON.parse(readFileSync("package.json", "utf8"));
 const installed = Object.keys({ ...dependencies, ...peerDependencies }).filter((name) => !BUNDLED.has(name));
 
-/** The server never opens Lua's libraries `os` and `debug`, which need packages for temporary files and terminals. */
+/**
+ * The server never opens Lua's libraries `os` and `debug`, which need packages for temporary files and
+ * terminals.
+ */
 const withoutUnusedLua = {
   name: "without-unused-lua",
   load: { filter: { id: /fengari[\\/]src[\\/]l(?:os|db)lib\.js$/ }, handler: () => "module.exports = {};" },
@@ -94,7 +108,10 @@ const withoutPgDump = {
   },
 };
 
-/** Leaves installed packages out of a bundle. It imports them even where CommonJS requires them, so that other bundlers find them. */
+/**
+ * Leaves installed packages out of a bundle. It imports them even where CommonJS requires them, so that other
+ * bundlers find them.
+ */
 export const withoutInstalled = () => [
   esmExternalRequirePlugin({ external: installed.map((name) => new RegExp(`^${name}(?:/|$)`)) }),
   withoutUnusedLua,
@@ -135,7 +152,8 @@ export async function bundle() {
   });
   if (hasPgDump) copyFileSync(PG_DUMP, "dist/bundle/pg_dump.wasm");
 
-  // The parser and compiler for users' programs. Only its native addon is installed, so a project keeps its own Rolldown.
+  // The parser and compiler for users' programs. Only its native addon is installed, so a project keeps its
+  // own Rolldown.
   const oxc = await bundleSources({
     input: "rolldown/utils",
     platform: "node",

@@ -8,7 +8,8 @@ import { buildHunter } from "./hunter.js";
 const outcomes = JSON.stringify(join(process.cwd(), "test/mutants/outcomes.ts"));
 const files = readdirSync("src", { recursive: true, encoding: "utf8" })
   .map((name) => `src/${name.split(sep).join("/")}`)
-  // The command line and the server for Redis clients have tests of their own. A policy that promises nothing has no defects.
+  // The command line and the server for Redis clients have tests of their own. A policy that promises nothing
+  // has no defects.
   .filter((file) => file.endsWith(".ts") && !/^src\/(command|server|policies\/naive)\b/.test(file))
   .sort((one, other) => (one < other ? -1 : 1));
 

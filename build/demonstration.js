@@ -1,4 +1,5 @@
-// `npm start` without arguments: a broken policy and a sound one under the same faults. Every result comes from the runs.
+// `npm start` without arguments: a broken policy and a sound one under the same faults. Every result comes
+// from the runs.
 import { drawPlan, run } from "../dist/bundle/sim.js";
 
 const SCENARIOS = {
@@ -15,7 +16,10 @@ const row = (scenario, faults, broken, sound) =>
 const verdictOf = ({ violations: { length } }) =>
   length === 0 ? "passed" : `${length} violation${length === 1 ? "" : "s"}`;
 
-/** Finds a write, a later write, and a still later read that returned the first value, among the operations of a counterexample. */
+/**
+ * Finds a write, a later write, and a still later read that returned the first value, among the operations of
+ * a counterexample.
+ */
 function staleReadIn({ operations }) {
   const succeeded = (kind) => operations.filter(({ f, result }) => f === kind && result === "ok");
   for (const read of succeeded("get")) {

@@ -1,4 +1,5 @@
-// The arguments that `npm start` gives to `run` when it has some of its own: the core scenarios, with as few seeds as show what there is to see.
+// The arguments that `npm start` gives to `run` when it has some of its own: the core scenarios, with as few
+// seeds as show what there is to see.
 import { parseArgs } from "node:util";
 
 const camelCase = (name) => name.replaceAll(/-(.)/g, (_, letter) => letter.toUpperCase());

@@ -19,7 +19,10 @@ export const SOURCES = [
 const INPUTS = ["package.json", "package-lock.json", "build", "packages", ...SOURCES];
 const NO_INPUT = /^(?:dist|node_modules)$|\.(?:md|tsbuildinfo|test\.ts)$/;
 
-/** Both builds have the bundle. A checkout also needs the transpiled files, and the package needs declarations. */
+/**
+ * Both builds have the bundle. A checkout also needs the transpiled files, and the package needs
+ * declarations.
+ */
 const STAMPS = { checkout: "dist/built-from.txt", package: "dist/packaged-from.txt" };
 
 /** Comes from the only development dependency that the bundle includes. `npm start` builds without it. */

@@ -1,4 +1,5 @@
-// Installs the part of the lock file that a command needs. This file imports no package, as none may be installed yet.
+// Installs the part of the lock file that a command needs. This file imports no package, as none may be
+// installed yet.
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from "node:fs";
 import { join, resolve } from "node:path";

@@ -1,4 +1,5 @@
-// `npm run build`: makes JavaScript from the sources, without checking types. `npm run check:types` checks them.
+// `npm run build`: makes JavaScript from the sources, without checking types. `npm run check:types` checks
+// them.
 import { bundle } from "./bundle.js";
 import { stamped } from "./freshness.js";
 import { transpile } from "./transpile.js";

@@ -10,8 +10,8 @@ function refuse(patch, problem) {
 }
 
 /**
- * Returns each file that the patch changes, with its new text and the lines that the patch adds, or that follow what it removes.
- * Ends the process with 2 if the patch does not fit.
+ * Returns each file that the patch changes, with its new text and the lines that the patch adds, or that
+ * follow what it removes. Ends the process with 2 if the patch does not fit.
  */
 export function readPatch(patch) {
   if (!existsSync(patch)) refuse(patch, "there is no such file");

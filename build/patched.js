@@ -1,4 +1,5 @@
-// Builds a hunter of the cache as a patch changes it, or without a patch of the cache as it is: see `test/mutants/patches.ts`.
+// Builds a hunter of the cache as a patch changes it, or without a patch of the cache as it is: see
+// `test/mutants/patches.ts`.
 import { watch } from "../dist/test/mutants/watch.js";
 import { buildHunter, SWITCH_IMPORT } from "./hunter.js";
 import { readPatch } from "./patch.js";

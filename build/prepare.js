@@ -1,4 +1,5 @@
-// npm runs this after it has installed into a checkout, and before it packs one. For a git URL it does both, in a temporary clone.
+// npm runs this after it has installed into a checkout, and before it packs one. For a git URL it does both,
+// in a temporary clone.
 import process from "node:process";
 import { isBuilt, stamped } from "./freshness.js";
 import { install, npm, root } from "./install.js";

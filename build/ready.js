@@ -1,5 +1,5 @@
-// `node build/ready.js [start|test|all] [--no-build]` installs from the lock file and builds, each only if needed. The scripts of
-// package.json begin with this, so they work in a new clone.
+// `node build/ready.js [start|test|all] [--no-build]` installs from the lock file and builds, each only if
+// needed. The scripts of package.json begin with this, so they work in a new clone.
 import process from "node:process";
 import { nodeProblem } from "../bin/start.js";
 import { isBuilt } from "./freshness.js";

@@ -1,4 +1,5 @@
-// `npm run docs` writes the generated pages of docs/reference/ from the build. With `--check` it names those that are stale.
+// `npm run docs` writes the generated pages of docs/reference/ from the build. With `--check` it names those
+// that are stale.
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";

@@ -1,5 +1,5 @@
-// `npm start`: a demonstration, or with arguments `cache-sim run`. `ready.js` runs before it in a process of its own, so that
-// installing and building count towards neither the reported time nor a time budget.
+// `npm start`: a demonstration, or with arguments `cache-sim run`. `ready.js` runs before it in a process of
+// its own, so that installing and building count towards neither the reported time nor a time budget.
 import process from "node:process";
 import { firstLook } from "./first-look.js";
 

@@ -1,5 +1,5 @@
-// Builds a hunter of the cache with many patches, each behind a switch: see `test/mutants/together.ts`. Prints the numbers of the
-// patches that it has, and which of them cannot be on together, as JSON.
+// Builds a hunter of the cache with many patches, each behind a switch: see `test/mutants/together.ts`.
+// Prints the numbers of the patches that it has, and which of them cannot be on together, as JSON.
 import { existsSync, readFileSync } from "node:fs";
 import { replacementsOf, rivalsOf, withSwitches } from "../dist/test/mutants/switchable.js";
 import { buildHunter, SWITCH_IMPORT } from "./hunter.js";

@@ -1,5 +1,5 @@
-// Writes a JavaScript file and a source map for each TypeScript source. Tests and benchmarks import these files, because they
-// use modules that the bundle does not export.
+// Writes a JavaScript file and a source map for each TypeScript source. Tests and benchmarks import these
+// files, because they use modules that the bundle does not export.
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { posix } from "node:path";
 import { transformSync } from "rolldown/utils";

@@ -1,5 +1,5 @@
-// Collects the types that users see in `dist/types`. The compiler's output speaks of the primitives as packages of their
-// own, which only the workspace has; here they are files beside the others.
+// Collects the types that users see in `dist/types`. The compiler's output speaks of the primitives as
+// packages of their own, which only the workspace has; here they are files beside the others.
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -7,7 +7,10 @@ import { dirname, join, posix, relative, sep } from "node:path";
 
 const OUT = "dist/types";
 
-/** Everything in quotes that a declaration file imports, exports or names by `import("...")`. Comments match too, without groups. */
+/**
+ * Everything in quotes that a declaration file imports, exports or names by `import("...")`. Comments match
+ * too, without groups.
+ */
 const SPECIFIER = /\/\*\*[\s\S]*?\*\/|(\b(?:from|import|declare module)\s*\(?\s*)"([^"]+)"/g;
 
 /** Has the compiler write declarations without checking types, and collects the public ones. */
@@ -22,7 +25,10 @@ export function writeDeclarations() {
   }
 }
 
-/** Passes a temporary folder with the compiler's output to `use`. One project on one thread takes half the CPU time of `tsc -b`. */
+/**
+ * Passes a temporary folder with the compiler's output to `use`. One project on one thread takes half the CPU
+ * time of `tsc -b`.
+ */
 function withCompiled(use) {
   const folder = mkdtempSync(join(tmpdir(), "declarations-"));
   const flags = ["-p", "build/tsconfig.declarations.json", "--singleThreaded", "--outDir", folder];
@@ -36,7 +42,10 @@ function withCompiled(use) {
   }
 }
 
-/** Returns the text of each declaration file that the exports of `package.json` need, by its path in `dist/types`. */
+/**
+ * Returns the text of each declaration file that the exports of `package.json` need, by its path in
+ * `dist/types`.
+ */
 function collectTypes(compiled) {
   const texts = new Map();
   const { exports } = JSON.parse(readFileSync("package.json", "utf8"));
@@ -66,7 +75,10 @@ function collectTypes(compiled) {
   return texts;
 }
 
-/** Where the compiler put what becomes `dist/types/sim/cli/entries/index.d.ts` or `dist/types/packages/clock/index.d.ts`. */
+/**
+ * Where the compiler put what becomes `dist/types/sim/cli/entries/index.d.ts` or
+ * `dist/types/packages/clock/index.d.ts`.
+ */
 function compiledFile(target) {
   const path = relative(OUT, target).split(sep).join("/");
   return path.replace(/^packages\/\w+\//, "$&src/");

@@ -4,8 +4,8 @@
  *     npx cache-sim run ./examples/cache-counter.yaml --seeds 1..50
  *
  * - `increment` adds in one step, under the policy `paxos`: nothing is lost, and nothing counted twice.
- * - `compare-and-set` reads, and sets the sum unless somebody was there in between, under `async-primary`. It is right until a
- *   primary fails, with what it had acknowledged last.
+ * - `compare-and-set` reads, and sets the sum unless somebody was there in between, under `async-primary`. It
+ *   is right until a primary fails, with what it had acknowledged last.
  * - `get-and-set` reads, and sets the sum. Of two who do that at the same time, one is lost.
  */
 import { type Cache, CacheError, createCache } from "cache-sim";

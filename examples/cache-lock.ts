@@ -3,12 +3,12 @@
  *
  *     npx cache-sim run ./examples/cache-lock.yaml --seeds 1..50
  *
- * Clients take a lock, look whether they still have it, and give it back. The model has one holder at a time, and tokens that only
- * grow.
+ * Clients take a lock, look whether they still have it, and give it back. The model has one holder at a time,
+ * and tokens that only grow.
  *
  * - `lock` is the lock of the cache, under the policy `paxos`.
- * - `set-if-none` is how many do it: a value that expires, set if there is none, under `async-primary`. Who holds it trusts in the
- *   time that he gave it, and a primary that fails may forget whose it was.
+ * - `set-if-none` is how many do it: a value that expires, set if there is none, under `async-primary`. Who
+ *   holds it trusts in the time that he gave it, and a primary that fails may forget whose it was.
  */
 import { type Cache, CacheError, createCache, type Lock } from "cache-sim";
 import { type Data, defineModel, type MachineEnv, type OwnAnswer, type OwnNode } from "cache-sim/system";

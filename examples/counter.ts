@@ -1,13 +1,14 @@
 /**
- * Counters that survive crashes: each key belongs to one machine, which writes every addition to its disk, makes that
- * safe, and only then counts and confirms it. The other machines ask the owner, and ask again while nothing is heard,
- * so the owner remembers which requests it has done.
+ * Counters that survive crashes: each key belongs to one machine, which writes every addition to its disk,
+ * makes that safe, and only then counts and confirms it. The other machines ask the owner, and ask again
+ * while nothing is heard, so the owner remembers which requests it has done.
  *
  *     npx cache-sim run ./examples/counter.yaml --seeds 1..100
  *     npx cache-sim shrink ./examples/counter.yaml --system ./examples/counter.ts --variant forgetful --seed 3
  *
- * The variants have a mistake each. `forgetful` keeps the requests that it has done in memory alone: a request that is
- * repeated across a crash of the owner is counted twice. `hasty` confirms what is not safe on the disk yet.
+ * The variants have a mistake each. `forgetful` keeps the requests that it has done in memory alone: a
+ * request that is repeated across a crash of the owner is counted twice. `hasty` confirms what is not safe on
+ * the disk yet.
  */
 import { type Data, ms, type OwnAnswer, type OwnNode, type OwnSystem } from "cache-sim/system";
 import type { MachineEnv, OwnSetup } from "cache-sim/system";
@@ -70,7 +71,9 @@ function start({ id: self, incarnation, clock, network, disk, hooks }: MachineEn
     }
   }
 
-  /** Resolves when the line is safe. After a failed sync, later ones prove nothing: only a new file is safe. */
+  /**
+   * Resolves when the line is safe. After a failed sync, later ones prove nothing: only a new file is safe.
+   */
   async function write(line: Uint8Array): Promise<void> {
     lines.push(line);
     try {

@@ -1,6 +1,6 @@
 /**
- * A store that keeps several versions, as databases do, on one machine. Its variants are isolation levels, with the rules
- * of PostgreSQL. Each is judged by all of them, which shows the anomalies that it permits:
+ * A store that keeps several versions, as databases do, on one machine. Its variants are isolation levels,
+ * with the rules of PostgreSQL. Each is judged by all of them, which shows the anomalies that it permits:
  *
  *     npx cache-sim run ./examples/isolation.yaml --seeds 1..20
  *     npx cache-sim replay ./examples/isolation.yaml --system ./examples/isolation.ts --variant read-committed --seed 1

@@ -4,9 +4,9 @@
  *     npx cache-sim run partition-heal --invariant ./my-invariant.ts
  *     npx cache-sim shrink partition-heal --policy abd --seed 1 --invariant ./my-invariant.ts
  *
- * It limits latency. `check` gets everything that is known about a finished run: its plan, the operations of the clients
- * (`run.history`, times in microseconds of virtual time), what each machine stored in the end (`run.machines`), and which
- * lives crashed. It must be pure: no clock, no randomness, no state between runs.
+ * It limits latency. `check` gets everything that is known about a finished run: its plan, the operations of
+ * the clients (`run.history`, times in microseconds of virtual time), what each machine stored in the end
+ * (`run.machines`), and which lives crashed. It must be pure: no clock, no randomness, no state between runs.
  */
 import type { OwnInvariant } from "cache-sim/sim";
 
@@ -25,7 +25,8 @@ export const invariant: OwnInvariant = {
     return [
       {
         summary: `${slow.length} operations took longer than ${WAIT_MS_MAX} ms, the first was ${first.kind} ${first.id}`,
-        // The certificate: the few operations that prove the violation. Reports show them, and shrinking keeps them.
+        // The certificate: the few operations that prove the violation. Reports show them, and shrinking
+        // keeps them.
         operations: [first],
       },
     ];

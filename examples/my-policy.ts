@@ -4,10 +4,10 @@
  *     npx cache-sim run calm --policy ./my-policy.ts
  *     npx cache-sim run --policy ./my-policy.ts --time-budget 60s
  *
- * It stores each key only on its first replica, which orders the writes. It has two bugs for you to fix: a key is
- * lost with its owner, and a write that the network repeats happens twice.
- * Take time only from `kit.clock`, and reach other nodes only with `kit.gather` or `kit.rpc`. If the code uses Date,
- * Math.random or a timer, the run ends with the file and line.
+ * It stores each key only on its first replica, which orders the writes. It has two bugs for you to fix: a
+ * key is lost with its owner, and a write that the network repeats happens twice. Take time only from
+ * `kit.clock`, and reach other nodes only with `kit.gather` or `kit.rpc`. If the code uses Date, Math.random
+ * or a timer, the run ends with the file and line.
  */
 import { formatVersion, isLive, StoreFullError, UnavailableError } from "cache-sim";
 import type { DataRequest, Operation, Policy, PolicyKit, PolicyNode, ReplyMessage } from "cache-sim";
@@ -15,10 +15,12 @@ import type { DataRequest, Operation, Policy, PolicyKit, PolicyNode, ReplyMessag
 export const policy: Policy = {
   name: "my-policy",
   summary: "each key only on its first replica",
-  // The invariants that it must never break. `npx cache-sim list --full` shows all of them. Violations of others are measurements.
+  // The invariants that it must never break. `npx cache-sim list --full` shows all of them. Violations of
+  // others are measurements.
   promises: ["no-expired-hit", "operations-end", "audit-complete", "statistics-add-up", "bounds"],
   faultBudget: { summary: "none: the only copy of a key is lost with its node", ownersLost: () => 0 },
-  // Work that the cache does: removing expired records, pings, statistics. "repair" would make all replicas of a key equal.
+  // Work that the cache does: removing expired records, pings, statistics. "repair" would make all replicas
+  // of a key equal.
   background: ["expiry", "health", "statistics"],
   durability: ["memory"],
   // Set a feature to false to skip the scenarios that need it.
@@ -33,7 +35,10 @@ export const policy: Policy = {
 function create(kit: PolicyKit): PolicyNode {
   const { self, clock, incarnation, placement, rpc, store } = kit;
 
-  /** Asks one node, which may be this one. The request is repeated until there is an answer or the operation ends. */
+  /**
+   * Asks one node, which may be this one. The request is repeated until there is an answer or the operation
+   * ends.
+   */
   async function ask(operation: Operation, request: DataRequest): Promise<ReplyMessage> {
     const [owner = self] = placement.ownersOf(operation.key);
     const gather = kit.gather(operation, { targets: [owner], needed: 1, request });
@@ -69,7 +74,8 @@ function create(kit: PolicyKit): PolicyNode {
         wants: "record",
       });
       const record = reply.type === "read-reply" ? reply.record : null;
-      // Check this after the last wait, because the value may have expired on its way. Allow for wrong clocks.
+      // Check this after the last wait, because the value may have expired on its way. Allow for wrong
+      // clocks.
       const wallMs = clock.now().wallMs + kit.clockSkewMs;
       if (record === null || record.value === null || !isLive(record, wallMs)) return null;
       const source = placement.ownersOf(key)[0] === self ? "local" : "remote";

@@ -5,9 +5,9 @@
  *     npx cache-sim run crash-restart --system ./my-system.ts --seeds 1..100
  *     npx cache-sim explain crash-restart --system ./my-system.ts --seed 1
  *
- * One machine stores each key in memory, and the others ask it. The system has two defects for you to fix: a value is lost
- * with its machine, and no machine repeats a request that was lost.
- * Take time only from `machine.clock` and random numbers only from `machine.random()`, and reach other machines only with
+ * One machine stores each key in memory, and the others ask it. The system has two defects for you to fix: a
+ * value is lost with its machine, and no machine repeats a request that was lost. Take time only from
+ * `machine.clock` and random numbers only from `machine.random()`, and reach other machines only with
  * `machine.network`. If the code uses Date, Math.random or a timer, the run ends with the file and line.
  */
 import { ms } from "cache-sim/system";

@@ -1,9 +1,10 @@
-// Two workers want to run the same job, and a lock lets one of them. Then the server fails at which the first has taken it.
+// Two workers want to run the same job, and a lock lets one of them. Then the server fails at which the first
+// has taken it.
 //
 //   node examples/nightly-job.mjs
 //
-// First over Redis with a replica, then over three nodes of this cache. Both times the workers have the same lock, of the
-// package `redis-semaphore`. Needs `redis-server`, and `npm install ioredis redis-semaphore`.
+// First over Redis with a replica, then over three nodes of this cache. Both times the workers have the same
+// lock, of the package `redis-semaphore`. Needs `redis-server`, and `npm install ioredis redis-semaphore`.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createServer } from "node:net";
@@ -43,7 +44,10 @@ async function connect(port, command, expected) {
   return client;
 }
 
-/** How many of the two workers run the job. @param fail lets the first one's server fail, and gives the second one another */
+/**
+ * How many of the two workers run the job. @param fail lets the first one's server fail, and gives the second
+ * one another
+ */
 async function countRuns(first, fail) {
   const lock = { lockTimeout: 30_000, refreshInterval: 0 };
   const isRunning = await new Mutex(first, "nightly-job", lock).tryAcquire();
@@ -73,7 +77,8 @@ async function overRedis() {
     `${primaryPort}`,
   );
   const primary = await connect(primaryPort, "info", "state=online");
-  // It is behind for a moment, as it may be at any time: a primary confirms a write before its replicas have it.
+  // It is behind for a moment, as it may be at any time: a primary confirms a write before its replicas have
+  // it.
   replicaServer.kill("SIGSTOP");
   await primary.call("client", "kill", "type", "replica");
   return countRuns(primary, async () => {

@@ -1,12 +1,12 @@
 /**
- * Which anomalies does each isolation level of PostgreSQL permit? This records what clients see while they read and
- * append to the same few rows, and cache-sim judges it:
+ * Which anomalies does each isolation level of PostgreSQL permit? This records what clients see while they
+ * read and append to the same few rows, and cache-sim judges it:
  *
  *     node examples/postgres-isolation.mjs reports/postgres
  *     npx cache-sim check reports/postgres --expect serializable
  *
- * PostgreSQL must be installed, as by `apt install postgresql`. The server that this starts has its files in a temporary folder,
- * listens on no port, and ends with the script.
+ * PostgreSQL must be installed, as by `apt install postgresql`. The server that this starts has its files in
+ * a temporary folder, listens on no port, and ends with the script.
  */
 import { execFileSync, spawn } from "node:child_process";
 import { chownSync, createWriteStream, mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";

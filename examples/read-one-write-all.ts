@@ -3,7 +3,8 @@
  *
  *     npx cache-sim run calm partition-heal --policy ./examples/read-one-write-all.ts
  *
- * One owner that is down stops all writes of its keys; and of two reads during a write, the second may see less.
+ * One owner that is down stops all writes of its keys; and of two reads during a write, the second may see
+ * less.
  */
 import { formatVersion, IndeterminateError, isLive } from "cache-sim";
 import type { Operation, Policy, PolicyKit, PolicyNode } from "cache-sim";

@@ -1,5 +1,6 @@
-// Runs installed servers on an emulated arm64 computer: Debian's kernel, libc and servers, and the official Node.js, under
-// qemu-system. A plan must have the same hash twice, and the same as with the same packages on x86-64. It needs root.
+// Runs installed servers on an emulated arm64 computer: Debian's kernel, libc and servers, and the official
+// Node.js, under qemu-system. A plan must have the same hash twice, and the same as with the same packages on
+// x86-64. It needs root.
 //
 //   node .ci/platforms/arm64.js [--keep FOLDER] [SUITE...]    the FOLDER keeps the roots for the next time
 import { execFileSync } from "node:child_process";

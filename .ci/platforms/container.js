@@ -1,5 +1,5 @@
-// Tries `--container` from the tarball, without an image registry or an engine: the Dockerfile's steps and the commands run in
-// a new Debian root, through `engine.js`. It needs root.
+// Tries `--container` from the tarball, without an image registry or an engine: the Dockerfile's steps and
+// the commands run in a new Debian root, through `engine.js`. It needs root.
 //
 //   node .ci/platforms/container.js [FOLDER]    a FOLDER keeps the root for the next time
 import assert from "node:assert/strict";
@@ -26,7 +26,9 @@ import {
 } from "./project.js";
 
 const SECCOMP_PROFILE = process.env.SECCOMP_PROFILE ?? "/usr/share/containers/seccomp.json";
-/** The first user of a Mac, whom the image does not know. Root stands for Windows and for rootless engines. */
+/**
+ * The first user of a Mac, whom the image does not know. Root stands for Windows and for rootless engines.
+ */
 const USER = { uid: 501, gid: 20 };
 const ROOT = { uid: 0, gid: 0 };
 const HOST_MARK = "node_modules/installed-on-host";

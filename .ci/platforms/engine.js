@@ -1,5 +1,6 @@
-// A stand-in for Podman that runs containers with bubblewrap, under Podman's default capabilities and seccomp profile. It knows
-// only the flags that `--container` passes. ENGINE_FOLDER has its state; all images share one root, in which each step runs once.
+// A stand-in for Podman that runs containers with bubblewrap, under Podman's default capabilities and seccomp
+// profile. It knows only the flags that `--container` passes. ENGINE_FOLDER has its state; all images share
+// one root, in which each step runs once.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { appendFileSync, chmodSync, existsSync, mkdirSync, openSync, readFileSync, statSync } from "node:fs";

@@ -1,4 +1,5 @@
-// The project that the trials of platforms use: it installs the tarball, and has a machine file for each installed server.
+// The project that the trials of platforms use: it installs the tarball, and has a machine file for each
+// installed server.
 import { execFileSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -26,7 +27,10 @@ export function installDebianPackages(names) {
 /** With these, a new root reaches Debian's packages as this computer does. */
 export const aptSettings = () => execFileSync("apt-config", ["dump", "Acquire"]);
 
-/** Writes its files and its lock file, but installs nothing. @param clients names of packages that the tests use */
+/**
+ * Writes its files and its lock file, but installs nothing. @param clients names of packages that the tests
+ * use
+ */
 export function createProject(folder, clients) {
   mkdirSync(folder, { recursive: true });
   const pack = ["pack", "--json", "--ignore-scripts", "--pack-destination", folder];

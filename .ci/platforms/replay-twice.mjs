@@ -1,4 +1,5 @@
-// Runs the plans of these trace files twice, in a project that has installed the package. Prints a line of JSON for each.
+// Runs the plans of these trace files twice, in a project that has installed the package. Prints a line of
+// JSON for each.
 import { readTrace, replay } from "cache-sim/sim";
 
 for (const file of process.argv.slice(2)) {

@@ -1,5 +1,5 @@
-// Tries the packed package with Node.js for Windows, under Wine: the tutorial, the hashes of plans against those on Linux, Ctrl-C, and
-// `record`.
+// Tries the packed package with Node.js for Windows, under Wine: the tutorial, the hashes of plans against
+// those on Linux, Ctrl-C, and `record`.
 //
 //   node .ci/platforms/wine.js [tutorial] [hashes] [interrupt] [record]
 import assert from "node:assert/strict";
@@ -65,7 +65,10 @@ const PACKAGES = `@20minutes/s3rver @electric-sql/pglite bcrypt express ioredis 
 /** The compiler of tsx does not start under Wine 8. */
 const LOADERS = ["ts-node@10.9.2", "typescript@5.9.3"];
 
-/** A folder with the package and those that the trials use. npm reaches no registry under Wine, so that of Linux installs them, once. */
+/**
+ * A folder with the package and those that the trials use. npm reaches no registry under Wine, so that of
+ * Linux installs them, once.
+ */
 function createProject(folder, tarball) {
   const installed = join(scratch, "installed");
   if (!existsSync(installed))
@@ -240,6 +243,7 @@ for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys
     process.exitCode = 1;
   }
 }
-// Wine 8's taskkill cannot end a tree of processes, so `node --watch` outlives `record`. This ends only the processes of our own prefix.
+// Wine 8's taskkill cannot end a tree of processes, so `node --watch` outlives `record`. This ends only the
+// processes of our own prefix.
 spawnSync("wineserver", ["-k"], { env });
 if (process.exitCode !== 1) rmSync(scratch, { recursive: true, force: true });

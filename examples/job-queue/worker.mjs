@@ -1,5 +1,5 @@
-// A job has one attempt, so it looks as if it could run only once. But a worker that stands still or dies loses the job's lock.
-// BullMQ then calls the job stalled, and hands it to another worker.
+// A job has one attempt, so it looks as if it could run only once. But a worker that stands still or dies
+// loses the job's lock. BullMQ then calls the job stalled, and hands it to another worker.
 import { Worker } from "bullmq";
 
 async function pay(job) {

@@ -1,4 +1,5 @@
-// A counter behind a lease. Remove the comparison of tokens, and a paused worker overwrites a later increment.
+// A counter behind a lease. Remove the comparison of tokens, and a paused worker overwrites a later
+// increment.
 import { createServer } from "node:http";
 
 const LEASE_MS = 3000;

@@ -1,5 +1,6 @@
 /**
- * The service at each isolation level of PostgreSQL. Each is judged by all of them, which shows what it permits:
+ * The service at each isolation level of PostgreSQL. Each is judged by all of them, which shows what it
+ * permits:
  *
  *     npx cache-sim run calm --system ./examples/postgres/lists.sim.ts --seeds 1..5
  *

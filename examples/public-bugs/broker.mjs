@@ -1,4 +1,7 @@
-/** A broker for AMQP 0-9-1 that only knows how many messages a queue has. What frames mean, amqplib has tables for. */
+/**
+ * A broker for AMQP 0-9-1 that only knows how many messages a queue has. What frames mean, amqplib has tables
+ * for.
+ */
 import { createServer } from "node:net";
 import defs from "./node_modules/amqplib-2.4.4/lib/defs.js";
 

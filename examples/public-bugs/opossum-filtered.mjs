@@ -1,4 +1,6 @@
-/** Asks a service for a payment, through a circuit breaker. That there is none is no failure of the service. */
+/**
+ * Asks a service for a payment, through a circuit breaker. That there is none is no failure of the service.
+ */
 import { answerWith } from "./requests.mjs";
 
 const { default: CircuitBreaker } =

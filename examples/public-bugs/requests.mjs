@@ -1,4 +1,7 @@
-/** The HTTP side of each service here. An answer also tells for how long the oldest request has waited for its own. */
+/**
+ * The HTTP side of each service here. An answer also tells for how long the oldest request has waited for its
+ * own.
+ */
 import { createServer } from "node:http";
 
 export function answerWith(work) {

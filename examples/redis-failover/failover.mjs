@@ -1,4 +1,6 @@
-/** Runs a Redis server, and a simple failover: n2 takes over when n1 does not answer, and n1 gives way to it. */
+/**
+ * Runs a Redis server, and a simple failover: n2 takes over when n1 does not answer, and n1 gives way to it.
+ */
 import { spawn } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Redis } from "ioredis";

@@ -22,7 +22,9 @@ export const programs: Programs = {
 
   adapt: (operation) => (["get", "set", "delete"].includes(operation.f) ? operation : null),
 
-  /** n1 is the master at first. On n2, a second program watches it, and makes n2 the master when it is gone. */
+  /**
+   * n1 is the master at first. On n2, a second program watches it, and makes n2 the master when it is gone.
+   */
   async start({ machine, port, addressOf }) {
     const own = await port("clients");
     const other = await addressOf(machine === "n1" ? "n2" : "n1", PORT);

@@ -13,7 +13,8 @@ interface Client {
   del(key: string): Promise<unknown>;
 }
 
-// Neither client sends a command twice: the first one may have been carried out, and others may have written since.
+// Neither client sends a command twice: the first one may have been carried out, and others may have written
+// since.
 const packages = [
   (host: string): Client =>
     quiet(new Redis({ host, autoResendUnfulfilledCommands: false, maxRetriesPerRequest: 0 })),

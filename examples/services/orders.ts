@@ -1,4 +1,4 @@
-/** Takes orders, and has each charged by the payments service. Written as for production: nothing here knows the simulator. */
+/** Takes orders, and has each charged by the payments service. Nothing here knows the simulator. */
 import express from "express";
 
 const { PORT = "3000", PAYMENTS_URL = "http://localhost:3001", CHARGES_ONCE = "yes" } = process.env;

@@ -19,7 +19,9 @@ export async function charge(order: string, amount: number): Promise<void> {
   await post(`${PAYMENTS_URL}/charges`, { order, amount }, { "idempotency-key": order });
 }
 
-/** The database counts, and each order keeps its number. The lock only saves work that would be done twice. */
+/**
+ * The database counts, and each order keeps its number. The lock only saves work that would be done twice.
+ */
 export async function numberInvoice(order: string): Promise<number> {
   await db.query(
     `with next as (update counters set invoices = invoices + 1 returning invoices)

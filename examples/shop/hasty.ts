@@ -1,4 +1,7 @@
-/** The steps of an order as they are often written. Each is right until something else happens at the wrong moment. */
+/**
+ * The steps of an order as they are often written. Each is right until something else happens at the wrong
+ * moment.
+ */
 import { db, post, redis } from "./connections.ts";
 import { type Item, readItem } from "./items.ts";
 
@@ -18,7 +21,10 @@ export async function charge(order: string, amount: number): Promise<void> {
   await post(`${PAYMENTS_URL}/charges`, { order, amount });
 }
 
-/** The lock of the worker expires while it is paused. It goes on with a number that another worker has used by now. */
+/**
+ * The lock of the worker expires while it is paused. It goes on with a number that another worker has used by
+ * now.
+ */
 export async function numberInvoice(): Promise<number> {
   const { rows } = await db.query<{ last: number }>("select coalesce(max(number), 0) as last from invoices");
   return (rows[0]?.last ?? 0) + 1;
@@ -29,7 +35,10 @@ export async function sendMail(order: string, invoice: number): Promise<void> {
   await post(`${MAIL_URL}/mails`, { order, text: `Thank you! This is your invoice ${invoice}.` });
 }
 
-/** Between reading and remembering, somebody changes the price and clears the cache. The old price stays there. */
+/**
+ * Between reading and remembering, somebody changes the price and clears the cache. The old price stays
+ * there.
+ */
 export async function findItem(id: string): Promise<Item> {
   const known = await redis.get(`item:${id}`);
   if (known !== null) return JSON.parse(known) as Item;

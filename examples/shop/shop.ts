@@ -1,4 +1,7 @@
-/** What customers use: items with prices, and orders. Written as for production: nothing here knows the simulator. */
+/**
+ * What customers use: items with prices, and orders. Written as for production: nothing here knows the
+ * simulator.
+ */
 import express from "express";
 import { db } from "./connections.ts";
 import { steps } from "./steps.ts";

@@ -1,4 +1,7 @@
-/** Sends an invoice for each order that is paid. Several workers run, and a lock lets one of them work at a time. */
+/**
+ * Sends an invoice for each order that is paid. Several workers run, and a lock lets one of them work at a
+ * time.
+ */
 import { randomUUID } from "node:crypto";
 import { setTimeout as wait } from "node:timers/promises";
 import { db, redis } from "./connections.ts";

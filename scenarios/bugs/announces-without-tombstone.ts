@@ -8,7 +8,10 @@ const withoutTombstones: Policy = {
   create: (kit) => paxos.create({ ...kit, store: { ...kit.store, isStub: () => false } }),
 };
 
-/** The first replica announces an evicted value once a read misses. Another replica, or a journal, may still have it. */
+/**
+ * The first replica announces an evicted value once a read misses. Another replica, or a journal, may still
+ * have it.
+ */
 export const announcesWithoutTombstone = plant(paxos, {
   policy: withNode(withoutTombstones, (node, { self, membership }) => ({
     bury: async (operation) =>

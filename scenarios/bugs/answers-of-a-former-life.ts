@@ -2,7 +2,10 @@ import { abd } from "../../src/policies/abd.ts";
 import { createRpc } from "../../src/wire/transport/rpc.ts";
 import { plant } from "./plant.ts";
 
-/** An answer to a question of the node's former incarnation is taken for one to its own question of the same number. */
+/**
+ * An answer to a question of the node's former incarnation is taken for one to its own question of the same
+ * number.
+ */
 export const answersOfAFormerLife = plant(abd, {
   parts: {
     createRpc: (options) => {

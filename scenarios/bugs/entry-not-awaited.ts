@@ -6,8 +6,8 @@ import { plant } from "./plant.ts";
 const STEPS = 50;
 
 /**
- * Entries of the audit log are written from within a change of the state, and nobody waits for them: one that begins
- * while another is under way fails, and nobody hears of it.
+ * Entries of the audit log are written from within a change of the state, and nobody waits for them: one that
+ * begins while another is under way fails, and nobody hears of it.
  */
 export const entryNotAwaited = plant(abd, {
   parts: {

@@ -7,7 +7,10 @@ import { plant } from "./plant.ts";
 /** The clock and the timing of each node, by a part that its policy and its answers share. */
 const kits = new WeakMap<PolicyKit["incarnations"], PolicyKit>();
 
-/** Any request of the leader counts as a heartbeat, even a ping. So a leader that sends and does not receive is never replaced. */
+/**
+ * Any request of the leader counts as a heartbeat, even a ping. So a leader that sends and does not receive
+ * is never replaced.
+ */
 export const followsADeafLeader = plant(multiPaxos, {
   parts: {
     createPolicyNode(policy, kit) {

@@ -4,7 +4,10 @@ import { plant } from "./plant.ts";
 
 const FRAMES_MAX = 24;
 
-/** Frames stay in a queue until their peer is heard from. While one queue is full, no write leaves the node, for any peer. */
+/**
+ * Frames stay in a queue until their peer is heard from. While one queue is full, no write leaves the node,
+ * for any peer.
+ */
 export const fullQueueBlocksWrites = plant(abd, {
   parts: {
     createRpc(options) {

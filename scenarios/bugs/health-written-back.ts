@@ -4,7 +4,9 @@ import type { CacheState } from "../../src/index.ts";
 import { abd } from "../../src/policies/abd.ts";
 import { plant } from "./plant.ts";
 
-/** What a round of pings found is written into the nodes as they were a round before, when it began to wait. */
+/**
+ * What a round of pings found is written into the nodes as they were a round before, when it began to wait.
+ */
 export const healthWrittenBack = plant(abd, {
   parts: {
     processes: {

@@ -60,8 +60,8 @@ import { writeWithoutReplicas } from "./write-without-replicas.ts";
 import { rebuildsAtOnce } from "./rebuilds-at-once.ts";
 
 /**
- * The bug bank: defects that caches have had, each planted alone, the scenario that shows it, and what is expected to
- * find it. `cache-sim bugs` hunts them.
+ * The bug bank: defects that caches have had, each planted alone, the scenario that shows it, and what is
+ * expected to find it. `cache-sim bugs` hunts them.
  */
 export const bugs: readonly Bug[] = [
   {

@@ -4,7 +4,9 @@ import { createNodeHealth } from "../../src/base/observe/node-health.ts";
 import { abd } from "../../src/policies/abd.ts";
 import { plant } from "./plant.ts";
 
-/** The first mean latency is taken of the first measurement and of none, so it is no number, and none follows. */
+/**
+ * The first mean latency is taken of the first measurement and of none, so it is no number, and none follows.
+ */
 export const meanOfNothing = plant(abd, {
   parts: {
     processes: {

@@ -3,7 +3,9 @@ import { createProposer } from "../../src/policies/paxos/proposer.ts";
 import { paxos } from "../../src/policies/paxos.ts";
 import { plant, withPaxosParts } from "./plant.ts";
 
-/** A change that was outbid is reported as failed, though some replicas have it and others may go on from it. */
+/**
+ * A change that was outbid is reported as failed, though some replicas have it and others may go on from it.
+ */
 export const outbidMeansFailed = plant(
   paxos,
   withPaxosParts({

@@ -1,6 +1,6 @@
 /**
- * How a defect is planted: one function for one part of the node, one lie in what the policy works with, or one between
- * the node and its machine. The cache itself knows nothing of it.
+ * How a defect is planted: one function for one part of the node, one lie in what the policy works with, or
+ * one between the node and its machine. The cache itself knows nothing of it.
  */
 import type { System } from "../../sim/engine/contract/system.ts";
 import { createCacheSystem } from "../../sim/cache/cache.ts";
@@ -87,7 +87,10 @@ export function withKit(policy: Policy, lie: (kit: PolicyKit) => Partial<PolicyK
   return { ...policy, create: (kit) => policy.create({ ...kit, ...lie(kit) }) };
 }
 
-/** Turns off a policy's own assertions, which would stop a node before the simulator's checks can notice the defect. */
+/**
+ * Turns off a policy's own assertions, which would stop a node before the simulator's checks can notice the
+ * defect.
+ */
 export function withoutAssertions(policy: Policy): Policy {
   return withKit(policy, () => ({ failStop: { problem: null, holds: () => true } }));
 }

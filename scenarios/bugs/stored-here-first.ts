@@ -1,7 +1,10 @@
 import { abd } from "../../src/policies/abd.ts";
 import { plant, withNode } from "./plant.ts";
 
-/** A replica that coordinates a set stores the value before it asks anybody, and leaves it there when nobody agrees. */
+/**
+ * A replica that coordinates a set stores the value before it asks anybody, and leaves it there when nobody
+ * agrees.
+ */
 export const storedHereFirst = plant(abd, {
   policy: withNode(abd, (node, { self, incarnation, placement, store }) => ({
     set(operation, value, ttlMs) {

@@ -140,8 +140,8 @@ export function createCacheSystem(
       return placementOf(plan, names).ownersOf(storedKeyOf(plan, key)).map(machineNamed);
     },
     primaries(key, plan) {
-      // Under the "groups" protocol, a delete clears the key's namespace, which moves the key to unpredictable replicas. So any
-      // member may become its primary.
+      // Under the "groups" protocol, a delete clears the key's namespace, which moves the key to
+      // unpredictable replicas. So any member may become its primary.
       if (plan.protocol === "groups" && refuses(plan)) return membersAtLast(plan);
       if (hasFault(plan, "new-name")) return membersAtLast(plan);
       const placement = placementOf(plan);
@@ -162,8 +162,8 @@ export function createCacheSystem(
 
 function rulesOf({ thresholds, monitors }: Plan): Plan["rules"] {
   const rules: Plan["rules"] = [];
-  // Simulate strict sync rules only if the write-ahead log is stored in a folder, because only then are there directory entries
-  // that a crash could undo.
+  // Simulate strict sync rules only if the write-ahead log is stored in a folder, because only then are there
+  // directory entries that a crash could undo.
   if (thresholds?.["journalBytesPerPart"] !== undefined) rules.push("strict-syncs");
   if (monitors === "basic") rules.push("no-accounting");
   return rules.length === 0 ? undefined : rules;

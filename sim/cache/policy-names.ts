@@ -1,6 +1,6 @@
 /**
- * The built-in policy names, for commands that should not have to load the cache. A test keeps this list in sync with the
- * policies.
+ * The built-in policy names, for commands that should not have to load the cache. A test keeps this list in
+ * sync with the policies.
  */
 export const POLICY_NAMES: readonly string[] = [
   "naive",

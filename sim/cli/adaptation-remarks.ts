@@ -14,7 +14,9 @@ const PARTS = [
   "settings",
 ] as const satisfies (keyof OmittedScenarioParts)[];
 
-/** Reports the parts of the scenarios that are skipped for a user's system, in at most two lines per system. */
+/**
+ * Reports the parts of the scenarios that are skipped for a user's system, in at most two lines per system.
+ */
 export function adaptationRemarks(
   { systems }: Registry,
   jobs: readonly Pick<Job, "scenario" | "policy">[],
@@ -41,8 +43,8 @@ function cacheOnlyRemark(system: System, scenarios: readonly Scenario[]): string
 }
 
 /**
- * Warns if a scenario's crashes should lose data, but the system keeps it. Services get no warning, since their disks always
- * survive.
+ * Warns if a scenario's crashes should lose data, but the system keeps it. Services get no warning, since
+ * their disks always survive.
  */
 function dataLossRemark({ name, survives, machines }: System, scenarios: readonly Scenario[]): string[] {
   if (survives === undefined || machines !== undefined) return [];

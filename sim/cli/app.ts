@@ -48,7 +48,10 @@ import { validate } from "./routes/validate.ts";
 import { verify } from "./routes/verify.ts";
 import { packageVersion } from "../engine/files/package-files.ts";
 
-/** Defines the commands and their help. Each command is imported only when it runs, so that help and errors print quickly. */
+/**
+ * Defines the commands and their help. Each command is imported only when it runs, so that help and errors
+ * print quickly.
+ */
 
 const rootHelp = {
   summary: `Tests a distributed cache, or your Node.js services, in a deterministic
@@ -213,7 +216,9 @@ function helpWithOutro(): StricliIntegration<CliContext> {
   };
 }
 
-/** Overrides the argument parser's error messages, so that each is one line that ends with a suggested fix. */
+/**
+ * Overrides the argument parser's error messages, so that each is one line that ends with a suggested fix.
+ */
 function wording(): ApplicationText {
   return {
     ...text_en,

@@ -19,13 +19,19 @@ export type CliProcess = Omit<NodeJS.Process, "exitCode"> & { exitCode?: number 
 
 export interface CliContext extends CommandContext {
   readonly process: CliProcess;
-  /** Removes the default signal handlers, which print a message and exit, so that the command can install its own. */
+  /**
+   * Removes the default signal handlers, which print a message and exit, so that the command can install its
+   * own.
+   */
   readonly takeOver: () => void;
 }
 
 type Stream = NodeJS.WriteStream;
 
-/** The output width without a terminal: wide enough for the results table, and narrow enough for a CI log viewer. */
+/**
+ * The output width without a terminal: wide enough for the results table, and narrow enough for a CI log
+ * viewer.
+ */
 const WIDTH_USUAL = 120;
 const WIDTH_MIN = 40;
 
@@ -50,7 +56,10 @@ export function screenFor({ stdout, env }: CliProcess, { full }: { readonly full
   return full ? page : { ...page, width, isBrief: true };
 }
 
-/** Whether to use colours. FORCE_COLOR and NO_COLOR override terminal detection (https://force-color.org, https://no-color.org). */
+/**
+ * Whether to use colours. FORCE_COLOR and NO_COLOR override terminal detection (https://force-color.org,
+ * https://no-color.org).
+ */
 export function hasColours(stream: Stream, env: NodeJS.ProcessEnv): boolean {
   const force = env["FORCE_COLOR"];
   if (force !== undefined && force !== "") return force !== "0" && force !== "false";
@@ -72,7 +81,10 @@ export function printText(stream: Stream, text: string): void {
   printLines(stream, [visible(text)]);
 }
 
-/** Returns a context that discards an output stream, for example to keep human-readable text out of a command's JSON. */
+/**
+ * Returns a context that discards an output stream, for example to keep human-readable text out of a
+ * command's JSON.
+ */
 export function silencing(stream: "stdout" | "stderr", context: CliContext): CliContext {
   const sink = new Writable({ write: (_chunk, _encoding, done) => done() });
   return { ...context, process: Object.create(context.process, { [stream]: { value: sink } }) };
@@ -82,8 +94,8 @@ export function silencing(stream: "stdout" | "stderr", context: CliContext): Cli
 type Command<Args extends readonly unknown[]> = (context: CliContext, ...args: Args) => Promise<ExitCode>;
 
 /**
- * Runs a command. If the disk filled up meanwhile, reports that instead of a pass, a violation or an error, which it may have
- * caused.
+ * Runs a command. If the disk filled up meanwhile, reports that instead of a pass, a violation or an error,
+ * which it may have caused.
  */
 async function unlessDiskWasFull(command: () => Promise<ExitCode>): Promise<ExitCode> {
   const requireDiskSpace = watchForFullDisk();
@@ -95,7 +107,10 @@ async function unlessDiskWasFull(command: () => Promise<ExitCode>): Promise<Exit
   return code;
 }
 
-/** Adapts a command for the argument parser. Redacts secrets from its output, and converts every error to an exit code. */
+/**
+ * Adapts a command for the argument parser. Redacts secrets from its output, and converts every error to an
+ * exit code.
+ */
 export function toAction<Args extends readonly unknown[]>(
   command: Command<Args>,
 ): (this: CliContext, ...args: Args) => Promise<void> {
@@ -109,7 +124,8 @@ export function toAction<Args extends readonly unknown[]>(
       this.process.exitCode = await unlessDiskWasFull(() => command(this, ...args));
     } catch (error) {
       if (error instanceof UsageError) {
-        // Keep a command, a FILE:LINE message and any message in a log on one line, so that it can be copied or parsed.
+        // Keep a command, a FILE:LINE message and any message in a log on one line, so that it can be copied
+        // or parsed.
         const isKept = error.lines.length > 1 || !(stderr.columns > 0) || /npx |^\S+:\d/.test(error.message);
         const lines = isKept ? error.lines : wrap(error.message, SCREEN.width);
         printLines(stderr, [...takeHeldNotes().map(visible), ...lines]);

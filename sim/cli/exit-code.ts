@@ -1,10 +1,15 @@
-/** The process exit codes. They are documented in the help, and must not change because scripts rely on them. */
+/**
+ * The process exit codes. They are documented in the help, and must not change because scripts rely on them.
+ */
 export const EXIT = {
   /** No unexpected violation. */
   ok: 0,
   /** An unexpected violation, a run that could not finish, or a run that was not deterministic. */
   violation: 1,
-  /** Bad arguments or files, a time budget that ran out before any test, or a passing campaign whose report was not written. */
+  /**
+   * Bad arguments or files, a time budget that ran out before any test, or a passing campaign whose report
+   * was not written.
+   */
   usage: 2,
   /** `check` or `merge --base` could not decide within its budget. */
   unknown: 3,

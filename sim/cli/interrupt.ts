@@ -43,7 +43,9 @@ export function catchInterrupt(
   };
 }
 
-/** Begins work that shows its progress on stderr and stops at Ctrl-C. `release` also erases the status line. */
+/**
+ * Begins work that shows its progress on stderr and stops at Ctrl-C. `release` also erases the status line.
+ */
 export function beginWork(
   { process, takeOver }: CliContext,
   logs?: Parameters<typeof createStatusLine>[1],

@@ -20,7 +20,10 @@ export const policies = systems.flatMap((system) => system.policies);
 
 const policyNames = presentSubjects(policies).map(({ name }) => name);
 
-/** The built-in policies that guarantee at least one invariant. A search for bugs in the cache should cover all of them. */
+/**
+ * The built-in policies that guarantee at least one invariant. A search for bugs in the cache should cover
+ * all of them.
+ */
 export const soundPolicies: readonly string[] = presentSubjects(policies)
   .filter(({ promises }) => promises.length > 0)
   .map(({ name }) => name);
@@ -29,8 +32,8 @@ export const soundPolicies: readonly string[] = presentSubjects(policies)
 export const knownNames: KnownNames = namesOf(registry);
 
 /**
- * The names that a scenario may use under these policies. Names that a user's system file defines are unknown until it is loaded,
- * so `requireNames` checks those later.
+ * The names that a scenario may use under these policies. Names that a user's system file defines are unknown
+ * until it is loaded, so `requireNames` checks those later.
  */
 export function namesWith(policies: readonly string[]): KnownNames {
   return policies.some((policy) => isSubjectFile(subjectBaseName(policy)))
@@ -38,7 +41,10 @@ export function namesWith(policies: readonly string[]): KnownNames {
     : knownNames;
 }
 
-/** Checks the names in the user's own scenarios against the loaded systems. @throws UsageError for an unknown name */
+/**
+ * Checks the names in the user's own scenarios against the loaded systems. @throws UsageError for an unknown
+ * name
+ */
 export function requireNames(jobs: readonly (Job & { readonly file: string })[], loaded: Registry): void {
   const problems = jobs
     .filter(({ scenario }) => scenario.isShipped !== true)
@@ -52,7 +58,8 @@ export function requireNames(jobs: readonly (Job & { readonly file: string })[],
 }
 
 /**
- * Validates a policy name. Returns no messages for a known policy or a user's file, and otherwise an error with a suggestion.
+ * Validates a policy name. Returns no messages for a known policy or a user's file, and otherwise an error
+ * with a suggestion.
  *
  * @param place the flag or field that gave the name
  * @param replication the scenario's replication factor, if known

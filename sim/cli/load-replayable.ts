@@ -169,7 +169,10 @@ export async function loadReplayable(
   );
 }
 
-/** Adds an internal invariant to the plan if `--invariant` names it. Such invariants are not checked by default. */
+/**
+ * Adds an internal invariant to the plan if `--invariant` names it. Such invariants are not checked by
+ * default.
+ */
 function withNamedInvariant({ plan, registry }: Replayable, wanted: string | undefined): Replayable {
   const added = invariantsOf(registry, systemOf(registry, plan)).flatMap(({ name, isInternal }) =>
     name === wanted && isInternal === true && !plan.invariants.includes(name) ? name : [],

@@ -8,13 +8,15 @@ import type { CliProcess } from "./context.ts";
 import { EXIT } from "./exit-code.ts";
 
 /**
- * Runs the command-line tool, then exits explicitly, because user code may have left a server or timer running.
+ * Runs the command-line tool, then exits explicitly, because user code may have left a server or timer
+ * running.
  *
  * @param takeOver removes the signal handlers that the launcher installed
  */
 export async function main(process: NodeJS.Process, takeOver: () => void): Promise<void> {
   endQuietlyWhenNobodyReads(process);
-  // Node's default handler would bypass `process.stderr`, and so print the error without redacting its secrets.
+  // Node's default handler would bypass `process.stderr`, and so print the error without redacting its
+  // secrets.
   process.on("uncaughtException", (error) => {
     process.stderr.write(`${inspect(error)}\n`);
     process.exit(1);
@@ -29,8 +31,8 @@ export async function main(process: NodeJS.Process, takeOver: () => void): Promi
   if (wantsContainer && args.length > 0 && !args.includes("--help")) {
     await (await import("./container/run-in-container.ts")).default.call(context, args);
   } else {
-    // Treat a bare `init` as `init service`. The parser's own default command would mistake a mistyped subcommand for a file
-    // name.
+    // Treat a bare `init` as `init service`. The parser's own default command would mistake a mistyped
+    // subcommand for a file name.
     const isBareInit = args[0] === "init" && /^(?:--(?!help).*)?$/s.test(args[1] ?? "");
     await run(app, isBareInit ? ["init", "service", ...args.slice(1)] : args, context);
   }
@@ -39,7 +41,10 @@ export async function main(process: NodeJS.Process, takeOver: () => void): Promi
   process.exit(code);
 }
 
-/** Inside the container, replaces the command-line arguments with those that the host passed in an environment variable. */
+/**
+ * Inside the container, replaces the command-line arguments with those that the host passed in an environment
+ * variable.
+ */
 function takeArgumentsOfHost({ argv, env }: NodeJS.Process): void {
   const fromHost = env[ARGUMENTS_VARIABLE];
   delete env[ARGUMENTS_VARIABLE];
@@ -58,7 +63,10 @@ function written(stream: NodeJS.WriteStream): Promise<void> {
   return new Promise((resolve) => stream.write("", () => resolve()));
 }
 
-/** Exits silently if the reader closes the pipe, as with `| head`, like any Unix tool. Other write errors are reported. */
+/**
+ * Exits silently if the reader closes the pipe, as with `| head`, like any Unix tool. Other write errors are
+ * reported.
+ */
 function endQuietlyWhenNobodyReads(process: NodeJS.Process): void {
   const { stdout, stderr } = process;
   for (const stream of [stdout, stderr]) {

@@ -1,4 +1,7 @@
-/** Prints the notes on what can and cannot be tested in a user's service. A service may have more than fit on a screen. */
+/**
+ * Prints the notes on what can and cannot be tested in a user's service. A service may have more than fit on
+ * a screen.
+ */
 import type { Page } from "../campaign/report/text/page.ts";
 import { SCREEN } from "../campaign/report/text/screen.ts";
 import { counted } from "../campaign/report/text/units.ts";
@@ -6,7 +9,10 @@ import { visible } from "../campaign/report/text/visible.ts";
 import { bulleted, wrap } from "../campaign/report/text/wrap.ts";
 import { outputText } from "../engine/files/output.ts";
 
-/** The notes of the current command. `held` has those that wait for its end, and is null if all are printed at once. */
+/**
+ * The notes of the current command. `held` has those that wait for its end, and is null if all are printed at
+ * once.
+ */
 const notes = { seen: new Set<string>(), held: null as string[] | null };
 /** The machine file at the start of a note. Every note of a command names the same one. */
 const FILE = /^.+?\.[cm]?[jt]s(?:#|: )/;

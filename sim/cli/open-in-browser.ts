@@ -1,7 +1,9 @@
 import { spawn } from "node:child_process";
 import { resolve } from "node:path";
 
-/** The commands that open a file with its default application on each platform. None of them involves a shell. */
+/**
+ * The commands that open a file with its default application on each platform. None of them involves a shell.
+ */
 const OPENERS: Readonly<Partial<Record<NodeJS.Platform, readonly string[]>>> = {
   darwin: ["open"],
   win32: ["explorer.exe"],
@@ -9,7 +11,10 @@ const OPENERS: Readonly<Partial<Record<NodeJS.Platform, readonly string[]>>> = {
   linux: ["xdg-open", "wslview"],
 };
 
-/** How long to wait for the open command to fail. One that is still running has found a browser, and may run as long as that does. */
+/**
+ * How long to wait for the open command to fail. One that is still running has found a browser, and may run
+ * as long as that does.
+ */
 const LAUNCH_WAIT_MS = 2000;
 
 /** Opens a file in the default browser. Returns false if no browser could be started. */

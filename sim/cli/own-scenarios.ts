@@ -9,7 +9,10 @@ import { problemLines, UsageError } from "./usage-error.ts";
 
 export interface OwnScenario {
   readonly file: string;
-  /** Whether the file is in the project's `scenarios/` folder, whose scenarios run by default instead of the built-in ones. */
+  /**
+   * Whether the file is in the project's `scenarios/` folder, whose scenarios run by default instead of the
+   * built-in ones.
+   */
   readonly isUsual: boolean;
   readonly namesPolicies: boolean;
 }

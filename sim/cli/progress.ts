@@ -20,7 +20,9 @@ export function progressBar({
   return `[${"#".repeat(Math.floor(share * BAR_WIDTH)).padEnd(BAR_WIDTH, "-")}] ${Math.floor(share * 100)}% `;
 }
 
-/** @param isEndless whether the campaign runs until its time budget ends, rather than for a number of seeds */
+/**
+ * @param isEndless whether the campaign runs until its time budget ends, rather than for a number of seeds
+ */
 export function progressText(progress: CampaignProgress, budgetLeftMs = Infinity, isEndless = false): string {
   const { seedsDone, seedsPartlyDone = 0, seedsTotal, violatingSeeds, elapsedMs, job } = progress;
   const perSecond = seedsDone / (elapsedMs / 1000);

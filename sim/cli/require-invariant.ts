@@ -5,7 +5,8 @@ import { unknownName, UsageError } from "./usage-error.ts";
 import { invariantPath } from "./user-subjects.ts";
 
 /**
- * Resolves `--invariant` to the name that violations use. For a file, that is its path relative to the current folder.
+ * Resolves `--invariant` to the name that violations use. For a file, that is its path relative to the
+ * current folder.
  *
  * @throws UsageError if there is no such invariant
  */
@@ -20,7 +21,10 @@ export function requireInvariant(
   throw unknownName("--invariant", "invariants", invariant, names);
 }
 
-/** Resolves the paths of invariant files. @throws UsageError for a plain name, since those are checked by default */
+/**
+ * Resolves the paths of invariant files. @throws UsageError for a plain name, since those are checked by
+ * default
+ */
 export function requireInvariantFiles(invariants: readonly string[], cwd: string): string[] {
   const other = invariants.find((invariant) => !isInvariantFile(invariant));
   if (other === undefined) return invariants.map((invariant) => invariantPath(invariant, cwd));

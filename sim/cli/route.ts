@@ -32,7 +32,10 @@ export function choice<const Value extends string>(values: readonly Value[], bri
   return { kind: "enum", values, brief, optional: true } as const;
 }
 
-/** Creates a parser that accepts one of the given names. Unlike with `choice`, the help does not list them next to the flag. */
+/**
+ * Creates a parser that accepts one of the given names. Unlike with `choice`, the help does not list them
+ * next to the flag.
+ */
 export function oneName<Name extends string>(names: readonly Name[]): (input: string) => Name {
   return (input) => {
     if (names.includes(input as Name)) return input as Name;

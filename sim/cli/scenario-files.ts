@@ -16,7 +16,10 @@ function usualFiles(cwd: string): string[] {
   return own.length > 0 ? own : filesIn(shippedFolder(OWN, cwd), cwd);
 }
 
-/** All scenario files that can be selected by name. A user's scenario overrides a built-in one with the same name. */
+/**
+ * All scenario files that can be selected by name. A user's scenario overrides a built-in one with the same
+ * name.
+ */
 export function namedFiles(cwd: string): string[] {
   const files = [...filesIn(shippedFolder(OWN, cwd), cwd), ...filesIn(OWN, cwd)];
   return [...new Map(files.map((file) => [nameOf(file), file])).values()].sort((one, other) =>
@@ -32,7 +35,10 @@ export function regressionFolder(): string {
   return join(OWN, "regressions");
 }
 
-/** The user's regression folder, plus the built-in one if the user has no scenarios and so runs the built-in scenarios. */
+/**
+ * The user's regression folder, plus the built-in one if the user has no scenarios and so runs the built-in
+ * scenarios.
+ */
 export function regressionFolders(cwd: string): string[] {
   if (filesIn(OWN, cwd).length > 0) return [regressionFolder()];
   return [regressionFolder(), shippedFolder(regressionFolder(), cwd)];
@@ -48,8 +54,8 @@ export function filesIn(folder: string, cwd: string): string[] {
 }
 
 /**
- * Resolves a command-line argument, either a path or a scenario name, to a file. A path that does not exist is returned
- * unchanged, for the loader to report.
+ * Resolves a command-line argument, either a path or a scenario name, to a file. A path that does not exist
+ * is returned unchanged, for the loader to report.
  */
 export function scenarioFile(word: string, cwd: string): string {
   const isName = !EXTENSION.test(word) && !/[/\\]/.test(word) && !existsSync(resolve(cwd, word));
@@ -64,7 +70,10 @@ export function scenarioCalled(name: string, cwd: string): string | undefined {
   return namedFiles(cwd).find((file) => nameOf(file) === name);
 }
 
-/** The name of a built-in scenario that lies outside the current folder, since its path is long. Any other file keeps its path. */
+/**
+ * The name of a built-in scenario that lies outside the current folder, since its path is long. Any other
+ * file keeps its path.
+ */
 export function scenarioWordOf(file: string, cwd: string): string {
   const name = nameOf(file);
   const isNamed =
@@ -73,8 +82,8 @@ export function scenarioWordOf(file: string, cwd: string): string {
 }
 
 /**
- * Returns the argument if it names a built-in trial scenario (a targeted test of requests). A user's scenario file with the same
- * name takes precedence.
+ * Returns the argument if it names a built-in trial scenario (a targeted test of requests). A user's scenario
+ * file with the same name takes precedence.
  */
 export function trialScenarioCalled(word: string, cwd: string): TrialScenario | undefined {
   return isTrialScenario(word) && scenarioCalled(word, cwd) === undefined ? word : undefined;
@@ -110,7 +119,10 @@ function isFolder(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
 }
 
-/** The path that `--save` writes. Overwriting a regression needs `--force`, because its description would be lost. */
+/**
+ * The path that `--save` writes. Overwriting a regression needs `--force`, because its description would be
+ * lost.
+ */
 export function newRegressionFile(name: string, mayReplace: boolean): string {
   const file = join(regressionFolder(), `${name}.json`);
   if (!existsSync(file) || mayReplace) return file;

@@ -5,8 +5,8 @@ export const TIMED_FLAGS = "--seeds 1..5";
 export interface SetFacts {
   readonly purpose: string;
   /**
-   * User plus system time of `cache-sim run --tag SET --seeds 1..5 --workers 1 --no-cache` under naive and abd, on an AMD EPYC
-   * with Node.js 20.
+   * User plus system time of `cache-sim run --tag SET --seeds 1..5 --workers 1 --no-cache` under naive and
+   * abd, on an AMD EPYC with Node.js 20.
    */
   readonly cpuSeconds: number;
 }

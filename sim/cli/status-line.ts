@@ -1,7 +1,10 @@
 import { performance } from "node:perf_hooks";
 import { shortened } from "../engine/text/shortened.ts";
 
-/** Shows progress on stderr. On a terminal it updates a single line, and in a pipe or log it prints a line occasionally. */
+/**
+ * Shows progress on stderr. On a terminal it updates a single line, and in a pipe or log it prints a line
+ * occasionally.
+ */
 export interface StatusLine {
   readonly show: (text: string) => void;
   /** Erases the status line, so that other output can be printed in its place. */

@@ -8,7 +8,10 @@ import { knownNames } from "./known.ts";
 import { shippedFile } from "../engine/files/shipped-files.ts";
 import { loadedOrThrow, UsageError } from "./usage-error.ts";
 
-/** Resolves a command-line argument to a study file. Built-in studies can be named as if they were in the current folder. */
+/**
+ * Resolves a command-line argument to a study file. Built-in studies can be named as if they were in the
+ * current folder.
+ */
 export function studyPath(word: string, cwd: string): string {
   return shippedFile(word, cwd) ?? word;
 }

@@ -2,12 +2,18 @@ import { type Loaded, renderProblem } from "../engine/plan/load/load-problem.ts"
 import { visible } from "../campaign/report/text/visible.ts";
 import { didYouMean, oneOf } from "../engine/text/suggest.ts";
 
-/** An error in the user's input. Its lines are printed without a stack trace, because it is not a bug in the tool. */
+/**
+ * An error in the user's input. Its lines are printed without a stack trace, because it is not a bug in the
+ * tool.
+ */
 export class UsageError extends Error {
   override readonly name = "UsageError";
   readonly lines: readonly string[];
 
-  /** @param problem a single line, whose control characters are escaped here, or a list of lines that are already safe to print */
+  /**
+   * @param problem a single line, whose control characters are escaped here, or a list of lines that are
+   * already safe to print
+   */
   constructor(problem: string | readonly string[]) {
     const lines = typeof problem === "string" ? [visible(problem)] : problem;
     super(lines.join("\n"));
@@ -20,7 +26,10 @@ export function unknownName(place: string, what: string, name: string, known: re
   return new UsageError(`${place}: expected ${oneOf(what, known)}, got "${name}"${didYouMean(name, known)}`);
 }
 
-/** Runs synchronous or asynchronous work, and converts errors of the given class to UsageErrors, prefixed with `before`. */
+/**
+ * Runs synchronous or asynchronous work, and converts errors of the given class to UsageErrors, prefixed with
+ * `before`.
+ */
 export function asUsageError<T>(kind: new (...args: never[]) => Error, work: () => T, before = ""): T {
   const rethrow = (error: unknown): never => {
     throw error instanceof kind ? new UsageError(before + error.message) : error;

@@ -7,7 +7,10 @@ import { didYouMean, oneOf } from "../engine/text/suggest.ts";
 import { loadSubjectModule } from "../engine/registry/load-module.ts";
 import { asUsageError, UsageError } from "./usage-error.ts";
 
-/** Resolves `--model` to a built-in model, or to a file's `model` or default export. @throws UsageError if there is none */
+/**
+ * Resolves `--model` to a built-in model, or to a file's `model` or default export. @throws UsageError if
+ * there is none
+ */
 export async function modelNamed(name: string): Promise<Model> {
   if (isSubjectFile(name)) {
     const module = await asUsageError(SubjectFileError, () => loadSubjectModule(name), "--model ");
@@ -34,7 +37,10 @@ function isModel(value: unknown): value is Model {
   return "start" in value && typeof value.start === "function" && "prepare" in value && "names" in value;
 }
 
-/** Wraps a user's model so that its exceptions are attributed to its file, rather than to the history or to this tool. */
+/**
+ * Wraps a user's model so that its exceptions are attributed to its file, rather than to the history or to
+ * this tool.
+ */
 function guarded(file: string, model: Model): Model {
   const attempt = <T>(work: () => T): T => {
     try {

@@ -10,7 +10,10 @@ import { pathFrom } from "./user-subjects.ts";
 
 export type GivenReleases = readonly (readonly [name: string, path: string])[];
 
-/** Fills the given release paths into the scenarios. Throws a UsageError for an unusable release or an unused name. */
+/**
+ * Fills the given release paths into the scenarios. Throws a UsageError for an unusable release or an unused
+ * name.
+ */
 export function withGivenReleases(
   scenarios: readonly Scenario[],
   given: GivenReleases = [],
@@ -23,7 +26,10 @@ export function withGivenReleases(
   });
 }
 
-/** Returns the plan with its release paths updated from `--release`. Throws a UsageError if a path holds a different build. */
+/**
+ * Returns the plan with its release paths updated from `--release`. Throws a UsageError if a path holds a
+ * different build.
+ */
 export function withMovedReleases(plan: Plan, given: GivenReleases = [], cwd: string): Plan {
   const releases = asUsageError(ReleaseError, () =>
     movedReleases(plan.releases ?? {}, pathsFrom(given, cwd)),

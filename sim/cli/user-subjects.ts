@@ -21,8 +21,8 @@ import { UsageError } from "./usage-error.ts";
 import { unknownName } from "../engine/text/suggest.ts";
 
 /**
- * Lists the variants of a system file that are to be tested, as `file#variant`: the named variants, or all of them if none is
- * named.
+ * Lists the variants of a system file that are to be tested, as `file#variant`: the named variants, or all of
+ * them if none is named.
  * @throws UsageError for an unusable file or an unknown variant
  */
 export async function systemSubjects(
@@ -53,7 +53,10 @@ export async function systemSubjects(
   });
 }
 
-/** Combines `--variant` and `--policy`, which both name variants when `--system` is given. `--variant` requires `--system`. */
+/**
+ * Combines `--variant` and `--policy`, which both name variants when `--system` is given. `--variant`
+ * requires `--system`.
+ */
 export function namedVariants({
   system,
   variant = [],
@@ -76,8 +79,8 @@ interface OneSystem {
 }
 
 /**
- * For commands that operate on a single run: resolves `--system` and `--variant` to one `file#variant` name, and stores it in the
- * `policy` flag.
+ * For commands that operate on a single run: resolves `--system` and `--variant` to one `file#variant` name,
+ * and stores it in the `policy` flag.
  */
 export async function withSystem<Flags extends OneSystem>(flags: Flags, cwd: string): Promise<Flags> {
   const { system, variant, policy } = flags;
@@ -102,7 +105,10 @@ export interface NamedBy {
   readonly releases?: readonly (Releases | undefined)[];
 }
 
-/** Extends the built-in registry with the user's files and releases. Throws a UsageError if any cannot be loaded. */
+/**
+ * Extends the built-in registry with the user's files and releases. Throws a UsageError if any cannot be
+ * loaded.
+ */
 export async function registryFor(
   subjects: readonly string[],
   { file, what = "policy", invariants = [], releases = [] }: NamedBy = {},
@@ -136,7 +142,10 @@ export async function registryOfPlan(
   );
 }
 
-/** Checks, before anything is run, that the tested system can run with the software releases that the scenarios name. */
+/**
+ * Checks, before anything is run, that the tested system can run with the software releases that the
+ * scenarios name.
+ */
 function requireReleases(
   { systems, releases: loaded }: Registry,
   subject: string,
@@ -159,7 +168,10 @@ async function toUsageError<T>(work: () => Promise<T>, before = ""): Promise<T> 
   }
 }
 
-/** Normalizes a policy or system name as plans and commands spell it: a file path becomes relative to the current folder. */
+/**
+ * Normalizes a policy or system name as plans and commands spell it: a file path becomes relative to the
+ * current folder.
+ */
 export function subjectPath(subject: string, cwd: string): string {
   const name = subjectBaseName(subject);
   if (!isSubjectFile(name)) return subject;

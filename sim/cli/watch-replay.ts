@@ -9,17 +9,23 @@ import { type Replay, replay } from "../engine/trace/replay.ts";
 
 const MIB = 1024 * 1024;
 /**
- * The heap space to keep free, for the events until the next memory check and for the report. Node.js aborts without a useful
- * message when its heap is full.
+ * The heap space to keep free, for the events until the next memory check and for the report. Node.js aborts
+ * without a useful message when its heap is full.
  */
 const RESERVE = { share: 0.05, bytes: 16 * MIB };
 /** The part of the heap limit that belongs to V8's young generation. It is larger in worker threads. */
 const YOUNG_BYTES = (resourceLimits.maxYoungGenerationSizeMb ?? 48) * MIB;
 
-/** Memory use is extrapolated from at least this fraction of the run, because the very start is not representative. */
+/**
+ * Memory use is extrapolated from at least this fraction of the run, because the very start is not
+ * representative.
+ */
 const SHARE_MIN = 0.01;
 const STEPS_PER_CHECK = 1024;
-/** The function is captured at load time, because the simulator blocks it during a run to keep runs deterministic. */
+/**
+ * The function is captured at load time, because the simulator blocks it during a run to keep runs
+ * deterministic.
+ */
 const heapStatistics = getHeapStatistics;
 
 const REPORT_AFTER_MS = 10_000;
@@ -29,8 +35,8 @@ export interface ReplayWatch {
   /** Call this regularly with the virtual time. Returns true if there is no memory left for more events. */
   readonly isFull: (nowUs: number) => boolean;
   /**
-   * Call this on every step of the recorded run. It throws an AbortedError if memory runs out, which the kernel's polling of
-   * `isFull` would notice too late on a small heap.
+   * Call this on every step of the recorded run. It throws an AbortedError if memory runs out, which the
+   * kernel's polling of `isFull` would notice too late on a small heap.
    */
   readonly step: (step: KernelStep) => void;
   /** The reason why the run had to be stopped, or null if it was not. */

@@ -1,4 +1,7 @@
-/** The entry point of worker threads. Code that a campaign does not need is imported by the first task that uses it. */
+/**
+ * The entry point of worker threads. Code that a campaign does not need is imported by the first task that
+ * uses it.
+ */
 import { workerData } from "node:worker_threads";
 import type { BatchTask } from "../campaign/search/batch-task.ts";
 import { reasonOf } from "../engine/registry/expected-violations.ts";
@@ -39,8 +42,9 @@ const [, setup] = workerData as [unknown, WorkerSetup];
 const control = openControl(setup.control);
 
 /**
- * The registry, extended with the user's files of every job so far. It is loaded before the worker reports ready, because an idle
- * worker blocks and could not finish loading. A load error is thrown by the first task.
+ * The registry, extended with the user's files of every job so far. It is loaded before the worker reports
+ * ready, because an idle worker blocks and could not finish loading. A load error is thrown by the first
+ * task.
  */
 let registry = await loadRegistry(setup.systemsModule).catch((error: unknown) => ({ error }));
 
@@ -62,7 +66,8 @@ async function work(task: Task): Promise<unknown> {
       const { plan, slot } = task;
       const own = await withFilesOfPlan(registry, plan);
       return runKept(plan, own, {
-        // Reporting progress restarts the time limit, so it applies to each run and excludes loading the plan's files.
+        // Reporting progress restarts the time limit, so it applies to each run and excludes loading the
+        // plan's files.
         onRun: (doneCount) =>
           control.show(slot, { seed: plan.seed + doneCount, doneCount, violatingCount: 0 }),
         isAborted(nowUs) {
@@ -132,7 +137,10 @@ async function pageOf(
   });
 }
 
-/** Installs the determinism guards once for a whole task, rather than for each of its runs, which take only milliseconds. */
+/**
+ * Installs the determinism guards once for a whole task, rather than for each of its runs, which take only
+ * milliseconds.
+ */
 async function guarded<Result>(runs: () => Promise<Result>): Promise<Result> {
   const letGo = holdGuards();
   try {

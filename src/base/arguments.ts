@@ -1,4 +1,7 @@
-/** Validation of callers' arguments. It runs before an operation starts, so a bad argument sends nothing and changes nothing. */
+/**
+ * Validation of callers' arguments. It runs before an operation starts, so a bad argument sends nothing and
+ * changes nothing.
+ */
 import { InvalidArgumentError, messageOf } from "./errors.ts";
 import { describe } from "./names.ts";
 import type { Limits } from "./options.ts";
@@ -16,7 +19,8 @@ export function requireKey(key: unknown, limits: Limits, what = "key"): asserts 
     const problem = `the ${what} has ${bytes} bytes; at most ${limits.keyBytesMax} (limits.keyBytesMax)`;
     throw new InvalidArgumentError("invalid-key", problem);
   }
-  // A lone surrogate has no UTF-8 encoding, so two such keys could collide on the wire. ASCII keys skip the check.
+  // A lone surrogate has no UTF-8 encoding, so two such keys could collide on the wire. ASCII keys skip the
+  // check.
   if (bytes !== key.length && LONE_SURROGATE.test(key)) {
     throw new InvalidArgumentError(
       "invalid-key",
@@ -33,7 +37,10 @@ export function requireVersion(version: unknown): asserts version is string | nu
   );
 }
 
-/** A lone surrogate has no UTF-8 encoding, so other nodes and the write-ahead log would receive a different string. */
+/**
+ * A lone surrogate has no UTF-8 encoding, so other nodes and the write-ahead log would receive a different
+ * string.
+ */
 export const LONE_SURROGATE = /\p{Surrogate}/u;
 
 export function requireTtl(ttlMs: unknown, limits: Limits): asserts ttlMs is number {

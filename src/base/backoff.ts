@@ -6,13 +6,16 @@ export interface BackoffOptions {
   readonly firstMs: number;
   /** The maximum delay. Each delay doubles until it reaches this. */
   readonly maxMs: number;
-  /** Returns a uniform number in [0, 1). The jitter shortens each later delay by up to half, to spread out retries. */
+  /**
+   * Returns a uniform number in [0, 1). The jitter shortens each later delay by up to half, to spread out
+   * retries.
+   */
   readonly random: () => number;
 }
 
 /**
- * Repeats work with exponential backoff and jitter until it is cancelled (M. Brooker, "Exponential Backoff And Jitter", AWS
- * Architecture Blog, 2015).
+ * Repeats work with exponential backoff and jitter until it is cancelled (M. Brooker, "Exponential Backoff
+ * And Jitter", AWS Architecture Blog, 2015).
  */
 export class Backoff implements TimerHandle {
   private readonly options: BackoffOptions;

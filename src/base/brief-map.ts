@@ -1,7 +1,7 @@
 /**
- * A map for entries that live as long as one operation. V8 links each discarded hash table of a `Map` to its successor. Once one
- * table is in the old generation, all later tables and their entries survive minor garbage collections. Replacing the `Map` now
- * and then breaks that chain.
+ * A map for entries that live as long as one operation. V8 links each discarded hash table of a `Map` to its
+ * successor. Once one table is in the old generation, all later tables and their entries survive minor
+ * garbage collections. Replacing the `Map` now and then breaks that chain.
  */
 const DELETIONS_MIN = 256;
 

@@ -1,6 +1,7 @@
 /**
- * Cluster membership. Each epoch has one configuration, which never changes. A membership change takes two epochs: a joint one in
- * which old and new members decide together, and then one with only the new members. See `docs/decisions/0013-membership.md`.
+ * Cluster membership. Each epoch has one configuration, which never changes. A membership change takes two
+ * epochs: a joint one in which old and new members decide together, and then one with only the new members.
+ * See `docs/decisions/0013-membership.md`.
  */
 import { InvalidArgumentError } from "./errors.ts";
 import { describe, requireOptions } from "./names.ts";
@@ -22,7 +23,10 @@ export interface Configuration {
 
 /** A membership change. It may add and remove nodes at once, for example to replace a node. */
 export interface MemberChange {
-  /** Nodes to add, which the transport must already know. Listing a current member with a new zone moves it to that zone. */
+  /**
+   * Nodes to add, which the transport must already know. Listing a current member with a new zone moves it to
+   * that zone.
+   */
   readonly add?: readonly (string | Member)[] | undefined;
   /** Running members to remove. Each is notified when it may stop. */
   readonly drain?: readonly string[] | undefined;
@@ -40,17 +44,17 @@ export function jointOf({ epoch, members }: Configuration, next: readonly Member
 }
 
 /**
- * Returns the configuration that completes a change. It depends only on the joint configuration, so all nodes compute the same
- * one.
+ * Returns the configuration that completes a change. It depends only on the joint configuration, so all nodes
+ * compute the same one.
  */
 export function finalOf({ epoch, members }: Configuration): Configuration {
   return { epoch: epoch + 1, members, previous: null };
 }
 
 /**
- * A flush (deleting all keys) is a membership change that keeps the members, and takes this many epochs instead of two. The
- * number is odd, so no series of other changes looks like one flush. It is part of the wire and log formats: see
- * `docs/decisions/0032-flush.md`.
+ * A flush (deleting all keys) is a membership change that keeps the members, and takes this many epochs
+ * instead of two. The number is odd, so no series of other changes looks like one flush. It is part of the
+ * wire and log formats: see `docs/decisions/0032-flush.md`.
  */
 export const FLUSH_EPOCHS = 1001;
 
@@ -70,8 +74,8 @@ export function changesBetween(from: Configuration, to: Configuration): number {
 }
 
 /**
- * Whether `next` directly follows the given configuration and starts a membership change or a flush. Such a configuration lists
- * both the old and the new members.
+ * Whether `next` directly follows the given configuration and starts a membership change or a flush. Such a
+ * configuration lists both the old and the new members.
  */
 export function beginsAfter({ epoch, members }: Configuration, next: Configuration): boolean {
   if (next.previous === null || !haveSameMembers(next.previous, members)) return false;
@@ -165,13 +169,16 @@ export interface Owners {
   /** The distinct replicas. They are in order of preference unless a membership change is in progress. */
   readonly nodes: readonly string[];
   /**
-   * Groups of indexes into `nodes`, each of size N. There is one group, or two during a membership change: the old replicas and
-   * the new. A decision needs a quorum in every group.
+   * Groups of indexes into `nodes`, each of size N. There is one group, or two during a membership change:
+   * the old replicas and the new. A decision needs a quorum in every group.
    */
   readonly groups: readonly (readonly number[])[];
 }
 
-/** Returns a filter for the keys that a node keeps when it moves between configurations, or null if it keeps all. */
+/**
+ * Returns a filter for the keys that a node keeps when it moves between configurations, or null if it keeps
+ * all.
+ */
 export type KeptKeys = (
   self: string,
   from: Configuration,

@@ -47,9 +47,10 @@ export class CacheError extends Error {
 export class InvalidArgumentError extends CacheError {}
 
 /**
- * One replica's response. For a read, `said` holds the replica's stored version, which is null if it has no record. For a write,
- * it is "stored", "full", or "ahead" (the write's timestamp was rejected as ahead of the replica's clock). `said` is null if the
- * replica did not respond, has restarted since, or reported something else, such as a competing write.
+ * One replica's response. For a read, `said` holds the replica's stored version, which is null if it has no
+ * record. For a write, it is "stored", "full", or "ahead" (the write's timestamp was rejected as ahead of the
+ * replica's clock). `said` is null if the replica did not respond, has restarted since, or reported something
+ * else, such as a competing write.
  */
 export interface ReplicaAnswer {
   readonly node: string;
@@ -141,8 +142,8 @@ export class LoadError extends CacheError {
 export class LoadShedError extends LoadError {
   override readonly code: CacheErrorCode = "load-shed";
   /**
-   * Why the load was rejected. Callers only see `queue-full`. Events also report `no-callers`, for a background refresh or a load
-   * whose callers have left.
+   * Why the load was rejected. Callers only see `queue-full`. Events also report `no-callers`, for a
+   * background refresh or a load whose callers have left.
    */
   readonly reason: "queue-full" | "no-callers";
 

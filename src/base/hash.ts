@@ -1,7 +1,8 @@
 /**
  * Deterministic 32-bit hashes for placement and digests. They are not cryptographic.
  *
- * They use only integer arithmetic, so every Node.js version and machine computes the same bits, and all members agree.
+ * They use only integer arithmetic, so every Node.js version and machine computes the same bits, and all
+ * members agree.
  */
 
 const FNV_OFFSET = 0x811c9dc5;

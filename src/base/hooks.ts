@@ -4,10 +4,12 @@ import type { Witness } from "./witness.ts";
 /**
  * Points at which a simulation can intervene in the cache's own code. Outside a simulation they do nothing.
  *
- * - At a *detour* the code may take an unlikely but legal path, such as sending a message twice or skipping a repair round. That
- *   could also happen naturally, so no guarantee may depend on it. This follows FoundationDB's `BUGGIFY` (Zhou et al.,
- *   "FoundationDB: A Distributed Unbundled Transactional Key Value Store", SIGMOD 2021).
- * - A *probe* reports a rare event. If a probe fires in no run of a campaign, the campaign does not test that behaviour.
+ * - At a *detour* the code may take an unlikely but legal path, such as sending a message twice or skipping a
+ *   repair round. That could also happen naturally, so no guarantee may depend on it. This follows
+ *   FoundationDB's `BUGGIFY` (Zhou et al., "FoundationDB: A Distributed Unbundled Transactional Key Value
+ *   Store", SIGMOD 2021).
+ * - A *probe* reports a rare event. If a probe fires in no run of a campaign, the campaign does not test that
+ *   behaviour.
  * - At a *crash point* the machine may lose power between two related steps.
  */
 export interface Hooks {
@@ -17,30 +19,40 @@ export interface Hooks {
   /** Does not return if the machine crashes here. */
   crashpoint(point: Crashpoint): void;
   /**
-   * Registers a leak check. A component calls this once, when it is created, for items that it should hold only while work is in
-   * progress. The count must return to 0 some time after the last operation.
+   * Registers a leak check. A component calls this once, when it is created, for items that it should hold
+   * only while work is in progress. The count must return to 0 some time after the last operation.
    * @param what the name of the items, in the plural
    */
   readonly holds?: ((what: string, count: () => number) => void) | undefined;
-  /** Registers a function that frees the node's process-wide resources if it is never stopped, as when a simulated machine crashes. */
+  /**
+   * Registers a function that frees the node's process-wide resources if it is never stopped, as when a
+   * simulated machine crashes.
+   */
   readonly whenCutOff?: ((free: () => void) => void) | undefined;
-  /** Reports the records that the node has just read or written, and the bytes it has hashed. Virtual time does not show that cost. */
+  /**
+   * Reports the records that the node has just read or written, and the bytes it has hashed. Virtual time
+   * does not show that cost.
+   */
   readonly onWork?: ((records: number, hashedBytes: number) => void) | undefined;
   /**
-   * Reports an event that weakens a guarantee, so that checkers excuse only what has really happened. `near-limit` has an empty
-   * key, and means that the store may reject values from now on.
+   * Reports an event that weakens a guarantee, so that checkers excuse only what has really happened.
+   * `near-limit` has an empty key, and means that the store may reject values from now on.
    */
   readonly onKey?:
     | ((event: "evicted" | "near-limit" | "loaded-without-fill", key: string, before?: StoreContents) => void)
     | undefined;
   /**
-   * Reports that this node knows a log entry to be committed, for the invariant `commits-agree`. `entry` is JSON data that must be equal
-   * on all nodes. `group` names the log, if there are several. Undefined outside a simulation, so call it with `?.`.
+   * Reports that this node knows a log entry to be committed, for the invariant `commits-agree`. `entry` is
+   * JSON data that must be equal on all nodes. `group` names the log, if there are several. Undefined outside
+   * a simulation, so call it with `?.`.
    */
   readonly committed?:
     | ((commit: { readonly group?: string; readonly index: number; readonly entry: unknown }) => void)
     | undefined;
-  /** Reports that this node has become the leader of a term, for the invariant `one-leader-per-term`. Undefined outside a simulation. */
+  /**
+   * Reports that this node has become the leader of a term, for the invariant `one-leader-per-term`.
+   * Undefined outside a simulation.
+   */
   readonly elected?: ((election: { readonly group?: string; readonly term: number }) => void) | undefined;
   readonly witness?: Witness | undefined;
   /** Overrides for the default sizes in `SIZES`. */

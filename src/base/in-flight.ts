@@ -3,15 +3,19 @@ import type { Hooks } from "./hooks.ts";
 import { StartTimes } from "./start-times.ts";
 
 /**
- * How long an old record may stay in flight, as a share of the grace period. It must not arrive after the tombstone that replaced
- * it is dropped, which takes half the grace period (see `tombstone-collection.ts`). The remaining eighth is for message delay.
+ * How long an old record may stay in flight, as a share of the grace period. It must not arrive after the
+ * tombstone that replaced it is dropped, which takes half the grace period (see `tombstone-collection.ts`).
+ * The remaining eighth is for message delay.
  */
 export const IN_FLIGHT = {
   /** The time from the start of an operation to its last request. */
   operation: 1 / 4,
   /** The time from the end of a read to the last write that repairs an outdated replica. */
   lateAnswers: 1 / 8,
-  /** The time from the start of a write to the last delivery of its hint, the copy kept for an unreachable replica. */
+  /**
+   * The time from the start of a write to the last delivery of its hint, the copy kept for an unreachable
+   * replica.
+   */
   hint: 3 / 8,
 } as const;
 
@@ -29,8 +33,8 @@ export interface InFlight {
 }
 
 /**
- * Work that lasts longer than this counts as a leak. The longest normal work is a long poll of `followChanges`, which gets a
- * response after one second or times out after three.
+ * Work that lasts longer than this counts as a leak. The longest normal work is a long poll of
+ * `followChanges`, which gets a response after one second or times out after three.
  */
 const LONG_MS = 4000;
 
@@ -41,8 +45,8 @@ export function createInFlight(clock: Pick<Clock, "now">, hooks: Pick<Hooks, "ho
   hooks.holds?.("questions and loads under way for long", () =>
     begun.countBefore(clock.now().monoMs - LONG_MS),
   );
-  // A start time in the future comes from the wrong clock. Tombstone collection would not wait for such work, and would drop
-  // tombstones too early.
+  // A start time in the future comes from the wrong clock. Tombstone collection would not wait for such work,
+  // and would drop tombstones too early.
   hooks.holds?.("work that begins in the future", () => (isAhead ? 1 : 0));
   return {
     include: (oldest) => void kinds.push(oldest),

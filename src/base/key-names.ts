@@ -15,13 +15,14 @@ export function prefixOf(name: string, generation: string): string {
 }
 
 /**
- * The key that stores the last entry of a policy's log: see `src/policies/multi-paxos/entries.ts`. It is a lock key with an empty
- * name, which no real lock has. All releases omit lock keys from listings, snapshots and notifications.
+ * The key that stores the last entry of a policy's log: see `src/policies/multi-paxos/entries.ts`. It is a
+ * lock key with an empty name, which no real lock has. All releases omit lock keys from listings, snapshots
+ * and notifications.
  */
 export const LOG_KEY = lockKeyOf("");
 /**
- * The values of a log entry's `operation` field. `repeated` marks an entry that a new leader sends again. Even a full store
- * accepts such an entry, since it could otherwise never be committed.
+ * The values of a log entry's `operation` field. `repeated` marks an entry that a new leader sends again.
+ * Even a full store accepts such an entry, since it could otherwise never be committed.
  */
 export const ENTRY = { new: 1, repeated: 2 } as const;
 
@@ -30,14 +31,17 @@ export function isFlushable(full: string): boolean {
   return !full.startsWith(RESERVED);
 }
 
-/** Returns the internal key whose version is the namespace's generation. Clearing the namespace writes this key. */
+/**
+ * Returns the internal key whose version is the namespace's generation. Clearing the namespace writes this
+ * key.
+ */
 export function generationKeyOf(name: string): string {
   return RESERVED + name + GENERATION;
 }
 
 /**
- * Returns the internal key whose version is the tag's generation. It cannot collide with a namespace's key, because no namespace
- * has an empty name.
+ * Returns the internal key whose version is the tag's generation. It cannot collide with a namespace's key,
+ * because no namespace has an empty name.
  */
 export function tagKeyOf(tag: string): string {
   return RESERVED + GENERATION + tag;
@@ -64,7 +68,10 @@ export function namedKeyOf(full: string): NamedKey | null {
   return { key: full.slice(end + 1), namespace, generation };
 }
 
-/** A key as errors name it: `"a"`, `"a" in the namespace "users"`, `the lock "a"`, `the tag "a"` or `the namespace "users"`. */
+/**
+ * A key as errors name it: `"a"`, `"a" in the namespace "users"`, `the lock "a"`, `the tag "a"` or
+ * `the namespace "users"`.
+ */
 export function keyText(full: string): string {
   if (isLockKey(full)) return `the lock "${full.slice(lockKeyOf("").length)}"`;
   const named = namedKeyOf(full);
@@ -78,7 +85,10 @@ export function keyText(full: string): string {
   return namespace === undefined ? `"${key}"` : `"${key}" in the namespace "${namespace}"`;
 }
 
-/** Strips the generation from a stored key, so that the result is the same in all generations of its namespace. */
+/**
+ * Strips the generation from a stored key, so that the result is the same in all generations of its
+ * namespace.
+ */
 export function lastingKeyOf(full: string): string {
   const { namespace, key } = namedKeyOf(full) ?? {};
   return namespace === undefined || key === undefined ? full : prefixOf(namespace, "") + key;

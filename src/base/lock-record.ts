@@ -9,7 +9,9 @@ export interface LockRecord {
 /** The maximum length of three safe integers as a JSON array. */
 const TEXT_LENGTH = 52;
 
-/** Pads the text to a fixed length, because a full replica would reject a renewal that needs one more digit. */
+/**
+ * Pads the text to a fixed length, because a full replica would reject a renewal that needs one more digit.
+ */
 export function writeLock(lock: LockRecord): string {
   return JSON.stringify([lock.token, lock.ttlMs, lock.renewals]).padEnd(TEXT_LENGTH);
 }

@@ -5,8 +5,9 @@ import type { CacheRecord } from "./record.ts";
 import type { Version } from "./version.ts";
 
 /**
- * The messages between nodes. Every request carries its sender's incarnation and a number that is unique within it. The reply
- * repeats both, so that a node never mistakes a reply to its earlier incarnation for its own.
+ * The messages between nodes. Every request carries its sender's incarnation and a number that is unique
+ * within it. The reply repeats both, so that a node never mistakes a reply to its earlier incarnation for its
+ * own.
  */
 
 /** The latest known incarnation of one node. */
@@ -41,13 +42,15 @@ export interface ReadRequest extends Request {
 export interface ReadReply extends Reply {
   readonly type: "read-reply";
   /**
-   * The record's version. If there is no record, it is the highest version that the replica has garbage collected, or null. A
-   * request made for a write gets the higher of the two.
+   * The record's version. If there is no record, it is the highest version that the replica has garbage
+   * collected, or null. A request made for a write gets the higher of the two.
    */
   readonly version: Version | null;
   /** The record, if it was requested. `abd` also sends it when the replica is too full for a larger one. */
   readonly record: CacheRecord | null;
-  /** True if the replica is too full to add the key or, when the record was requested, to store a larger one. */
+  /**
+   * True if the replica is too full to add the key or, when the record was requested, to store a larger one.
+   */
   readonly isFull: boolean;
 }
 
@@ -88,8 +91,8 @@ export interface HeldVersion {
 }
 
 /**
- * Requests the shared records in the key range (after, upTo] that are newer than those in `held`. An empty range requests only
- * the replica's status: see `RollCall`.
+ * Requests the shared records in the key range (after, upTo] that are newer than those in `held`. An empty
+ * range requests only the replica's status: see `RollCall`.
  */
 export interface PullRequest extends Request {
   readonly type: "pull";
@@ -106,18 +109,21 @@ export interface PullReply extends Reply {
   /** The last key that this page covers, or null if it covers the whole requested range. */
   readonly coveredTo: string | null;
   /**
-   * The peers from which this replica still has to copy records after its own restart. Until it may vote on some key, the list
-   * has all nodes, including itself.
+   * The peers from which this replica still has to copy records after its own restart. Until it may vote on
+   * some key, the list has all nodes, including itself.
    */
   readonly missing: readonly string[];
   /** The replica's votes on the next configuration. */
   readonly votes: Votes;
   /**
-   * The highest version counter that the replica has garbage collected or promised in Paxos. Present only if it has collected a
-   * record.
+   * The highest version counter that the replica has garbage collected or promised in Paxos. Present only if
+   * it has collected a record.
    */
   readonly forgotten?: number | undefined;
-  /** The highest counter that the replica has promised in Paxos. Present only if it has made a promise and `forgotten` is absent. */
+  /**
+   * The highest counter that the replica has promised in Paxos. Present only if it has made a promise and
+   * `forgotten` is absent.
+   */
   readonly promised?: number | undefined;
 }
 
@@ -148,13 +154,19 @@ export interface TakeOverRequest extends Request {
   readonly epoch: number;
 }
 
-/** The replica's current configuration. It acknowledges an `inform` or a `take-over`, or rejects a request from an older epoch. */
+/**
+ * The replica's current configuration. It acknowledges an `inform` or a `take-over`, or rejects a request
+ * from an older epoch.
+ */
 export interface ConfigurationReply extends Reply {
   readonly type: "configuration";
   readonly configuration: Configuration;
 }
 
-/** Asks a replica to send an invalidation when this version is replaced, because the sender caches it locally as a near copy. */
+/**
+ * Asks a replica to send an invalidation when this version is replaced, because the sender caches it locally
+ * as a near copy.
+ */
 export interface WatchRequest extends Request {
   readonly type: "watch";
   readonly key: string;
@@ -173,7 +185,9 @@ export interface WatchReply extends Reply, Channelled {
   readonly type: "watch-reply";
   /** False if the replica holds a newer version, or cannot take another watch. */
   readonly isWatched: boolean;
-  /** For how long the version may be served, in milliseconds from now; null when the replica does not hold it. */
+  /**
+   * For how long the version may be served, in milliseconds from now; null when the replica does not hold it.
+   */
   readonly remainingMs: number | null;
 }
 
@@ -226,7 +240,10 @@ export interface FetchRequest extends Request {
 /** A JSON value, as used for the body of a policy's message. */
 export type Json = string | number | boolean | null | readonly Json[] | { readonly [name: string]: Json };
 
-/** Asks a replica to confirm that it holds these tombstones or expired records, or newer ones, so that they can be collected. */
+/**
+ * Asks a replica to confirm that it holds these tombstones or expired records, or newer ones, so that they
+ * can be collected.
+ */
 export interface SettleRequest extends Request {
   readonly type: "settle";
   /** The records, with their values removed. */
@@ -240,15 +257,18 @@ export interface SettleReply extends Reply {
 }
 
 /**
- * A one-way notice that every replica has stored these versions or newer ones. The receiver may drop its records of exactly these
- * versions.
+ * A one-way notice that every replica has stored these versions or newer ones. The receiver may drop its
+ * records of exactly these versions.
  */
 export interface ForgetMessage extends Request {
   readonly type: "forget";
   readonly held: readonly HeldVersion[];
 }
 
-/** A message of a policy's own protocol. The decoder checks only its form and size, so the policy must validate `kind` and `body`. */
+/**
+ * A message of a policy's own protocol. The decoder checks only its form and size, so the policy must
+ * validate `kind` and `body`.
+ */
 export interface PolicyRequest extends Request {
   readonly type: "policy";
   readonly kind: string;

@@ -1,8 +1,8 @@
 import { InvalidArgumentError } from "./errors.ts";
 
 /**
- * Rejects options that are not an object or have an unknown name, which would otherwise be silently ignored. Undefined is
- * allowed.
+ * Rejects options that are not an object or have an unknown name, which would otherwise be silently ignored.
+ * Undefined is allowed.
  * @param place the option group, such as "limits"; empty for top-level options
  */
 export function requireOptions(place: string, given: unknown, known: readonly string[]): void {
@@ -19,7 +19,10 @@ export function requireOptions(place: string, given: unknown, known: readonly st
   }
 }
 
-/** Returns `; did you mean "x"?`, or an empty string if no name is close, since a wrong guess is worse than none. */
+/**
+ * Returns `; did you mean "x"?`, or an empty string if no name is close, since a wrong guess is worse than
+ * none.
+ */
 export function didYouMean(text: unknown, names: readonly string[]): string {
   if (typeof text !== "string" || text.length > TEXT_LENGTH_MAX) return "";
   const [nearest] = names
@@ -31,7 +34,9 @@ export function didYouMean(text: unknown, names: readonly string[]): string {
 
 const TEXT_LENGTH_MAX = 64;
 
-/** Returns the edit distance, counting insertions, deletions, substitutions and swaps of adjacent characters. */
+/**
+ * Returns the edit distance, counting insertions, deletions, substitutions and swaps of adjacent characters.
+ */
 function editsBetween(a: string, b: string): number {
   const rows = [Array.from({ length: b.length + 1 }, (_, place) => place)];
   const at = (row: number, place: number): number => rows[row]?.[place] ?? Infinity;

@@ -1,25 +1,41 @@
-/** The option groups that all layers need, and their defaults. The full set is in `src/node/cache-options.ts`. */
+/**
+ * The option groups that all layers need, and their defaults. The full set is in `src/node/cache-options.ts`.
+ */
 
 /** The limits of a cache node. Sizes count the UTF-8 bytes of a key and of a value's text. */
 export interface Limits {
   /** The maximum number of records. With eviction, only records with a value count. */
   readonly recordsMax: number;
-  /** The maximum total size of keys and values, in bytes. The last accepted value may exceed it. Unlimited by default. */
+  /**
+   * The maximum total size of keys and values, in bytes. The last accepted value may exceed it. Unlimited by
+   * default.
+   */
   readonly bytesMax: number;
-  /** With eviction, the maximum number of records without a value, which deletions and evictions leave behind. */
+  /**
+   * With eviction, the maximum number of records without a value, which deletions and evictions leave behind.
+   */
   readonly stubsMax: number;
   readonly keyBytesMax: number;
   readonly valueBytesMax: number;
   readonly ttlMsMax: number;
-  /** How many of the newest entries the audit log keeps. With 0, operations produce no events unless there is a subscriber. */
+  /**
+   * How many of the newest entries the audit log keeps. With 0, operations produce no events unless there is
+   * a subscriber.
+   */
   readonly journalEntriesMax: number;
-  /** The write-ahead log is rewritten when it exceeds twice its size after the last rewrite by this many bytes. */
+  /**
+   * The write-ahead log is rewritten when it exceeds twice its size after the last rewrite by this many
+   * bytes.
+   */
   readonly logSlackBytes: number;
   /** The maximum number of hints: records kept for replicas that did not acknowledge them. */
   readonly hintsMax: number;
   /** The maximum number of loaders that run at once. Unlimited by default. */
   readonly loadsMax: number;
-  /** The maximum number of loads that wait because of `loadsMax`. Further ones fail with a `LoadShedError`. Default: 0. */
+  /**
+   * The maximum number of loads that wait because of `loadsMax`. Further ones fail with a `LoadShedError`.
+   * Default: 0.
+   */
   readonly queuedLoadsMax: number;
 }
 
@@ -40,7 +56,9 @@ export interface Timing {
   readonly healthMs: number;
   readonly statisticsMs: number;
   readonly repairMs: number;
-  /** How far the timestamp of a write may be ahead of this node's wall clock, in addition to `clockSkewMs`. */
+  /**
+   * How far the timestamp of a write may be ahead of this node's wall clock, in addition to `clockSkewMs`.
+   */
   readonly stampAheadMs: number;
 }
 

@@ -1,17 +1,23 @@
 /**
- * Encodes a touch (a TTL extension) of a loaded value as an ordinary revision, for releases that do not know nested touches. The
- * details are packed into the node name, so that those releases also sort the touch after its load and before newer loads. The
- * exception is a load by a later incarnation of the same node, which they sort first. The name consists of:
+ * Encodes a touch (a TTL extension) of a loaded value as an ordinary revision, for releases that do not know
+ * nested touches. The details are packed into the node name, so that those releases also sort the touch after
+ * its load and before newer loads. The exception is a load by a later incarnation of the same node, which
+ * they sort first. The name consists of:
  *
  *     loader's node, 0, loader's incarnation, touch number, toucher's node, 0, length of the loader's node
  */
 import type { Revision } from "./version.ts";
 
 const END = "\0";
-/** Numbers are padded to this many hexadecimal digits, enough for 2^53, so that they sort correctly as text. */
+/**
+ * Numbers are padded to this many hexadecimal digits, enough for 2^53, so that they sort correctly as text.
+ */
 const DIGITS = 14;
 
-/** Encodes a revision without its nested `touch` field, for earlier releases. Distinct revisions stay distinct. */
+/**
+ * Encodes a revision without its nested `touch` field, for earlier releases. Distinct revisions stay
+ * distinct.
+ */
 export function plainRevision(revision: Revision): Revision {
   const { number, node, incarnation, touch } = revision;
   if (touch === undefined) return revision;

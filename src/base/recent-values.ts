@@ -1,4 +1,7 @@
-/** A cache of long values, limited by their total length. It evicts the least recently set entries, but always keeps the newest. */
+/**
+ * A cache of long values, limited by their total length. It evicts the least recently set entries, but always
+ * keeps the newest.
+ */
 export class RecentValues<Entry extends { readonly value: string }> {
   private readonly entries = new Map<string, Entry>();
   private charactersLeft: number;

@@ -1,12 +1,12 @@
 /**
  * Tracks which changes a record contains, so that a retried change is not applied twice.
  *
- * A proposer that retries may find that others have changed the key meanwhile, building either on its change or on the state
- * before it. So a record lists the last change of each node. That is enough, because a node makes one change of a key at a time.
- * A record that only one node has changed needs no list.
+ * A proposer that retries may find that others have changed the key meanwhile, building either on its change
+ * or on the state before it. So a record lists the last change of each node. That is enough, because a node
+ * makes one change of a key at a time. A record that only one node has changed needs no list.
  *
- * A touch keeps the value of an earlier write, and names that write in its revision. A load that began before the touch can then
- * tell that no new value was written.
+ * A touch keeps the value of an earlier write, and names that write in its revision. A load that began before
+ * the touch can then tell that no new value was written.
  */
 import type { CacheRecord } from "./record.ts";
 import { compareVersions, type Version } from "./version.ts";
@@ -14,22 +14,22 @@ import { compareVersions, type Version } from "./version.ts";
 type Changed = Pick<CacheRecord, "version" | "changes">;
 
 /**
- * A record lists the changes of at most this many nodes. If more nodes change a key, one of them may not learn whether its change
- * was applied. So simulations must not lower this limit.
+ * A record lists the changes of at most this many nodes. If more nodes change a key, one of them may not
+ * learn whether its change was applied. So simulations must not lower this limit.
  */
 export const CHANGES_MAX = 8;
 
 /**
- * Returns the version of the change that produced the record's content. The record's own version may be newer, if Paxos accepted
- * the same content again under a later ballot.
+ * Returns the version of the change that produced the record's content. The record's own version may be
+ * newer, if Paxos accepted the same content again under a later ballot.
  */
 export function lastChange({ version, changes }: Changed): Version {
   return changes?.[0] ?? version;
 }
 
 /**
- * Returns the node that made the last change. A version's `revision` field identifies that node only in records without
- * `changes`. In other records, it identifies the write whose value was kept.
+ * Returns the node that made the last change. A version's `revision` field identifies that node only in
+ * records without `changes`. In other records, it identifies the write whose value was kept.
  */
 export function authorOf(record: Changed): Pick<Version, "node" | "incarnation"> {
   const change = lastChange(record);
@@ -43,8 +43,8 @@ export function sameChanges({ version, changes }: Changed): readonly Version[] {
 }
 
 /**
- * Returns the `changes` entry for a touch, which changes only the TTL. The entry is the touch's ballot, and its `revision` field
- * identifies the write whose value is kept.
+ * Returns the `changes` entry for a touch, which changes only the TTL. The entry is the touch's ballot, and
+ * its `revision` field identifies the write whose value is kept.
  */
 export function touchOf(before: Changed, ballot: Version): Version {
   const { counter: number, node, incarnation } = writeIn(lastChange(before));
@@ -57,7 +57,10 @@ export function ballotOf(record: Changed): Version {
   return { counter, node, incarnation };
 }
 
-/** Returns the write that produced a change's value. That is the change itself, unless it is a touch, which only changes the TTL. */
+/**
+ * Returns the write that produced a change's value. That is the change itself, unless it is a touch, which
+ * only changes the TTL.
+ */
 export function writeIn(change: Version): Version {
   const { revision } = change;
   if (revision === undefined) return change;
@@ -73,8 +76,9 @@ export function changesWith(change: Version, before: Changed | null): readonly V
 }
 
 /**
- * A node may try one change several times. Returns the attempt that took effect in the record, or null if none did. Returns
- * `unknown` if so many other nodes have changed the key since that the record no longer shows this.
+ * A node may try one change several times. Returns the attempt that took effect in the record, or null if
+ * none did. Returns `unknown` if so many other nodes have changed the key since that the record no longer
+ * shows this.
  */
 export function attemptIn<Attempt extends { readonly version: Version }>(
   record: Changed | null,

@@ -1,8 +1,8 @@
 import { compareVersions, type Version } from "./version.ts";
 
 /**
- * A replica's newest write of one key. It is immutable, and holds the value as encoded text, so no object is shared with the
- * caller.
+ * A replica's newest write of one key. It is immutable, and holds the value as encoded text, so no object is
+ * shared with the caller.
  */
 export interface CacheRecord {
   readonly key: string;
@@ -10,15 +10,18 @@ export interface CacheRecord {
   /** JSON text, or null for a tombstone: the key was deleted. */
   readonly value: string | null;
   /**
-   * When the value expires, in milliseconds; for a tombstone, the time of the delete. This is wall time or the holder's monotonic
-   * time: see `TtlClock`. Copying a record never extends it.
+   * When the value expires, in milliseconds; for a tombstone, the time of the delete. This is wall time or
+   * the holder's monotonic time: see `TtlClock`. Copying a record never extends it.
    */
   readonly expireAtMs: number;
-  /** The number of the operation that wrote the record. The version, or its revision, names the node and incarnation that ran it. */
+  /**
+   * The number of the operation that wrote the record. The version, or its revision, names the node and
+   * incarnation that ran it.
+   */
   readonly operation: number;
   /**
-   * The last change of each node that the record contains, newest first. Absent if the version is the only one. Used by policies
-   * that agree on changes rather than values (see `record-changes.ts`).
+   * The last change of each node that the record contains, newest first. Absent if the version is the only
+   * one. Used by policies that agree on changes rather than values (see `record-changes.ts`).
    */
   readonly changes?: readonly Version[] | undefined;
 }
@@ -29,8 +32,8 @@ export function isLive(record: CacheRecord, nowMs: number): boolean {
 }
 
 /**
- * Whether the record expired or was deleted more than a grace period ago. Nodes treat such a record as absent, or replicas would
- * keep passing it back to those that have dropped it.
+ * Whether the record expired or was deleted more than a grace period ago. Nodes treat such a record as
+ * absent, or replicas would keep passing it back to those that have dropped it.
  */
 export function isForgotten(record: CacheRecord, nowMs: number, graceMs: number): boolean {
   return record.expireAtMs + graceMs <= nowMs;

@@ -37,7 +37,9 @@ export type Swap<T = unknown> =
       readonly value: T | undefined;
     };
 
-/** The result of a look-up. `miss` means that there is no value. `unavailable` means that this is not known. */
+/**
+ * The result of a look-up. `miss` means that there is no value. `unavailable` means that this is not known.
+ */
 export type Lookup<T = unknown> =
   | Hit<T>
   | { readonly status: "miss" }

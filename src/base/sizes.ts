@@ -1,4 +1,7 @@
-/** Batch sizes and memory limits. No guarantee depends on them, so a simulation may shrink them to hit the limits with few records. */
+/**
+ * Batch sizes and memory limits. No guarantee depends on them, so a simulation may shrink them to hit the
+ * limits with few records.
+ */
 export const SIZES = {
   versionsPerPull: 256,
   charactersPerPage: 65_536,
@@ -33,13 +36,19 @@ export const SIZES = {
   watcherSilenceMs: 300_000,
   /** A non-member that has been gone for this long is forgotten. */
   strangerMs: 60_000,
-  /** The limit on incoming connections that are not yet admitted. Further ones wait in the operating system's queue. */
+  /**
+   * The limit on incoming connections that are not yet admitted. Further ones wait in the operating system's
+   * queue.
+   */
   callersNotLetIn: 256,
   failedLoads: 10_000,
   bytesPerKeyPage: 262_144,
   locksSeen: 1024,
   journalBytesPerRead: 262_144,
-  /** The size of one step of a log compaction. Each event loop turn encodes one part, and a client's write takes about ten turns. */
+  /**
+   * The size of one step of a log compaction. Each event loop turn encodes one part, and a client's write
+   * takes about ten turns.
+   */
   journalBytesPerPart: 65_536,
   snapshotBytesPerPart: 65_536,
   /** A store counts as short of capacity when less than this percentage is free. */

@@ -1,6 +1,6 @@
 /**
- * The start times of unfinished work. It stores only numbers, because a `Set` of objects with many deletions leaves old hash
- * tables behind, which keep the objects alive for seconds.
+ * The start times of unfinished work. It stores only numbers, because a `Set` of objects with many deletions
+ * leaves old hash tables behind, which keep the objects alive for seconds.
  */
 export class StartTimes {
   /** The start time in each slot, or Infinity if the slot is free. */

@@ -9,7 +9,10 @@ import type { Atom } from "@phyxius/atom";
 
 export type NodeStatus = "healthy" | "degraded" | "unhealthy";
 
-/** What a node knows of one peer. Times are in milliseconds, and `lastSeenMs` and `lastErrorMs` are wall times. */
+/**
+ * What a node knows of one peer. Times are in milliseconds, and `lastSeenMs` and `lastErrorMs` are wall
+ * times.
+ */
 export interface NodeInfo {
   readonly id: string;
   readonly status: NodeStatus;
@@ -52,7 +55,10 @@ export interface MembershipState {
   readonly votes: Votes;
 }
 
-/** The whole state of a cache node, as one immutable value in an atom. Snapshots are free, and never show a partial change. */
+/**
+ * The whole state of a cache node, as one immutable value in an atom. Snapshots are free, and never show a
+ * partial change.
+ */
 export interface CacheState {
   readonly records: Map<string, CacheRecord>;
   /** The highest version counter of any record that was garbage collected, or 0. */
@@ -69,7 +75,10 @@ export interface CacheState {
   readonly stats: Statistics;
 }
 
-/** Returns a mutable copy. The fields are listed because a spread is several times slower, and every operation makes copies. */
+/**
+ * Returns a mutable copy. The fields are listed because a spread is several times slower, and every operation
+ * makes copies.
+ */
 export function copyOf(state: CacheState): { -readonly [Field in keyof CacheState]: CacheState[Field] } {
   return {
     records: state.records,
@@ -84,12 +93,17 @@ export function copyOf(state: CacheState): { -readonly [Field in keyof CacheStat
   };
 }
 
-/** The state with some parts replaced. A spread would give it another hidden class, and slow down all code that reads states. */
+/**
+ * The state with some parts replaced. A spread would give it another hidden class, and slow down all code
+ * that reads states.
+ */
 export function withParts(state: CacheState, parts: Partial<CacheState>): CacheState {
   return Object.assign(copyOf(state), parts);
 }
 
-/** The records as they are now. A policy may have put another kind of map into the state, which this converts. */
+/**
+ * The records as they are now. A policy may have put another kind of map into the state, which this converts.
+ */
 export function recordsOf(state: Atom<CacheState>): RecordMap {
   const current = state.deref();
   const records = RecordMap.from(current.records);

@@ -1,4 +1,7 @@
-/** Runs work on all of a node's records in steps of a few milliseconds, so that clients and peers are served in between. */
+/**
+ * Runs work on all of a node's records in steps of a few milliseconds, so that clients and peers are served
+ * in between.
+ */
 import { type Clock, inBackground, type TimerHandle } from "@phyxius/clock";
 import { after } from "./timers.ts";
 
@@ -9,8 +12,8 @@ export class Steps {
   readonly recordsMax: number;
   private readonly clock: Clock;
   /**
-   * The tasks that are waiting to run their next step. Only one step runs between two pauses, so that several tasks together do
-   * not block the event loop for longer.
+   * The tasks that are waiting to run their next step. Only one step runs between two pauses, so that several
+   * tasks together do not block the event loop for longer.
    */
   private readonly waiting: (() => boolean)[] = [];
   private timer: TimerHandle | null = null;

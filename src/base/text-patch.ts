@@ -1,7 +1,8 @@
 /**
  * Diffs two long strings, so that a small change to a long value can be sent and logged as a patch.
  *
- * Strings are compared slice by slice and searched with `indexOf`, which V8 does natively. A character loop is ten times slower.
+ * Strings are compared slice by slice and searched with `indexOf`, which V8 does natively. A character loop
+ * is ten times slower.
  */
 import { LOG_KEY } from "./key-names.ts";
 
@@ -13,8 +14,8 @@ const LONG_ENTRY = 8 * LONG_VALUE;
 export type Patch = readonly (string | readonly [from: number, length: number])[];
 
 /**
- * After a difference, the texts count as matching again once this many characters agree. V8 finds patterns of this length in
- * linear time.
+ * After a difference, the texts count as matching again once this many characters agree. V8 finds patterns of
+ * this length in linear time.
  */
 const ANCHOR = 250;
 /** The approximate length of a range as JSON. */
@@ -28,8 +29,8 @@ export function isLong(value: string | null): value is string {
 }
 
 /**
- * Whether a value is long enough to send as a patch. Entries of the replicated log (`LOG_KEY`) have a higher threshold, because
- * an entry resembles the previous one only if both contain a long value.
+ * Whether a value is long enough to send as a patch. Entries of the replicated log (`LOG_KEY`) have a higher
+ * threshold, because an entry resembles the previous one only if both contain a long value.
  */
 export function isWorthPatching(key: string, value: string | null): value is string {
   return isLong(value) && (key !== LOG_KEY || value.length >= LONG_ENTRY);
@@ -69,7 +70,9 @@ export function patchBetween(base: string, text: string): Patch | null {
   return characters <= charactersMax && JSON.stringify(patch).length <= charactersMax ? patch : null;
 }
 
-/** Applies the patches in order, with few intermediate copies. Returns null if a patch does not fit its base. */
+/**
+ * Applies the patches in order, with few intermediate copies. Returns null if a patch does not fit its base.
+ */
 export function patched(base: string, patches: readonly Patch[]): string | null {
   let pieces = [base];
   for (const patch of patches) {
@@ -104,7 +107,10 @@ function copyRange(
   return false;
 }
 
-/** Finds the next stretch of `text`, from `at` on, that also occurs in the base near `from`. The search window widens as it goes. */
+/**
+ * Finds the next stretch of `text`, from `at` on, that also occurs in the base near `from`. The search window
+ * widens as it goes.
+ */
 function nextMatch(
   base: string,
   from: number,
@@ -112,8 +118,8 @@ function nextMatch(
   at: number,
   end: number,
 ): { readonly from: number; readonly at: number } | null {
-  // Search the base for pieces of the new text, at growing offsets. The first piece starts before the mismatch, so that in
-  // repetitive text it can correct an earlier match with the wrong repetition.
+  // Search the base for pieces of the new text, at growing offsets. The first piece starts before the
+  // mismatch, so that in repetitive text it can correct an earlier match with the wrong repetition.
   for (
     let skip = -Math.min(at, ANCHOR / 2);
     at + skip + ANCHOR <= end;
@@ -143,7 +149,10 @@ function commonBefore(one: string, i: number, other: string, j: number, max: num
   );
 }
 
-/** Returns the length of the matching run. The compared blocks double while they match, and then halve to find the mismatch. */
+/**
+ * Returns the length of the matching run. The compared blocks double while they match, and then halve to find
+ * the mismatch.
+ */
 function commonLength(max: number, matches: (done: number, block: number) => boolean): number {
   let done = 0;
   let block = BLOCK_MIN;

@@ -1,26 +1,29 @@
 /**
  * Orders the writes to one key, and identifies each uniquely.
  *
- * The same counter can be issued twice: by two coordinators that read the same state, or by one before and after it lost its
- * memory. So a version also includes the node and its incarnation.
+ * The same counter can be issued twice: by two coordinators that read the same state, or by one before and
+ * after it lost its memory. So a version also includes the node and its incarnation.
  */
 export interface Version {
-  /** One more than the highest counter that the coordinator knew of. It is 0 only in policies that do not order writes. */
+  /**
+   * One more than the highest counter that the coordinator knew of. It is 0 only in policies that do not
+   * order writes.
+   */
   readonly counter: number;
   /** The coordinator of the write. */
   readonly node: string;
   /** The incarnation of the coordinator. It grows with each restart, and may be derived from the time. */
   readonly incarnation: number;
   /**
-   * Present if the record was made by a load or a touch (a TTL change), not by a set or delete. The other fields then name the
-   * write that it follows.
+   * Present if the record was made by a load or a touch (a TTL change), not by a set or delete. The other
+   * fields then name the write that it follows.
    */
   readonly revision?: Revision | undefined;
 }
 
 /**
- * Identifies a load, or a touch (a TTL change), that follows a write. It sorts after that write and before every later write, so
- * a delayed load or touch overwrites nothing.
+ * Identifies a load, or a touch (a TTL change), that follows a write. It sorts after that write and before
+ * every later write, so a delayed load or touch overwrites nothing.
  */
 export interface Revision {
   /** At least 1, and higher than every other revision of the same write that its author knew of. */
@@ -28,7 +31,10 @@ export interface Revision {
   /** The revision's author. With `incarnation`, this makes the revision unique. */
   readonly node: string;
   readonly incarnation: number;
-  /** Present if the loaded value's TTL was changed afterwards. That touch sorts after this load, and before every later load. */
+  /**
+   * Present if the loaded value's TTL was changed afterwards. That touch sorts after this load, and before
+   * every later load.
+   */
   readonly touch?: Revision | undefined;
 }
 
@@ -50,8 +56,9 @@ function compareRevisions(a: Revision, b: Revision): number {
 }
 
 /**
- * Whether a new counter exceeds an earlier one, for assertions. A peer or a wrong clock can push a counter beyond the safe
- * integers, where adding 1 changes nothing. That must not stop a node, so such a counter always passes.
+ * Whether a new counter exceeds an earlier one, for assertions. A peer or a wrong clock can push a counter
+ * beyond the safe integers, where adding 1 changes nothing. That must not stop a node, so such a counter
+ * always passes.
  */
 export function rises(counter: number, earlier: number): boolean {
   return counter > earlier || !Number.isSafeInteger(counter);
@@ -63,7 +70,9 @@ export function compareMaybeVersions(a: Version | null, b: Version | null): numb
   return b === null ? 1 : compareVersions(a, b);
 }
 
-/** Formats a version as `counter.node@incarnation`, followed by `+number.node@incarnation` for each revision. */
+/**
+ * Formats a version as `counter.node@incarnation`, followed by `+number.node@incarnation` for each revision.
+ */
 export function formatVersion({ counter, node, incarnation, revision }: Version): string {
   const write = `${digitsOf(counter)}.${node}@${incarnation}`;
   return revision === undefined ? write : write + formatRevision(revision);
@@ -72,8 +81,8 @@ export function formatVersion({ counter, node, incarnation, revision }: Version)
 const THREE_DIGITS = Array.from({ length: 1000 }, (_, number) => String(number).padStart(3, "0"));
 
 /**
- * Formats a counter three digits at a time. Counters that come from a clock have more than 31 bits, and V8 prints such numbers
- * slowly, as floating point.
+ * Formats a counter three digits at a time. Counters that come from a clock have more than 31 bits, and V8
+ * prints such numbers slowly, as floating point.
  */
 function digitsOf(counter: number): string {
   if (counter <= 0x7fff_ffff || !Number.isSafeInteger(counter)) return String(counter);

@@ -1,4 +1,6 @@
-/** A member's Paxos state as a voter on the next configuration: see `src/replication/membership/agreement.ts`. */
+/**
+ * A member's Paxos state as a voter on the next configuration: see `src/replication/membership/agreement.ts`.
+ */
 import type { Configuration } from "./configuration.ts";
 import type { Version } from "./version.ts";
 

@@ -19,13 +19,13 @@ export function admit(
   const link = known?.link ?? null;
   if (refusal !== null || known === undefined || link === null) decide(refusal);
   else if (link.life === caller.life) {
-    // A peer only connects when it has no connection to this node. So the existing one is dead, unless both nodes connected to
-    // each other at the same time.
+    // A peer only connects when it has no connection to this node. So the existing one is dead, unless both
+    // nodes connected to each other at the same time.
     const isDead = link.madeAt < begun;
     decide(isDead || caller.name < self.name ? null : { code: "linked", why: "has a link to this node" });
   } else {
-    // A different incarnation of the peer is connecting while the existing connection is still open. Either the old machine
-    // crashed, or two nodes share a name. Probe the existing connection to find out which.
+    // A different incarnation of the peer is connecting while the existing connection is still open. Either
+    // the old machine crashed, or two nodes share a name. Probe the existing connection to find out which.
     const where = nameOfEndpoint(known.endpoint);
     link.probe((isAlive) => {
       const why = `knows another node of the name "${caller.name}", at ${where}: give each a name of its own`;

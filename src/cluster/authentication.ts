@@ -9,8 +9,9 @@ export function secretsOf(secret: Secret): readonly [string] | readonly [string,
 }
 
 /**
- * Proves knowledge of the secret without revealing it: an HMAC-SHA-256 (RFC 2104) of the role and the handshake transcript. Both
- * sides put a fresh nonce in the transcript, so a captured proof cannot be replayed or reflected back.
+ * Proves knowledge of the secret without revealing it: an HMAC-SHA-256 (RFC 2104) of the role and the
+ * handshake transcript. Both sides put a fresh nonce in the transcript, so a captured proof cannot be
+ * replayed or reflected back.
  */
 export function prove(secret: string, role: "caller" | "called", transcript: readonly string[]): string {
   return createHmac("sha256", secret)

@@ -1,18 +1,18 @@
 /**
  * Decides which node founds a cluster, so that two are never founded. See `docs/decisions/0026-founding.md`.
  *
- * A node takes part in founding only if no node that it knows of might already belong to a cluster: every address that it was
- * given or has learned must lead to a node that is also seeking, or to no node at all. Among the nodes that see each other, the
- * one with the lowest name offers to found a cluster with all of them. Each node that sees the same set accepts, and accepts no
- * other offer until this one is withdrawn or its proposer is gone. Once all have accepted, the proposer founds the cluster and
- * notifies the others.
+ * A node takes part in founding only if no node that it knows of might already belong to a cluster: every
+ * address that it was given or has learned must lead to a node that is also seeking, or to no node at all.
+ * Among the nodes that see each other, the one with the lowest name offers to found a cluster with all of
+ * them. Each node that sees the same set accepts, and accepts no other offer until this one is withdrawn or
+ * its proposer is gone. Once all have accepted, the proposer founds the cluster and notifies the others.
  */
 import { includes } from "../base/configuration.ts";
 import type { Acceptance, NodeIncarnation, Notice, Offer } from "./notice.ts";
 
 /**
- * How long the set of founders must stay the same before a node offers to found a cluster. Any running node that knows this one
- * connects within `RETRY_MS_MAX`.
+ * How long the set of founders must stay the same before a node offers to found a cluster. Any running node
+ * that knows this one connects within `RETRY_MS_MAX`.
  */
 export const SETTLE_MS = 500;
 /** An offer that has not been accepted within this time is withdrawn. */
@@ -20,25 +20,31 @@ const OFFER_MS = 1000;
 
 /** What a node that is looking for a cluster knows about other nodes. */
 export interface FoundingView {
-  /** Each connected peer with its latest notice (its announced state), which is null until the peer has sent one. */
+  /**
+   * Each connected peer with its latest notice (its announced state), which is null until the peer has sent
+   * one.
+   */
   readonly linked: ReadonlyMap<string, { readonly life: number; readonly notice: Notice | null }>;
-  /** The reasons why founding must wait, such as addresses where a node may be running, or nodes not known to be gone. */
+  /**
+   * The reasons why founding must wait, such as addresses where a node may be running, or nodes not known to
+   * be gone.
+   */
   readonly open: readonly string[];
   readonly isOver: (incarnation: NodeIncarnation) => boolean;
 }
 
 export class Founding {
   /**
-   * This node's own offer to found a cluster, or null. The node announces it to its peers, together with the offer that it has
-   * accepted.
+   * This node's own offer to found a cluster, or null. The node announces it to its peers, together with the
+   * offer that it has accepted.
    */
   offer: Offer | null = null;
   accepted: Acceptance | null = null;
   private readonly self: NodeIncarnation;
   private readonly expected: number;
   /**
-   * The founding members named in the last offer to form a cluster that this node accepted. The list is kept even if the
-   * proposing node has stopped.
+   * The founding members named in the last offer to form a cluster that this node accepted. The list is kept
+   * even if the proposing node has stopped.
    */
   private acceptedFounders: readonly NodeIncarnation[] = [];
   private offers = 0;
@@ -91,10 +97,10 @@ export class Founding {
   }
 
   /**
-   * Returns the founders of the cluster that a running node announces. A proposer that crashes before announcing recovers the
-   * cluster from its disk, but not the list of founders. The other founders would then consider themselves members with lost
-   * disks, and wait for each other forever. To prevent that, they recognize the first configuration of the offer that they
-   * accepted.
+   * Returns the founders of the cluster that a running node announces. A proposer that crashes before
+   * announcing recovers the cluster from its disk, but not the list of founders. The other founders would
+   * then consider themselves members with lost disks, and wait for each other forever. To prevent that, they
+   * recognize the first configuration of the offer that they accepted.
    */
   foundersOf({
     configuration,
@@ -108,7 +114,10 @@ export class Founding {
     return isSame ? accepted : [];
   }
 
-  /** Returns all seeking nodes including this one, sorted by name, or null while some node may belong to an existing cluster. */
+  /**
+   * Returns all seeking nodes including this one, sorted by name, or null while some node may belong to an
+   * existing cluster.
+   */
   private founders({ linked, open }: FoundingView): readonly NodeIncarnation[] | null {
     if (open.length > 0) return null;
     const found: NodeIncarnation[] = [this.self];
@@ -131,8 +140,8 @@ export class Founding {
   }
 
   /**
-   * Cancels this node's acceptance once the offer is withdrawn or its proposer has stopped. If the proposer is merely silent, the
-   * acceptance stays, because it may have founded the cluster.
+   * Cancels this node's acceptance once the offer is withdrawn or its proposer has stopped. If the proposer
+   * is merely silent, the acceptance stays, because it may have founded the cluster.
    */
   private release({ linked, isOver }: FoundingView): void {
     const { accepted } = this;

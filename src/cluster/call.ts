@@ -9,14 +9,23 @@ import { type Connection, type Endpoint, SocketError, type Sockets } from "./soc
 const RETRY_MS = 50;
 /** The longest redial delay. A restarted node relies on every node that knows it calling within this time. */
 export const RETRY_MS_MAX = 300;
-/** The redial delay after a rejection, which is longer because the peer is unlikely to decide differently soon. */
+/**
+ * The redial delay after a rejection, which is longer because the peer is unlikely to decide differently
+ * soon.
+ */
 const TURNED_AWAY_MS = 1000;
 /** The connect timeout, after which the address counts as silent. */
 const CONNECT_MS = 2000;
-/** An address that was only learned from peers, and where no node was ever found, is given up after this many calls. */
+/**
+ * An address that was only learned from peers, and where no node was ever found, is given up after this many
+ * calls.
+ */
 const LEARNED_ADDRESS_CALLS_MAX = 20;
 
-/** The result of the latest completed attempt to connect to an address, or "open" before the first one completes. */
+/**
+ * The result of the latest completed attempt to connect to an address, or "open" before the first one
+ * completes.
+ */
 export type CallOutcome =
   | { readonly status: "open" }
   | { readonly status: "node"; readonly node: string }
@@ -98,8 +107,9 @@ export class Call {
   private isNobodyThere(error: unknown): boolean {
     if (!(error instanceof SocketError)) return false;
     if (error.code === "refused") return true;
-    // `localhost` may resolve to ::1 on a machine without IPv6. Treat the resulting error as a refused connection, unless a node
-    // was seen at this address before, in which case the error means that local ports ran out.
+    // `localhost` may resolve to ::1 on a machine without IPv6. Treat the resulting error as a refused
+    // connection, unless a node was seen at this address before, in which case the error means that local
+    // ports ran out.
     return error.code === "address-not-available" && this.endpoint.host === "::1" && this.owner === null;
   }
 

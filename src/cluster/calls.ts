@@ -1,6 +1,7 @@
 /**
- * Manages the addresses that a node dials: the configured ones, whose DNS names are resolved periodically, and those learned from
- * peers. Each address is dialed until the node there is linked, and again whenever that link is lost.
+ * Manages the addresses that a node dials: the configured ones, whose DNS names are resolved periodically,
+ * and those learned from peers. Each address is dialed until the node there is linked, and again whenever
+ * that link is lost.
  */
 import { inBackground } from "@phyxius/clock";
 import { messageOf } from "../base/errors.ts";
@@ -15,7 +16,10 @@ const LOOKUP_MS = { missing: 1000, complete: 10_000 };
 export interface CallStatus {
   readonly address: string;
   readonly outcome: CallOutcome;
-  /** The entry of the `members` option that led to this address, or null if the address was learned from a peer. */
+  /**
+   * The entry of the `members` option that led to this address, or null if the address was learned from a
+   * peer.
+   */
   readonly given: string | null;
   /** True if a configured DNS name once resolved to this address, but no longer does. */
   readonly isWithdrawn: boolean;
@@ -75,15 +79,18 @@ export class Calls {
     this.call(endpoint, null);
   }
 
-  /** Records a node's current address. Its former addresses are no longer dialed unless they are configured, because pods move. */
+  /**
+   * Records a node's current address. Its former addresses are no longer dialed unless they are configured,
+   * because pods move.
+   */
   noteMet(node: string, endpoint: Endpoint): void {
     const met = nameOfEndpoint(endpoint);
     for (const [address, known] of this.calls)
       if (known.owner === node && known.given === null && address !== met) this.drop(address, known);
     const there = this.calls.get(met);
     if (there !== undefined && there.owner !== null && there.owner !== node) {
-      // Another node now has this address. Reset the owner, or the address would not be dialed while the old owner is connected
-      // at its new address.
+      // Another node now has this address. Reset the owner, or the address would not be dialed while the old
+      // owner is connected at its new address.
       there.owner = null;
       void there.begin();
     }
@@ -134,7 +141,8 @@ export class Calls {
         if (known.given !== from || addresses.has(address)) continue;
         known.given = null;
         known.isWithdrawn = true;
-        // The DNS name no longer resolves to this address. Stop dialing it, unless it belongs to a known node.
+        // The DNS name no longer resolves to this address. Stop dialing it, unless it belongs to a known
+        // node.
         if (known.owner === null) this.drop(address, known);
       }
       for (const endpoint of found) this.call(endpoint, from);

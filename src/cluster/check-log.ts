@@ -1,4 +1,7 @@
-/** A node that finds a write-ahead log at startup checks it with its peers, before it changes the log or sends anything from it. */
+/**
+ * A node that finds a write-ahead log at startup checks it with its peers, before it changes the log or sends
+ * anything from it.
+ */
 import type { Configuration } from "../base/configuration.ts";
 import type { IncarnationState } from "../storage/wal/log-format.ts";
 import { logReportsFor } from "./cluster-identity.ts";
@@ -18,8 +21,8 @@ interface CheckedLog {
 }
 
 /**
- * Creates a function to poll until it returns the cluster to run in. That function throws a `ProblemError` if the log belongs to
- * another cluster, and the signal's reason if the start is aborted.
+ * Creates a function to poll until it returns the cluster to run in. That function throws a `ProblemError` if
+ * the log belongs to another cluster, and the signal's reason if the start is aborted.
  */
 export function createLogCheck(options: SeekingOptions, found: CheckedLog): () => Discovery | null {
   const { clock, self, terms, zone, neighbours, isBestEffort, onProblem } = options;
@@ -32,7 +35,10 @@ export function createLogCheck(options: SeekingOptions, found: CheckedLog): () =
   const log = { self, clusterId, configuration, position, replication: terms.replication, isBestEffort };
   const throwIfRejected = createRejectionCheck(clock, neighbours.mesh);
   const startedMs = clock.now().monoMs;
-  /** When the node first knew enough to finish checking its log. From then on, it waits briefly for the remaining peers. */
+  /**
+   * When the node first knew enough to finish checking its log. From then on, it waits briefly for the
+   * remaining peers.
+   */
   let decidedMs: number | null = null;
 
   function announce(): void {
@@ -59,7 +65,8 @@ export function createLogCheck(options: SeekingOptions, found: CheckedLog): () =
       decidedMs = null;
       const reasons = [verdict.reason, ...refusals.slice(0, 1).map(({ why }) => why)];
       const message = `this node cannot be asked yet: ${reasons.join("; ")}`;
-      // Report the problem at once if a surviving member has already abandoned this cluster, because further waiting cannot help.
+      // Report the problem at once if a surviving member has already abandoned this cluster, because further
+      // waiting cannot help.
       const isAbandoned = abandonmentOf(clusterId, recoveriesAmong(null, linked)) !== null;
       if (isAbandoned || monoMs - startedMs >= PATIENCE_MS.first)
         onProblem({ code: "waiting", address: null, message });

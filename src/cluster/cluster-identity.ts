@@ -1,6 +1,7 @@
 /**
- * Keeps the cluster's identity, and what this node knows of its own and its peers' write-ahead logs. `log-verdict.ts` uses both to
- * recognize a foreign or outdated log. See `docs/decisions/0081-cluster-identity.md`.
+ * Keeps the cluster's identity, and what this node knows of its own and its peers' write-ahead logs.
+ * `log-verdict.ts` uses both to recognize a foreign or outdated log. See
+ * `docs/decisions/0081-cluster-identity.md`.
  */
 import { type Configuration, includes, nodesOf } from "../base/configuration.ts";
 import type { CacheNode } from "../node/cache-node.ts";
@@ -13,7 +14,10 @@ import type { MemberContext } from "./member-context.ts";
 /** While records are being written, the log position advances at this interval. */
 const ADVANCE_MS = 400;
 
-/** Generates a new cluster's id. It includes the founder's start time, because a caller may pass a seeded `random`. */
+/**
+ * Generates a new cluster's id. It includes the founder's start time, because a caller may pass a seeded
+ * `random`.
+ */
 export function drawClusterId(self: NodeIncarnation, random: () => number): string {
   return `${self.life.toString(36)}-${Math.floor(random() * Number.MAX_SAFE_INTEGER).toString(36)}`;
 }
@@ -35,8 +39,8 @@ export function logReportsFor(
 }
 
 /**
- * Updates the members' log positions from the state that they announce. Drops members that were rolled back to a release without
- * cluster ids.
+ * Updates the members' log positions from the state that they announce. Drops members that were rolled back
+ * to a release without cluster ids.
  */
 function updatedPeers(
   known: ClusterStamp["peers"],
@@ -52,7 +56,10 @@ function updatedPeers(
 }
 
 export interface IdentityKeeper {
-  /** The cluster id and log positions to store in the write-ahead log, or undefined while the cluster has no id. */
+  /**
+   * The cluster id and log positions to store in the write-ahead log, or undefined while the cluster has no
+   * id.
+   */
   readonly stamp: () => ClusterStamp | undefined;
   /** Call this in each maintenance step, and send the result to the peers. */
   step(node: CacheNode, log: RecordLog | null): Pick<Notice, "logPosition" | "logReports">;
@@ -78,7 +85,8 @@ export function createIdentityKeeper(options: MemberContext, found?: ClusterStam
     const isDue = atMs - saved.atMs >= ADVANCE_MS && (hasWritten || String(peers) !== String(stamp?.peers));
     if (restarts === saved.restarts && !isDue) return;
     saved = { restarts, recordWrites, atMs };
-    // Saving a peer's log position must not advance this node's own position, or idle nodes would keep each other writing.
+    // Saving a peer's log position must not advance this node's own position, or idle nodes would keep each
+    // other writing.
     const sequence = (stamp?.sequence ?? 0) + (hasWritten ? 1 : 0);
     stamp = { id, sequence, peers };
     log?.keepLife((end) => {
@@ -104,9 +112,9 @@ export function createIdentityKeeper(options: MemberContext, found?: ClusterStam
 }
 
 /**
- * Returns the id of a cluster that an earlier release founded, or null while it has none. The first member generates an id when
- * every member reports, in the same epoch, that it supports ids and has none. An epoch has only one first member, so no cluster
- * gets two ids.
+ * Returns the id of a cluster that an earlier release founded, or null while it has none. The first member
+ * generates an id when every member reports, in the same epoch, that it supports ids and has none. An epoch
+ * has only one first member, so no cluster gets two ids.
  */
 function identityAfterUpgrade(
   { self, random, neighbours }: MemberContext,

@@ -24,46 +24,70 @@ export interface ClusterOptions extends Omit<CacheSetup, "members" | (typeof DEC
   /** The port, or `address:port`, on which this node listens for peers. Port 0 picks any free port. */
   readonly listen: number | string;
   /**
-   * Where to find the other nodes: one or more addresses, or a DNS name that resolves to several and is looked up periodically.
-   * The list may include this node. If omitted, the node founds a cluster by itself.
+   * Where to find the other nodes: one or more addresses, or a DNS name that resolves to several and is
+   * looked up periodically. The list may include this node. If omitted, the node founds a cluster by itself.
    */
   readonly members?: string | readonly string[] | undefined;
-  /** The shared secret that nodes must know to join the cluster. Without a secret, a node listens only on loopback. */
+  /**
+   * The shared secret that nodes must know to join the cluster. Without a secret, a node listens only on
+   * loopback.
+   */
   readonly secret?: string | undefined;
   /** The old secret, while `secret` is being rotated. The node connects to peers that know either one. */
   readonly previousSecret?: string | undefined;
   /**
-   * Enables mutual TLS between nodes. If this is a function, it is called for each new connection, and can return a different
-   * object to renew the certificate.
+   * Enables mutual TLS between nodes. If this is a function, it is called for each new connection, and can
+   * return a different object to renew the certificate.
    */
   readonly tls?: TlsIdentity | (() => TlsIdentity) | undefined;
   /**
-   * How many nodes must be present to found the cluster. Defaults to the number of entries in `members`, up to three. The default
-   * is three if `members` is a single address or name, and one if it is omitted.
+   * How many nodes must be present to found the cluster. Defaults to the number of entries in `members`, up
+   * to three. The default is three if `members` is a single address or name, and one if it is omitted.
    */
   readonly expect?: number | undefined;
-  /** This node's unique name, which must stay the same across restarts. Defaults to the host name and the port. */
+  /**
+   * This node's unique name, which must stay the same across restarts. Defaults to the host name and the
+   * port.
+   */
   readonly name?: string | undefined;
-  /** The node's failure domain, such as a rack or a data center. The replicas of a key are spread across zones. */
+  /**
+   * The node's failure domain, such as a rack or a data center. The replicas of a key are spread across
+   * zones.
+   */
   readonly zone?: string | undefined;
   /** The cluster's name, which separates clusters that share a secret. Defaults to `cache`. */
   readonly cluster?: string | undefined;
-  /** The `host` or `host:port` at which peers reach this node, if it differs from the source address of its connections. */
+  /**
+   * The `host` or `host:port` at which peers reach this node, if it differs from the source address of its
+   * connections.
+   */
   readonly advertise?: string | undefined;
   /**
-   * A SOCKS5 proxy, as `host:port`, through which this node connects to its peers and resolves their names. Set each node's
-   * `advertise` to an address that the proxy can reach.
+   * A SOCKS5 proxy, as `host:port`, through which this node connects to its peers and resolves their names.
+   * Set each node's `advertise` to an address that the proxy can reach.
    */
   readonly proxy?: string | undefined;
-  /** A folder for this node's write-ahead log, not shared with other nodes. If omitted, all data is kept only in memory. */
+  /**
+   * A folder for this node's write-ahead log, not shared with other nodes. If omitted, all data is kept only
+   * in memory.
+   */
   readonly folder?: string | undefined;
-  /** A member that has been unreachable for this long is removed, if there are more members than replicas. Defaults to 5 minutes. */
+  /**
+   * A member that has been unreachable for this long is removed, if there are more members than replicas.
+   * Defaults to 5 minutes.
+   */
   readonly removeAfterMs?: number | undefined;
-  /** Receives the problems that keep this node from working with its peers. By default, they are emitted as process warnings. */
+  /**
+   * Receives the problems that keep this node from working with its peers. By default, they are emitted as
+   * process warnings.
+   */
   readonly onProblem?: ((problem: Problem) => void) | undefined;
   /** Receives the address on which this node listens for peers, before it has joined them. */
   readonly onListening?: ((endpoint: Endpoint) => void) | undefined;
-  /** Aborts the start: the node leaves any cluster it has joined, and `joinCluster` rejects with the reason. Ignored later. */
+  /**
+   * Aborts the start: the node leaves any cluster it has joined, and `joinCluster` rejects with the reason.
+   * Ignored later.
+   */
   readonly signal?: AbortSignal | undefined;
   /** The network implementation. Defaults to the operating system's sockets. */
   readonly sockets?: Sockets | undefined;
@@ -92,12 +116,18 @@ const OWN = Object.keys({
 } satisfies Record<OwnOption, true>);
 
 const REMOVE_AFTER_MS = 300_000;
-/** How many connections to the peer port may be open before their callers have proved that they know the secret. */
+/**
+ * How many connections to the peer port may be open before their callers have proved that they know the
+ * secret.
+ */
 export const PENDING_PEERS_MAX = 64;
 const COUNT_MAX = 1000;
 const TIME_MS_MAX = 2_147_483_647;
 
-/** A peer's wall clock is reported as wrong if it differs by more than the configured `clockSkewMs` plus this margin. */
+/**
+ * A peer's wall clock is reported as wrong if it differs by more than the configured `clockSkewMs` plus this
+ * margin.
+ */
 const CLOCKS_APART_MS = 1000;
 
 /**
@@ -151,7 +181,8 @@ export function readClusterOptions(options: ClusterOptions, ownDisk: Disk | null
   if (!policy.hasFixedOwners) {
     throw invalid("policy", policy.name, "a policy that supports membership changes, such as paxos");
   }
-  // Validate the cache options before connecting. Otherwise peers could found a cluster with a node that cannot run.
+  // Validate the cache options before connecting. Otherwise peers could found a cluster with a node that
+  // cannot run.
   const peers = Array.from({ length: replication - 1 }, (_peer, index) => String(index));
   const { parameters } = resolveOptions({ ...completed, replication, transport: { ...transport, peers } });
   const givenPolicy = nameOfPolicy(policy.name, cache.policyOptions, policy.parameters);
@@ -199,7 +230,8 @@ function peerSocketsOf(
     given ??
     createNodeSockets({
       tls,
-      // Nodes connect by IP address even after a DNS lookup, so certificates may be issued for the configured names instead.
+      // Nodes connect by IP address even after a DNS lookup, so certificates may be issued for the configured
+      // names instead.
       peerNames: members.map(({ host }) => host),
       proxy: proxy === undefined ? undefined : readEndpoint("proxy", proxy, {}),
       onHandshakeFailure: (message) => report({ code: "no-greeting", address: null, message }),
@@ -209,8 +241,8 @@ function peerSocketsOf(
     connect: (endpoint) => sockets.connect(endpoint),
     listen(endpoint, accept) {
       const listening = sockets.listen(endpoint, accept, () => PENDING_PEERS_MAX);
-      // Ignore a rejection here, because the caller handles it. The caller gets the original promise instead of a chained one, so
-      // that it resumes before the first connection arrives.
+      // Ignore a rejection here, because the caller handles it. The caller gets the original promise instead
+      // of a chained one, so that it resumes before the first connection arrives.
       if (onListening !== undefined)
         listening.then((listener) => onListening(listener.endpoint)).catch(() => {});
       return listening;
@@ -242,7 +274,10 @@ function readExpected(expect: unknown, members: unknown, { length }: readonly En
   return length === 1 ? DEFAULT_REPLICATION : Math.min(DEFAULT_REPLICATION, length);
 }
 
-/** Without a secret, only loopback addresses are allowed, because anyone who reached the node could read and change all data. */
+/**
+ * Without a secret, only loopback addresses are allowed, because anyone who reached the node could read and
+ * change all data.
+ */
 function requireSecret(secret: string | undefined, listen: Endpoint, members: readonly Endpoint[]): void {
   if (secret !== undefined) return;
   const way = "to use other addresses, set the option secret to the same value on all nodes";

@@ -1,9 +1,15 @@
 import type { Transport } from "../wire/transport/transport.ts";
 
-/** The cache's transport over the links of a cluster. Frames that arrive before a receiver is registered are dropped. */
+/**
+ * The cache's transport over the links of a cluster. Frames that arrive before a receiver is registered are
+ * dropped.
+ */
 export interface ClusterTransport extends Transport {
   readonly receive: (from: string, frame: Uint8Array) => void;
-  /** Records whether the peer's incarnation has ended. If so, a connection reset is reported now and after each send to it. */
+  /**
+   * Records whether the peer's incarnation has ended. If so, a connection reset is reported now and after
+   * each send to it.
+   */
   readonly noteGone: (peer: string, isGone: boolean) => void;
   readonly know: (peers: readonly string[]) => void;
 }
@@ -23,8 +29,8 @@ export function createClusterTransport(
   const peersCallbacks: ((peers: readonly string[]) => void)[] = [];
   const gone = new Set<string>();
   /**
-   * The current peers, or null until `know` is first called. That first call always notifies the node, because its write-ahead
-   * log may list peers that have since left.
+   * The current peers, or null until `know` is first called. That first call always notifies the node,
+   * because its write-ahead log may list peers that have since left.
    */
   let peers: readonly string[] | null = null;
 

@@ -1,4 +1,7 @@
-/** Checks that this node's options are compatible with those of its peers, and tells the operator what to change if not. */
+/**
+ * Checks that this node's options are compatible with those of its peers, and tells the operator what to
+ * change if not.
+ */
 import type { Clock } from "@phyxius/clock";
 import type { PolicyParameters } from "../base/policy-parameters.ts";
 import type { Mesh } from "./mesh.ts";
@@ -11,7 +14,8 @@ import { ProblemError } from "./problems.ts";
 const TURNED_AWAY_MS = 3000;
 
 /**
- * Describes how `other` differs from `own`, as a phrase to follow the other node's name. Returns null if they match.
+ * Describes how `other` differs from `own`, as a phrase to follow the other node's name. Returns null if they
+ * match.
  * @param usual the policy's default parameters
  */
 export function differenceOf(own: Terms, other: Terms, usual: PolicyParameters): string | null {
@@ -22,8 +26,8 @@ export function differenceOf(own: Terms, other: Terms, usual: PolicyParameters):
 }
 
 /**
- * Returns the running peers whose options differ from this node's, each with the difference. The eviction mode is ignored, so
- * that a cluster with write-ahead logs can change it in a rolling restart.
+ * Returns the running peers whose options differ from this node's, each with the difference. The eviction
+ * mode is ignored, so that a cluster with write-ahead logs can change it in a rolling restart.
  */
 export function incompatiblePeers(
   linked: ReadonlyMap<string, Neighbour>,
@@ -44,14 +48,17 @@ export function otherOptions(name: string, difference: string): ProblemError {
   return new ProblemError({ code: "other-options", address: null, message });
 }
 
-/** Creates a check to call periodically. It throws a `ProblemError` once this node has been rejected for a while, and has no links. */
+/**
+ * Creates a check to call periodically. It throws a `ProblemError` once this node has been rejected for a
+ * while, and has no links.
+ */
 export function createRejectionCheck(clock: Clock, mesh: Mesh): () => void {
   let turnedAwaySinceMs: number | null = null;
   return () => {
     const { monoMs } = clock.now();
     const calls = mesh.calls();
-    // Ignore rejections by a node with a different cluster id, because that node may be the misconfigured one. `judgeLog` decides
-    // that case.
+    // Ignore rejections by a node with a different cluster id, because that node may be the misconfigured
+    // one. `judgeLog` decides that case.
     const refusal = calls.find(
       ({ outcome }) => outcome.status === "turned-away" && outcome.rival === undefined,
     )?.outcome;

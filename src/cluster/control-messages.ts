@@ -1,4 +1,7 @@
-/** A control message between nodes. These are rare, so they use JSON, which is larger than a binary format but easier to extend. */
+/**
+ * A control message between nodes. These are rare, so they use JSON, which is larger than a binary format but
+ * easier to extend.
+ */
 import { checksumOf } from "../wire/checksum.ts";
 import type { FrameStream } from "./frame-stream.ts";
 import { FRAME } from "./frames.ts";

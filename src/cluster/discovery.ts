@@ -18,13 +18,19 @@ import type { Steps } from "./steps.ts";
 import { createRejectionCheck, differenceOf, otherOptions } from "./compatibility.ts";
 import type { MemberContext } from "./member-context.ts";
 
-/** How long a waiting node stays quiet before it first reports that it is waiting, and how often it repeats the report. */
+/**
+ * How long a waiting node stays quiet before it first reports that it is waiting, and how often it repeats
+ * the report.
+ */
 export const PATIENCE_MS = { first: 4000, again: 30_000 };
 
 export interface SeekingOptions extends MemberContext {
   /** The number of nodes needed to found a cluster. */
   readonly expected: number;
-  /** Whether nodes have write-ahead logs, in which case a node that is down may return with its cluster's state. */
+  /**
+   * Whether nodes have write-ahead logs, in which case a node that is down may return with its cluster's
+   * state.
+   */
   readonly hasJournal: boolean;
   readonly recovery: RecoveryState;
   readonly signal?: AbortSignal | undefined;
@@ -34,9 +40,14 @@ export interface SeekingOptions extends MemberContext {
 export interface Discovery {
   readonly configuration: Configuration;
   readonly founders: readonly NodeIncarnation[];
-  /** Whether this node is the founding member that creates the cluster and notifies the other founding members. */
+  /**
+   * Whether this node is the founding member that creates the cluster and notifies the other founding
+   * members.
+   */
   readonly isFirst: boolean;
-  /** The cluster's id. Null if an earlier release founded the cluster, and it has not been given an id yet. */
+  /**
+   * The cluster's id. Null if an earlier release founded the cluster, and it has not been given an id yet.
+   */
   readonly clusterId: string | null;
   /** Why the node must discard its write-ahead log. */
   readonly defect?: LogDefect;
@@ -79,7 +90,10 @@ export function whyNotAlone({ address, outcome, isWithdrawn }: CallStatus, mesh:
   }
 }
 
-/** Returns the reason why a `phyxius-cache recover` run keeps this node from founding or joining a cluster, or null. */
+/**
+ * Returns the reason why a `phyxius-cache recover` run keeps this node from founding or joining a cluster, or
+ * null.
+ */
 function recoveryObstacle({ neighbours, recovery: { own } }: SeekingOptions): string | null {
   const linked = neighbours.linked();
   const recoveries = recoveriesAmong(own, linked);
@@ -105,8 +119,8 @@ function foundingViewOf(options: SeekingOptions): FoundingView {
   );
   const open = calls.flatMap((called) => {
     const { address, outcome, given } = called;
-    // A refused connection does not rule out an existing cluster: the node at that address may be down, and may return with a
-    // write-ahead log from that cluster.
+    // A refused connection does not rule out an existing cluster: the node at that address may be down, and
+    // may return with a write-ahead log from that cluster.
     const mayReturn = hasJournal && outcome.status === "refused" && given !== null && !givenMet.has(given);
     return mayReturn ? `nobody listens at ${address} yet` : (whyNotAlone(called, mesh) ?? []);
   });
@@ -117,8 +131,8 @@ function foundingViewOf(options: SeekingOptions): FoundingView {
     else open.push(`"${name}" has the write-ahead log of an existing cluster, and waits for its members`);
   }
   /**
-   * The nodes that count as gone, because their address has left the DNS or now leads to another node. Their offers to found a
-   * cluster no longer count.
+   * The nodes that count as gone, because their address has left the DNS or now leads to another node. Their
+   * offers to found a cluster no longer count.
    */
   const givenUp = new Set<string>();
   for (const { name, isLinked, isGone, endpoint } of mesh.peers()) {
@@ -139,8 +153,8 @@ function foundingViewOf(options: SeekingOptions): FoundingView {
 }
 
 /**
- * Creates the function with which a node that has no usable write-ahead log looks for a cluster to join or found. Poll it until
- * it returns a cluster.
+ * Creates the function with which a node that has no usable write-ahead log looks for a cluster to join or
+ * found. Poll it until it returns a cluster.
  */
 export function createSeeking(options: SeekingOptions): () => Discovery | null {
   const { clock, self, zone, terms, expected, neighbours, onProblem } = options;

@@ -1,6 +1,6 @@
 /**
- * Buffers messages to peers that are not linked yet but may be soon, as at startup. A message is kept for at most two ticks,
- * because a sender that needs a response retransmits anyway.
+ * Buffers messages to peers that are not linked yet but may be soon, as at startup. A message is kept for at
+ * most two ticks, because a sender that needs a response retransmits anyway.
  */
 
 /** The most messages that are buffered for one peer between two ticks. Further messages are dropped. */

@@ -1,4 +1,7 @@
-/** Recognizes nodes of other clusters by their configurations, for clusters from earlier releases that have no identity to compare. */
+/**
+ * Recognizes nodes of other clusters by their configurations, for clusters from earlier releases that have no
+ * identity to compare.
+ */
 import {
   beginsAfter,
   type Configuration,
@@ -10,12 +13,14 @@ import { majorityOf } from "../replication/membership/placement.ts";
 import type { Neighbour, PeerScreen } from "./neighbours.ts";
 import type { Problem } from "./problems.ts";
 
-/** Whether a node can be in the configuration `other` while a majority of its cluster is still in `current`. */
+/**
+ * Whether a node can be in the configuration `other` while a majority of its cluster is still in `current`.
+ */
 export function canCoexist(current: Configuration, other: Configuration): boolean {
   if (other.epoch < current.epoch) return true;
   if (other.epoch === current.epoch) return haveSameMembers(other.members, current.members);
-  // If `current` is in the middle of a membership change, the change may have completed without these nodes noticing, and later
-  // changes do not need their votes. Any later configuration is then possible.
+  // If `current` is in the middle of a membership change, the change may have completed without these nodes
+  // noticing, and later changes do not need their votes. Any later configuration is then possible.
   return current.previous !== null || beginsAfter(current, other);
 }
 
@@ -54,8 +59,8 @@ export function createPeerScreen(
       return "foreign";
     }
     if (wasForeign) return "foreign";
-    // Trust an unknown peer only if a majority of the members is connected and uses this node's configuration. Otherwise this
-    // node may be the one that has missed membership changes.
+    // Trust an unknown peer only if a majority of the members is connected and uses this node's
+    // configuration. Otherwise this node may be the one that has missed membership changes.
     const hasMajority = votersIn(configuration, linked).length >= majorityOf(configuration.members.length);
     return !isOutvoted && (isKnown || hasMajority) ? "trusted" : "undecided";
   };

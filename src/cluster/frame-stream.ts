@@ -1,11 +1,17 @@
 import type { Connection, SocketError } from "./sockets.ts";
 import { FrameBatch, FrameParser } from "./frames.ts";
 
-/** Sends and receives frames over one connection. Frames that are sent in the same tick are combined into one write. */
+/**
+ * Sends and receives frames over one connection. Frames that are sent in the same tick are combined into one
+ * write.
+ */
 export class FrameStream {
   /** Receives each incoming frame. The handler may be replaced at any time, even from within itself. */
   onFrame: (kind: number, body: Uint8Array) => void = () => {};
-  /** Called once when the connection closes, unless this side closed it. `problem` is null after a graceful close. */
+  /**
+   * Called once when the connection closes, unless this side closed it. `problem` is null after a graceful
+   * close.
+   */
   onClose: (problem: SocketError | null) => void = () => {};
   isClosed = false;
   readonly connection: Connection;

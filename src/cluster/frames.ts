@@ -1,4 +1,7 @@
-/** The kinds of frame. A frame consists of the body's length (four bytes, little-endian), one byte for the kind, and the body. */
+/**
+ * The kinds of frame. A frame consists of the body's length (four bytes, little-endian), one byte for the
+ * kind, and the body.
+ */
 
 export const FRAME = {
   /** A cache protocol message, encoded by `wire/codec.ts`. */
@@ -35,7 +38,8 @@ export class FrameBatch {
   writeTo(write: (piece: Uint8Array) => void): void {
     const { kinds, bodies } = this;
     for (let first = 0; first < bodies.length;) {
-      // Combine consecutive small frames into one buffer. A large body ends the buffer, and is written without copying.
+      // Combine consecutive small frames into one buffer. A large body ends the buffer, and is written
+      // without copying.
       let size = 0;
       let end = first;
       let large: Uint8Array | null = null;
@@ -74,7 +78,10 @@ export class FrameParser {
     this.bodyBytesMax = bodyBytesMax;
   }
 
-  /** The progress of the incomplete frame: its body length (0 until the header is complete), and the bytes received so far. */
+  /**
+   * The progress of the incomplete frame: its body length (0 until the header is complete), and the bytes
+   * received so far.
+   */
   get arriving(): { readonly bodyBytes: number; readonly hereBytes: number } {
     return { bodyBytes: this.neededBytes - HEAD_BYTES, hereBytes: this.partBytes };
   }

@@ -8,9 +8,9 @@ const RECORDS_PER_SECOND = 5000;
 const PERIODS_MAX = 10;
 
 /**
- * Resolves when a leaving node should stop waiting for its peers to copy its data, and returns the time waited. No fixed timeout
- * suits every machine and network, so it waits another period as long as peers are still copying. The few records that background
- * repair always fetches do not count as copying.
+ * Resolves when a leaving node should stop waiting for its peers to copy its data, and returns the time
+ * waited. No fixed timeout suits every machine and network, so it waits another period as long as peers are
+ * still copying. The few records that background repair always fetches do not count as copying.
  */
 export async function handoverTimeout(clock: Clock, node: CacheNode): Promise<number> {
   const periodMs = LEAVE_MS + 1000 * Math.floor(node.state.deref().records.size / RECORDS_PER_SECOND);

@@ -5,7 +5,10 @@ import { FRAME } from "./frames.ts";
 import type { Identity, RefusalCode } from "./identity.ts";
 import { readText, type ControlMessage, sendGreeting } from "./control-messages.ts";
 
-/** The timeout for the whole handshake, which bounds the cost of a peer that accepts a connection and never responds. */
+/**
+ * The timeout for the whole handshake, which bounds the cost of a peer that accepts a connection and never
+ * responds.
+ */
 const GREETING_MS = 3000;
 
 /** Sends and receives the messages of one handshake in turn, under a timeout. */
@@ -62,8 +65,8 @@ export class HandshakeExchange {
   }
 
   /**
-   * Returns a lower bound on how far the peer's clock is ahead (negative if behind). The peer took its timestamp between this
-   * node's last message and now.
+   * Returns a lower bound on how far the peer's clock is ahead (negative if behind). The peer took its
+   * timestamp between this node's last message and now.
    */
   aheadOf({ wallMs }: Identity): number {
     const [least, most] = [wallMs - this.clock.now().wallMs, wallMs - this.sentMs];
@@ -76,7 +79,9 @@ export class HandshakeExchange {
     this.stream.onClose = () => {};
   }
 
-  /** Closes the connection gracefully, and destroys it if the peer does not read the final message in time. */
+  /**
+   * Closes the connection gracefully, and destroys it if the peer does not read the final message in time.
+   */
   endSoon(): void {
     const { stream, clock } = this;
     stream.end();

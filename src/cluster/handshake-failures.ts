@@ -1,4 +1,7 @@
-/** Reports failed TLS handshakes. Clients and peers retry several times a second, so each cause is reported at most once a minute. */
+/**
+ * Reports failed TLS handshakes. Clients and peers retry several times a second, so each cause is reported at
+ * most once a minute.
+ */
 import type { Clock } from "@phyxius/clock";
 import { messageOf } from "../base/errors.ts";
 import { errorCode } from "../storage/wal/error-code.ts";
@@ -15,8 +18,8 @@ export function createHandshakeReport(
   report: (message: string) => void,
 ): HandshakeReport {
   /**
-   * When each kind of failure was last reported, and how many reports were omitted since. The map stays small, because it is
-   * keyed by direction and error code.
+   * When each kind of failure was last reported, and how many reports were omitted since. The map stays
+   * small, because it is keyed by direction and error code.
    */
   const causes = new Map<string, { readonly reportedMs: number; omitted: number }>();
   return (direction, remote, error) => {

@@ -10,8 +10,8 @@
  * Each `number` is a fresh nonce. Each proof covers the transcript so far, the sender's identity and its role
  * (`authentication.ts`). An unauthenticated caller learns only the node's name and incarnation.
  *
- * During a rotation of the secret, a caller sends a proof for each of its two secrets, and the called node responds with the
- * secret that both know. Earlier releases read only the first proof.
+ * During a rotation of the secret, a caller sends a proof for each of its two secrets, and the called node
+ * responds with the secret that both know. Earlier releases read only the first proof.
  */
 import type { Clock } from "@phyxius/clock";
 import { HandshakeExchange } from "./handshake-exchange.ts";
@@ -35,7 +35,8 @@ export interface GreetingOptions {
 export interface CallerEnd {
   /**
    * Called when the peer has proved that it belongs to the cluster, and has accepted this node.
-   * @param aheadMs the least amount by which the peer's wall clock is ahead (negative if behind), or 0 if the clocks may agree
+   * @param aheadMs the least amount by which the peer's wall clock is ahead (negative if behind), or 0 if the
+   * clocks may agree
    */
   readonly onMet: (peer: Identity, aheadMs: number) => void;
   readonly onRefused: (refusal: Refusal) => void;

@@ -2,14 +2,19 @@ import { parsed } from "./control-messages.ts";
 
 export interface Identity {
   readonly cluster: string;
-  /** The random id that the cluster got when it was founded. Null while the node knows none. Earlier releases do not send it. */
+  /**
+   * The random id that the cluster got when it was founded. Null while the node knows none. Earlier releases
+   * do not send it.
+   */
   readonly clusterId?: string | null;
   /** False while the node looks for its cluster or checks its write-ahead log. */
   readonly isRunning?: boolean;
   readonly name: string;
   /** The node's incarnation number, which differs for each start. */
   readonly life: number;
-  /** The address at which peers can reach the node. A null host means the source address of its connection. */
+  /**
+   * The address at which peers can reach the node. A null host means the source address of its connection.
+   */
   readonly address: { readonly host: string | null; readonly port: number };
   /** The oldest and newest wire format versions that the node supports. */
   readonly wire: readonly [number, number];
@@ -44,7 +49,10 @@ export function isRefusal(value: unknown): value is Refusal {
   return typeof code === "string" && typeof why === "string";
 }
 
-/** Parses an identity, or returns null if it is malformed. Even an authenticated peer may run a release with another format. */
+/**
+ * Parses an identity, or returns null if it is malformed. Even an authenticated peer may run a release with
+ * another format.
+ */
 export function identityOf(text: unknown): Identity | null {
   const node = typeof text === "string" ? (parsed(text) as Partial<Identity> | null) : null;
   if (node === null) return null;

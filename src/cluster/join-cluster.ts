@@ -20,8 +20,8 @@ export class ClusterError extends CacheError {
 }
 
 /**
- * Starts a cluster node, and resolves when it has caught up and is ready to serve requests. The first nodes found the cluster
- * together. A node that starts later, or restarts, joins it.
+ * Starts a cluster node, and resolves when it has caught up and is ready to serve requests. The first nodes
+ * found the cluster together. A node that starts later, or restarts, joins it.
  *
  * The node waits for its peers indefinitely, and reports the wait through `onProblem`.
  *
@@ -32,8 +32,8 @@ export async function joinCluster(options: ClusterOptions): Promise<ClusterCache
 }
 
 /**
- * @param prepare called after a node with a write-ahead log has joined. If the cluster is being recovered from this node's data,
- * the other nodes wait until this callback has finished.
+ * @param prepare called after a node with a write-ahead log has joined. If the cluster is being recovered
+ * from this node's data, the other nodes wait until this callback has finished.
  */
 export async function joinClusterOn(
   computer: Computer,

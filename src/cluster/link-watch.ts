@@ -1,12 +1,16 @@
 /**
- * Decides from a node's links whether an operator may stop the next node. If two running members cannot connect to each other, the
- * cluster depends on the members between them. Only authenticated peers are consulted, so a stranger cannot affect the result.
+ * Decides from a node's links whether an operator may stop the next node. If two running members cannot
+ * connect to each other, the cluster depends on the members between them. Only authenticated peers are
+ * consulted, so a stranger cannot affect the result.
  */
 import { majorityOf } from "../replication/membership/placement.ts";
 import type { NodeIncarnation, Notice } from "./notice.ts";
 import type { MemberChangesOptions } from "./member-changes.ts";
 
-/** Peers notice at slightly different times that a member has stopped or returned, so a missing link is tolerated this long. */
+/**
+ * Peers notice at slightly different times that a member has stopped or returned, so a missing link is
+ * tolerated this long.
+ */
 const SETTLE_MS = 3000;
 
 export class LinkWatch {
@@ -35,8 +39,8 @@ export class LinkWatch {
       return `the node needs ${needed - 1} of ${present.length + absent.length} other nodes, and has no connection to ${absent.join(", ")}`;
     const { monoMs } = clock.now();
     const sinceMs = this.missingSinceMs ?? monoMs;
-    // Report a missing link only after `SETTLE_MS`, unless this node has just started. Then report it at once, because in a
-    // rolling restart the operator stops the next node as soon as this one is ready.
+    // Report a missing link only after `SETTLE_MS`, unless this node has just started. Then report it at
+    // once, because in a rolling restart the operator stops the next node as soon as this one is ready.
     const isSettled = monoMs - sinceMs >= SETTLE_MS || sinceMs - this.startedMs < SETTLE_MS;
     const unlinked = isSettled ? this.findUnlinked() : undefined;
     if (unlinked === undefined) return null;
@@ -59,9 +63,9 @@ export class LinkWatch {
   }
 
   /**
-   * Finds a member that started before this node, is linked to a majority, and is not linked to this node. This node then reports
-   * itself as not ready. Only the later of the two nodes does so, which halts a rolling restart at the most recently changed node
-   * and lets the older node keep its clients.
+   * Finds a member that started before this node, is linked to a majority, and is not linked to this node.
+   * This node then reports itself as not ready. Only the later of the two nodes does so, which halts a
+   * rolling restart at the most recently changed node and lets the older node keep its clients.
    */
   private findUnlinked(): string | undefined {
     const { self, neighbours } = this.options;

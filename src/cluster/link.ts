@@ -7,9 +7,15 @@ import { LongFrames, PART_BYTES, sendMessage } from "./long-frames.ts";
 export const TICK_MS = ms(500);
 /** After this many ticks without incoming traffic, the peer is pinged. */
 const PING_TICKS = 2;
-/** After this many ticks without incoming traffic, the link is closed. A long message must therefore arrive at 16 KiB/s or more. */
+/**
+ * After this many ticks without incoming traffic, the link is closed. A long message must therefore arrive at
+ * 16 KiB/s or more.
+ */
 const DEAD_TICKS = 8;
-/** After this many ticks without outgoing traffic, the peer is pinged, because its own ping may be stuck behind its messages. */
+/**
+ * After this many ticks without outgoing traffic, the peer is pinged, because its own ping may be stuck
+ * behind its messages.
+ */
 const MUTE_TICKS = 4;
 /** A peer that does not respond to a probe within this many ticks is considered dead. */
 const PROBE_TICKS = 3;
@@ -32,15 +38,20 @@ export class Link {
   readonly peer: string;
   readonly life: number;
   readonly stream: FrameStream;
-  /** A sequence number that orders the creation of this link relative to other links and incoming connections. */
+  /**
+   * A sequence number that orders the creation of this link relative to other links and incoming connections.
+   */
   readonly madeAt: number;
   private readonly clock: Clock;
   private readonly waitingBytesMax: number;
-  /** For each long message that was sent: the monotonic time of sending, and the number of the ping that followed it. */
+  /**
+   * For each long message that was sent: the monotonic time of sending, and the number of the ping that
+   * followed it.
+   */
   private readonly sent = new WeakMap<Uint8Array, { readonly atMs: number; readonly ping: number }>();
   /**
-   * For each message that was sent while a long message was arriving, the sequence number of the first ping that was sent after
-   * it.
+   * For each message that was sent while a long message was arriving, the sequence number of the first ping
+   * that was sent after it.
    */
   private readonly asked = new WeakMap<Uint8Array, number>();
   private pings = 0;
@@ -83,7 +94,10 @@ export class Link {
     this.stream.onClose = () => this.end();
   }
 
-  /** Sends the message, or drops it if the send buffer is full, which bounds the memory that a slow peer can cost. */
+  /**
+   * Sends the message, or drops it if the send buffer is full, which bounds the memory that a slow peer can
+   * cost.
+   */
   send(message: Uint8Array): void {
     if (this.stream.waitingBytes > this.waitingBytesMax) return;
     if (this.isStillInTransit(message) || this.mayHaveResponseInTransit(message)) return;
@@ -94,8 +108,9 @@ export class Link {
   }
 
   /**
-   * Whether this long message is still in transit. TCP loses nothing, so a retransmission would only delay other traffic. The
-   * pong for the ping that followed the message shows that the peer has read it. A timeout covers a corrupted pong.
+   * Whether this long message is still in transit. TCP loses nothing, so a retransmission would only delay
+   * other traffic. The pong for the ping that followed the message shows that the peer has read it. A timeout
+   * covers a corrupted pong.
    */
   private isStillInTransit(message: Uint8Array): boolean {
     const sent = message.length > PART_BYTES ? this.sent.get(message) : undefined;
@@ -104,9 +119,9 @@ export class Link {
   }
 
   /**
-   * Whether a retransmitted request should be dropped because its response may be the long message that is arriving, or queued
-   * behind it. Resending would cause a duplicate response that delays all other traffic. Once a later ping gets its pong, the
-   * response was not queued.
+   * Whether a retransmitted request should be dropped because its response may be the long message that is
+   * arriving, or queued behind it. Resending would cause a duplicate response that delays all other traffic.
+   * Once a later ping gets its pong, the response was not queued.
    */
   private mayHaveResponseInTransit(message: Uint8Array): boolean {
     if (!this.longFrames.isArriving) return false;

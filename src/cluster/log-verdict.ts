@@ -40,7 +40,10 @@ interface RunningPeer extends Respondent {
 
 type Linked = ReadonlyMap<string, Neighbour>;
 
-/** The linked peers that have reported what they know about this node's log, or that run a release without such reports. */
+/**
+ * The linked peers that have reported what they know about this node's log, or that run a release without
+ * such reports.
+ */
 export function respondentsOf(self: NodeIncarnation, linked: Linked): readonly Respondent[] {
   return [...linked].flatMap(([name, { notice }]) =>
     notice !== null && (notice.logReports === undefined || reportOn(self, notice) !== undefined)
@@ -64,8 +67,8 @@ export function judgeLog(log: OwnLog, linked: Linked, rivals: number): LogVerdic
   if (defect !== null) return judgeDefect(defect, log, running, linked);
 
   const abandonment = abandonmentOf(log.clusterId, recoveriesAmong(null, linked));
-  // If a node has left this cluster through `phyxius-cache recover`, count only peers that have a write-ahead log. Nodes without
-  // one should join the recovered cluster instead.
+  // If a node has left this cluster through `phyxius-cache recover`, count only peers that have a write-ahead
+  // log. Nodes without one should join the recovered cluster instead.
   const allies = peers.filter((peer) => isAlly(peer, log) && (abandonment === null || hasLog(peer)));
   if (allies.some(({ notice }) => notice.configuration !== null)) return { kind: "open" };
   if (rivals > 1 + allies.filter(({ notice }) => notice.opening !== undefined).length)
@@ -84,7 +87,10 @@ export function judgeLog(log: OwnLog, linked: Linked, rivals: number): LogVerdic
   };
 }
 
-/** A defective log may still be the best remaining copy, so it is kept until the node can catch up from its peers. */
+/**
+ * A defective log may still be the best remaining copy, so it is kept until the node can catch up from its
+ * peers.
+ */
 function judgeDefect(
   defect: LogDefect,
   log: OwnLog,
@@ -118,8 +124,8 @@ function sharesIdentity({ notice }: Respondent, { clusterId }: OwnLog): boolean 
 /** Whether the peer may belong to the log's cluster. */
 function isAlly(peer: Respondent, log: OwnLog): boolean {
   const configuration = peer.notice.configuration ?? peer.notice.opening;
-  // A peer without a configuration counts only if the log still lists this node as a member. A former member must not revive a
-  // cluster that may no longer exist.
+  // A peer without a configuration counts only if the log still lists this node as a member. A former member
+  // must not revive a cluster that may no longer exist.
   if (configuration === undefined) return nodesOf(log.configuration).includes(log.self.name);
   if (sharesIdentity(peer, log)) return true;
   return nodesOf(configuration).includes(log.self.name) || canCoexist(configuration, log.configuration);
@@ -135,8 +141,8 @@ function isOutvotedBy(peer: RunningPeer, log: OwnLog, linked: Linked): boolean {
 
 function missingIdentity(log: OwnLog, peers: readonly Respondent[]): LogDefect | null {
   if (log.clusterId !== null) return null;
-  // During a rollback to a release without cluster ids, write-ahead logs lose their cluster id. A peer that was down meanwhile
-  // still remembers the id, so the missing id does not show that the log is defective.
+  // During a rollback to a release without cluster ids, write-ahead logs lose their cluster id. A peer that
+  // was down meanwhile still remembers the id, so the missing id does not show that the log is defective.
   const isRolledBack = peers.some(({ notice }) => notice.hasCaughtUp && typeof notice.clusterId !== "string");
   const witness = peers.find(({ notice }) => reportOn(log.self, notice)?.hadIdentity === true);
   if (isRolledBack || witness === undefined) return null;

@@ -1,13 +1,16 @@
 /**
- * Detects a membership change that can never complete. A key's new replicas copy what a majority of its old replicas confirmed.
- * If too many old replicas have lost their memory since the change began, that state is unknown, and no key can be served. The
- * only remedy is to restart the whole cluster empty, because any running node or write-ahead log would spread the unfinished
- * change again.
+ * Detects a membership change that can never complete. A key's new replicas copy what a majority of its old
+ * replicas confirmed. If too many old replicas have lost their memory since the change began, that state is
+ * unknown, and no key can be served. The only remedy is to restart the whole cluster empty, because any
+ * running node or write-ahead log would spread the unfinished change again.
  */
 import { neededOf } from "../replication/quorum/catch-up.ts";
 import type { MemberChangesOptions } from "./member-changes.ts";
 
-/** How long the condition must last before it is reported, because nodes that are still catching up also count as empty. */
+/**
+ * How long the condition must last before it is reported, because nodes that are still catching up also count
+ * as empty.
+ */
 const PATIENCE_MS = 15_000;
 
 /** Creates a check that must be called periodically. */

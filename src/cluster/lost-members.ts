@@ -1,6 +1,7 @@
 /**
- * Recovers an in-memory cluster whose members have come back under new names. New nodes cannot join without a majority of the old
- * members, and that majority will never return. `docs/decisions/0026-founding.md` explains why neither step can split a cluster.
+ * Recovers an in-memory cluster whose members have come back under new names. New nodes cannot join without a
+ * majority of the old members, and that majority will never return. `docs/decisions/0026-founding.md`
+ * explains why neither step can split a cluster.
  */
 import { type Configuration, firstConfiguration, FLUSH_EPOCHS, nodesOf } from "../base/configuration.ts";
 import type { CacheNode } from "../node/cache-node.ts";
@@ -14,8 +15,8 @@ import type { Neighbours } from "./neighbours.ts";
 import type { Notice } from "./notice.ts";
 
 /**
- * How long the members must be lost before this node acts. In this time, any running node that knows one of the present nodes
- * would have connected.
+ * How long the members must be lost before this node acts. In this time, any running node that knows one of
+ * the present nodes would have connected.
  */
 const PATIENCE_MS = 3000;
 
@@ -26,7 +27,10 @@ interface LostMembersOptions extends MemberChangesOptions {
 export interface LostMembers {
   /** Call this in each maintenance step, and send the result to the peers. */
   step(isLeaving: boolean): Pick<Notice, "lost" | "displaced" | "isStranded">;
-  /** Whether this node must look for a cluster again, because nothing is left of the one that it tried to join. */
+  /**
+   * Whether this node must look for a cluster again, because nothing is left of the one that it tried to
+   * join.
+   */
   mustStartOver(): boolean;
 }
 
@@ -35,8 +39,8 @@ export function watchLostMembers(options: LostMembersOptions): LostMembers {
   let state: "normal" | "stranded" | "last-survivor" = "normal";
   let sinceMs = 0;
   /**
-   * For each member, the peers that it last reported as lost while it still had its own data. A new node needs these reports,
-   * because it may never have been connected to those peers.
+   * For each member, the peers that it last reported as lost while it still had its own data. A new node
+   * needs these reports, because it may never have been connected to those peers.
    */
   let reports = new Map<string, readonly string[]>();
   const hasLasted = (): boolean => clock.now().monoMs - sinceMs >= PATIENCE_MS;
@@ -58,8 +62,8 @@ export function watchLostMembers(options: LostMembersOptions): LostMembers {
     const members = nodesOf(configuration);
     const notices = [...linked.values()].map(({ notice }) => notice);
     const present = members.filter((name) => !absent.includes(name)).sort();
-    // Nothing needs to be done if a majority of the members is present: the cluster then recovers by itself, even without data.
-    // See `arrival.ts`.
+    // Nothing needs to be done if a majority of the members is present: the cluster then recovers by itself,
+    // even without data. See `arrival.ts`.
     if (present.length >= majorityOf(terms.replication)) return "normal";
     const survivors = present.filter((name) =>
       name === self.name ? node.state.deref().catchUp.isDone : linked.get(name)?.notice?.hasCaughtUp,
@@ -67,8 +71,8 @@ export function watchLostMembers(options: LostMembersOptions): LostMembers {
     if (survivors.length === 0) {
       const reported = new Set([...reports.values()].flat());
       const areLost = absent.every((name) => fateOf(name, neighbours) !== "unknown" || reported.has(name));
-      // The cluster also counts as stranded if this node or a peer has concluded so earlier, because the peer that had the
-      // evidence may reset itself before this node does.
+      // The cluster also counts as stranded if this node or a peer has concluded so earlier, because the peer
+      // that had the evidence may reset itself before this node does.
       const isKnown = state === "stranded" || notices.some((notice) => notice?.isStranded === true);
       return areLost || isKnown ? "stranded" : "normal";
     }
@@ -105,7 +109,10 @@ export function watchLostMembers(options: LostMembersOptions): LostMembers {
   };
 }
 
-/** What became of an absent member. Always "unknown" if it has a write-ahead log, because it may return with its data. */
+/**
+ * What became of an absent member. Always "unknown" if it has a write-ahead log, because it may return with
+ * its data.
+ */
 function fateOf(name: string, neighbours: Neighbours): "stopped" | "removed-from-dns" | "unknown" {
   const peer = neighbours.mesh.peers().find((known) => known.name === name);
   if (peer === undefined || neighbours.lastOf(name)?.isInMemory !== true) return "unknown";
@@ -123,13 +130,16 @@ function hasLostAddress(name: string, { mesh }: Neighbours): boolean {
   );
 }
 
-/** Makes the nodes that are present the new members, without a vote. The peers adopt this like any newer configuration. */
+/**
+ * Makes the nodes that are present the new members, without a vote. The peers adopt this like any newer
+ * configuration.
+ */
 function replaceMembers(options: LostMembersOptions, lost: readonly string[]): void {
   const { self, zone, node, neighbours, isBestEffort } = options;
   const others = [...neighbours.linked()].map(([id, { notice }]) => ({ id, zone: notice?.zone ?? null }));
   const records = node.state.deref().records.size;
-  // The surviving node may have missed writes. Unless the policy is best-effort, advance the epoch as far as two flushes of all
-  // keys would, which drops the node's records and the writes in flight.
+  // The surviving node may have missed writes. Unless the policy is best-effort, advance the epoch as far as
+  // two flushes of all keys would, which drops the node's records and the writes in flight.
   const epoch = node.membership.epoch + (isBestEffort ? 2 : 2 * FLUSH_EPOCHS);
   node.membership.adopt({ ...firstConfiguration([{ id: self.name, zone }, ...others]), epoch });
   const detail = `the members ${lost.join(", ")} stopped and lost their data, so new nodes took their places`;

@@ -4,7 +4,10 @@ import { hostname } from "node:os";
 
 const STEPS = 0x1_0000_0000_0000 - 1;
 
-/** Returns a cryptographically secure random number in [0, 1). The handshake's nonces depend on it being unpredictable. */
+/**
+ * Returns a cryptographically secure random number in [0, 1). The handshake's nonces depend on it being
+ * unpredictable.
+ */
 export function drawUnguessable(): number {
   return randomInt(STEPS) / STEPS;
 }

@@ -1,4 +1,7 @@
-/** A running node's periodic cluster work: becoming a member, copying the data of leaving peers, and removing dead members. */
+/**
+ * A running node's periodic cluster work: becoming a member, copying the data of leaving peers, and removing
+ * dead members.
+ */
 import { ms } from "@phyxius/clock";
 import { type Configuration, includes, nodesOf } from "../base/configuration.ts";
 import { majorityOf } from "../replication/membership/placement.ts";
@@ -55,8 +58,8 @@ export class Maintenance {
   /** Whether transactions are atomic across keys while there are no more members than replicas. */
   private readonly hasTransactions: boolean;
   /**
-   * For each member, the earliest time from which it can count as absent: when this node first knew it as a member and could also
-   * reach enough other members.
+   * For each member, the earliest time from which it can count as absent: when this node first knew it as a
+   * member and could also reach enough other members.
    */
   private memberSinceMs = new Map<string, number>();
   private memberCount: number;
@@ -64,7 +67,10 @@ export class Maintenance {
   /** The progress of this node's attempt to join, or null while it is a member. */
   private joining: { readonly sinceMs: number; readonly next: JoinStep } | null = null;
   private replaced: readonly string[] = [];
-  /** The last time at which all members were reachable. It is used while this node is on standby, waiting to replace a lost member. */
+  /**
+   * The last time at which all members were reachable. It is used while this node is on standby, waiting to
+   * replace a lost member.
+   */
   private allSeenMs = -Infinity;
   private stage: "running" | "leaving" = "running";
   private isLeaving = false;
@@ -113,8 +119,8 @@ export class Maintenance {
   }
 
   /**
-   * Starts to monitor this node's connections to its peers. The returned function gives the reason why the state of those
-   * connections makes the node not ready, or null.
+   * Starts to monitor this node's connections to its peers. The returned function gives the reason why the
+   * state of those connections makes the node not ready, or null.
    */
   watchLinks(): () => string | null {
     const watch = (this.linkWatch ??= new LinkWatch(this.options));
@@ -128,7 +134,8 @@ export class Maintenance {
 
   /**
    * Returns why this node is not ready to serve requests, or null if it is ready.
-   * @throws ProblemError if a majority of the members has different options, or StoppedError if the node has stopped itself
+   * @throws ProblemError if a majority of the members has different options, or StoppedError if the node has
+   * stopped itself
    */
   whyNotReady(): string | null {
     const { self, terms, cache, node, neighbours } = this.options;
@@ -136,8 +143,8 @@ export class Maintenance {
     if (problem !== null) throw new StoppedError(`this node has ended its life, since ${problem}`);
     const { epoch, members, previous } = cache.members();
     const linked = neighbours.linked();
-    // Check here that the options match those of the peers, because a node that started from its write-ahead log may not have
-    // compared them yet.
+    // Check here that the options match those of the peers, because a node that started from its write-ahead
+    // log may not have compared them yet.
     const mismatches = incompatiblePeers(linked, terms, this.options.usualParameters);
     const [mismatch] = mismatches;
     if (mismatch !== undefined && mismatches.size >= majorityOf(members.length))
@@ -151,7 +158,8 @@ export class Maintenance {
       mismatches.has(id) ? [] : (linked.get(id)?.notice?.configuration ?? []),
     );
     if (reported.some((other) => other.epoch > epoch)) return "it learns who belongs to the cluster by now";
-    // A node with a write-ahead log can vote immediately but may have missed changes, so it must first reach a majority.
+    // A node with a write-ahead log can vote immediately but may have missed changes, so it must first reach
+    // a majority.
     const needed = this.options.isBestEffort ? 1 : majorityOf(members.length);
     if (reported.length + 1 >= needed) return null;
     const alike = mismatches.size === 0 ? "" : " with the same options";
@@ -171,7 +179,8 @@ export class Maintenance {
     const canBeSpared = (): boolean => this.isMember() && cache.members().members.length > terms.replication;
     await this.changes.insist({ drain: [self.name] }, canBeSpared);
     const isTaken = !this.isMember() || (await this.handOver());
-    // Wait for the change to complete, whichever node began it, because the others need this node's data until then.
+    // Wait for the change to complete, whichever node began it, because the others need this node's data
+    // until then.
     while (this.isBeingDrained()) await clock.sleep(POLL_MS);
     return isTaken;
   }
@@ -218,15 +227,18 @@ export class Maintenance {
     });
   }
 
-  /** Counts the absent non-members about which this node still holds state. The simulator uses this to detect leaks. */
+  /**
+   * Counts the absent non-members about which this node still holds state. The simulator uses this to detect
+   * leaks.
+   */
   private countGone(): number {
     const { cache, neighbours } = this.options;
     const { nodes, incarnations } = cache.getStateSnapshot();
     const peers = neighbours.mesh.peers();
     const known = new Set([...nodes.keys(), ...incarnations.keys(), ...peers.map(({ name }) => name)]);
     const parts = nodesOf(cache.members());
-    // Exclude peers that are unresponsive but not known to be gone. They may still be alive, so keeping their state is not yet a
-    // leak.
+    // Exclude peers that are unresponsive but not known to be gone. They may still be alive, so keeping their
+    // state is not yet a leak.
     const silent = new Set(
       peers.filter((peer) => !peer.isGone && !this.isForgettable(peer)).map(({ name }) => name),
     );
@@ -234,7 +246,10 @@ export class Maintenance {
       .length;
   }
 
-  /** Whether an absent peer's state may be dropped. A peer that is merely silent may still have operations in flight. */
+  /**
+   * Whether an absent peer's state may be dropped. A peer that is merely silent may still have operations in
+   * flight.
+   */
   private isForgettable({ isGone, seenMs }: MeshPeer): boolean {
     return this.options.clock.now().monoMs - seenMs >= (isGone ? this.strangerMs : this.options.graceMs);
   }
@@ -256,8 +271,8 @@ export class Maintenance {
     const absent = names.filter((name) => !this.isSeen(name));
     // With this many members absent, some key may have lost its majority, and could not be handed over.
     if (absent.length > replication - majorityOf(replication)) {
-      // This node itself may be the one that is cut off. Restart the absence timers, so that the last peer to reconnect is not
-      // taken for dead.
+      // This node itself may be the one that is cut off. Restart the absence timers, so that the last peer to
+      // reconnect is not taken for dead.
       this.memberSinceMs.clear();
       return;
     }
@@ -286,7 +301,8 @@ export class Maintenance {
         : replaceLostOrGrow(names, neighbours.linked());
     if (this.replaced.includes(self.name)) {
       if (next.kind === "grow") this.allSeenMs = monoMs;
-      // Wait for `removeAfterMs` before replacing anyone, so that a member that is only restarting keeps its place.
+      // Wait for `removeAfterMs` before replacing anyone, so that a member that is only restarting keeps its
+      // place.
       if (next.kind === "grow" || monoMs - this.allSeenMs < removeAfterMs) next = this.standBy();
     }
     this.joining = { sinceMs, next };
@@ -320,12 +336,12 @@ export class Maintenance {
   private notifyNode({ members, previous }: Configuration): void {
     const { self, node, neighbours, transport } = this.options;
     const parts = nodesOf({ epoch: 0, members, previous }).filter((name) => name !== self.name);
-    // Accept the peers' reports of nodes that have stopped, because this node cannot tell that about a node that it has never
-    // reached.
+    // Accept the peers' reports of nodes that have stopped, because this node cannot tell that about a node
+    // that it has never reached.
     for (const { notice } of neighbours.linked().values())
       notice?.ended?.forEach((ended) => neighbours.mesh.noteEnded(ended));
-    // Lift the fence that excludes absent nodes if one of them is starting again. A starting node takes its configuration from
-    // its peers' status notices, and could pass it on to other excluded nodes.
+    // Lift the fence that excludes absent nodes if one of them is starting again. A starting node takes its
+    // configuration from its peers' status notices, and could pass it on to other excluded nodes.
     for (const [name, { notice }] of neighbours.linked())
       if ((notice?.stage ?? "seeking") === "seeking" && node.fence?.epochFor(name) !== null)
         node.fence?.lift();
@@ -347,7 +363,10 @@ export class Maintenance {
     return abandonmentOf(neighbours.clusterId(), recoveriesAmong(null, neighbours.linked()));
   }
 
-  /** Explains to the operator why this node cannot catch up, if too few members have their data. Otherwise returns null. */
+  /**
+   * Explains to the operator why this node cannot catch up, if too few members have their data. Otherwise
+   * returns null.
+   */
   private whyBlocked(): string | null {
     const { terms, cache, neighbours } = this.options;
     const linked = neighbours.linked();
@@ -375,8 +394,8 @@ export class Maintenance {
   }
 
   /**
-   * Hands this node's data to its peers but stays a member, because the cluster has too few members to lose one. Its seat is kept
-   * until it returns or is replaced.
+   * Hands this node's data to its peers but stays a member, because the cluster has too few members to lose
+   * one. Its seat is kept until it returns or is replaced.
    */
   private async handOver(): Promise<boolean> {
     const { clock, self, cache, node } = this.options;

@@ -1,6 +1,6 @@
 /**
- * Runs the handshakes of outgoing and incoming connections. If the peer belongs to the cluster and is not connected yet, the
- * connection becomes this node's link to it.
+ * Runs the handshakes of outgoing and incoming connections. If the peer belongs to the cluster and is not
+ * connected yet, the connection becomes this node's link to it.
  */
 import type { Clock } from "@phyxius/clock";
 import { type Hooks, NO_HOOKS, sizeOf } from "../base/hooks.ts";
@@ -15,7 +15,9 @@ import type { KnownPeer } from "./known-peer.ts";
 import type { Problem } from "./problems.ts";
 import type { Connection, Endpoint } from "./sockets.ts";
 
-/** The range of one random draw (48 bits). A nonce consists of three draws, so it never repeats in practice. */
+/**
+ * The range of one random draw (48 bits). A nonce consists of three draws, so it never repeats in practice.
+ */
 const NUMBERS = 0x1_0000_0000_0000;
 
 export interface MeetingsOptions {
@@ -97,7 +99,7 @@ export function createMeetings(options: MeetingsOptions): Meetings {
           return false;
         },
         onMet(peer, aheadMs) {
-          // If both nodes called each other at once, both keep the connection that the node with the lower name opened.
+          // If both nodes called at once, both keep the connection opened by the node with the lower name.
           const other = knownAs(peer.name)?.link ?? null;
           if (other !== null && other.life === peer.life && peer.name < self.name) stream.close();
           else onMet(peer, aheadMs, stream, endpoint);

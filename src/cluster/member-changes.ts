@@ -15,7 +15,10 @@ export interface MemberChangesOptions extends MemberContext {
 }
 
 export interface MemberChanges {
-  /** Starts the change if it is possible and this node has no other in progress. Call it repeatedly until it takes effect. */
+  /**
+   * Starts the change if it is possible and this node has no other in progress. Call it repeatedly until it
+   * takes effect.
+   */
   begin(wanted: MemberChange): void;
   /** Resolves when the change that `begin` last started has ended. */
   settled(): Promise<void>;
@@ -30,9 +33,10 @@ export function createMemberChanges(options: MemberChangesOptions): MemberChange
   let notBeforeMs = 0;
 
   /**
-   * Whether a membership change can complete, which needs a majority of each key's replicas with their data. Starting one without
-   * them would block the cluster. A new node must also have caught up first. Once it is a member, it would need a response from
-   * every other member to learn whether it was a member before, and one of them may be permanently gone.
+   * Whether a membership change can complete, which needs a majority of each key's replicas with their data.
+   * Starting one without them would block the cluster. A new node must also have caught up first. Once it is
+   * a member, it would need a response from every other member to learn whether it was a member before, and
+   * one of them may be permanently gone.
    */
   function isPossible(): boolean {
     const linked = neighbours.linked();

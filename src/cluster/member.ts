@@ -1,4 +1,6 @@
-/** The lifecycle of one cluster node: finding its cluster, starting the cache, becoming ready, and leaving. */
+/**
+ * The lifecycle of one cluster node: finding its cluster, starting the cache, becoming ready, and leaving.
+ */
 import { type Clock, inBackground, ms } from "@phyxius/clock";
 import { type Cache, cacheOf } from "../node/cache.ts";
 import { nodesOf } from "../base/configuration.ts";
@@ -36,7 +38,10 @@ import { Maintenance, POLL_MS } from "./maintenance.ts";
 import { createRejectionCheck } from "./compatibility.ts";
 import type { MemberContext } from "./member-context.ts";
 
-/** The interval between periodic steps while a node looks for a cluster, and while it runs in one. Events also trigger steps. */
+/**
+ * The interval between periodic steps while a node looks for a cluster, and while it runs in one. Events also
+ * trigger steps.
+ */
 const STEP_MS = { seeking: 50, running: 500 };
 
 const REPORTED_WHILE_STARTING: ReadonlySet<Problem["code"]> = new Set([
@@ -73,8 +78,8 @@ export interface ClusterCache extends Cache {
   readonly endpoint: Endpoint;
   /**
    * Hands off this node's data to the other members, and then stops it. No acknowledged write is lost.
-   * @param options.limitMs the node stops after this time even if the handoff is incomplete. Defaults to 10 s plus 1 s for every
-   * 5,000 records, extended up to tenfold while the peers are still copying.
+   * @param options.limitMs the node stops after this time even if the handoff is incomplete. Defaults to 10 s
+   * plus 1 s for every 5,000 records, extended up to tenfold while the peers are still copying.
    */
   leave(options?: { readonly limitMs?: number | undefined }): Promise<void>;
 }
@@ -116,14 +121,15 @@ async function tryToJoin(options: MemberOptions, recovery: RecoveryState): Promi
     const startedMs = clock.now().monoMs;
     const running = await member.openCache(await member.seekCluster());
     member.startMaintenance(running);
-    // Warnings that the node is not ready are suppressed for a while. For a node without a write-ahead log, that period starts
-    // only now, so that the short wait after founding a cluster causes no warning.
+    // Warnings that the node is not ready are suppressed for a while. For a node without a write-ahead log,
+    // that period starts only now, so that the short wait after founding a cluster causes no warning.
     const quietUntilMs = (hasLog ? startedMs : clock.now().monoMs) + PATIENCE_MS.first;
     if (await member.untilReady(running, quietUntilMs)) return member.asClusterCache(running);
     await member.end();
     return null;
   } catch (error) {
-    // Leave after an abort. Otherwise peers would wait for a member that never returns, and two such members would block them.
+    // Leave after an abort. Otherwise peers would wait for a member that never returns, and two such members
+    // would block them.
     if (options.signal?.aborted === true && member.running !== null)
       await member.leave(member.running, LEAVE_MS);
     await member.end();
@@ -217,7 +223,8 @@ class ClusterMember {
       members: configuration,
       replication: options.terms.replication,
     };
-    // Only a founder starts as new. Any other node with an empty disk may have lost an earlier log, so it rejoins.
+    // Only a founder starts as new. Any other node with an empty disk may have lost an earlier log, so it
+    // rejoins.
     const start = founders.some(({ name, life }) => name === self.name && life === self.life)
       ? "new"
       : "rejoin";
@@ -315,8 +322,8 @@ class ClusterMember {
   }
 
   private readonly report = (problem: Problem): void => {
-    // During startup, report only the problems in `REPORTED_WHILE_STARTING`. A peer's rejection is mentioned later, when the node
-    // gives up or reports what it is waiting for.
+    // During startup, report only the problems in `REPORTED_WHILE_STARTING`. A peer's rejection is mentioned
+    // later, when the node gives up or reports what it is waiting for.
     if (this.running !== null || REPORTED_WHILE_STARTING.has(problem.code)) this.notify(problem);
   };
 
@@ -336,7 +343,8 @@ class ClusterMember {
           cluster: options.cluster,
           clusterId: this.found?.life?.cluster?.id ?? null,
           ...this.self,
-          // An advertised address without a port inherits the `listen` port, which may be 0. Use the actual port then.
+          // An advertised address without a port inherits the `listen` port, which may be 0. Use the actual
+          // port then.
           address: { host: advertise?.host ?? null, port: advertise?.port || this.listener.endpoint.port },
           wire: [WIRE_FORMATS[0]?.version ?? 0, WIRE_FORMATS.at(-1)?.version ?? 0],
         },

@@ -1,6 +1,6 @@
 /**
- * Maintains one link between this node and each peer, whichever side calls first, and reconnects lost links. Delivery is best
- * effort: a message is dropped if its peer is not linked soon, or is not reading.
+ * Maintains one link between this node and each peer, whichever side calls first, and reconnects lost links.
+ * Delivery is best effort: a message is dropped if its peer is not linked soon, or is not reading.
  */
 import { type Clock, inBackground, type TimerHandle } from "@phyxius/clock";
 import type { Hooks } from "../base/hooks.ts";
@@ -19,8 +19,8 @@ import { readNotice, type ControlMessage, sendNotice } from "./control-messages.
 import type { Connection, Endpoint, Sockets } from "./sockets.ts";
 
 /**
- * Accept frames up to this multiple of the local size limit, because peers may have higher limits. An oversized message is then
- * rejected on its own, without closing the connection.
+ * Accept frames up to this multiple of the local size limit, because peers may have higher limits. An
+ * oversized message is then rejected on its own, without closing the connection.
  */
 const FRAME_LIMIT_FACTOR = 16;
 
@@ -40,7 +40,10 @@ export interface MeshOptions {
 export interface MeshListener {
   readonly onMessage: (from: string, message: Uint8Array) => void;
   readonly onNotice: (from: string, notice: ControlMessage) => void;
-  /** Called when a link is established or re-established. Notices sent over an earlier link may have been lost. */
+  /**
+   * Called when a link is established or re-established. Notices sent over an earlier link may have been
+   * lost.
+   */
   readonly onLinked: (node: string) => void;
   readonly onUnlinked: (node: string) => void;
   /** Called when the peer's last known incarnation has certainly ended. */
@@ -88,8 +91,8 @@ export class Mesh {
       talk: this.meetings.talk,
       onGone: (node, endpoint) => {
         const last = this.knownPeers.get(node)?.endpoint;
-        // Mark the peer as stopped only if the refused connection was to its latest address. A refusal at one of its former
-        // addresses proves nothing.
+        // Mark the peer as stopped only if the refused connection was to its latest address. A refusal at one
+        // of its former addresses proves nothing.
         if (last !== undefined && nameOfEndpoint(last) === nameOfEndpoint(endpoint)) this.noteGone(node);
       },
       onChange: () => listener.onCalls(),
@@ -167,8 +170,8 @@ export class Mesh {
 
   private takeLink(peer: Identity, aheadMs: number, stream: FrameStream, endpoint: Endpoint): void {
     if (this.isStopped) {
-      // The node stopped during the handshake. Close the connection, or the peer would think that this node's name is still in
-      // use.
+      // The node stopped during the handshake. Close the connection, or the peer would think that this node's
+      // name is still in use.
       stream.close();
       return;
     }
@@ -179,7 +182,8 @@ export class Mesh {
     const former = known.link;
     known.link = null;
     former?.close();
-    // A new incarnation means that the old one has ended. This must be recorded now, while the peer has no link.
+    // A new incarnation means that the old one has ended. This must be recorded now, while the peer has no
+    // link.
     if (peer.life !== known.life) this.noteGone(peer.name);
     known.life = peer.life;
     known.endpoint = endpoint;
@@ -203,8 +207,8 @@ export class Mesh {
         this.listener.onUnlinked(peer.name);
       },
     });
-    // Give the dialer the peer's address. If the link is lost later, a refused connection to that address shows that the peer has
-    // stopped.
+    // Give the dialer the peer's address. If the link is lost later, a refused connection to that address
+    // shows that the peer has stopped.
     this.dialer.noteMet(peer.name, endpoint);
     if (Math.abs(aheadMs) > clockSkewMsMax) this.reportClock(peer, aheadMs, endpoint);
     this.listener.onLinked(peer.name);

@@ -16,14 +16,20 @@ export interface Neighbour {
 
 type Trust = "trusted" | "undecided" | "foreign";
 
-/** Decides whether to trust a running peer that has not shown this cluster's id. It is called again until the peer is trusted. */
+/**
+ * Decides whether to trust a running peer that has not shown this cluster's id. It is called again until the
+ * peer is trusted.
+ */
 export type PeerScreen = (
   peer: { readonly name: string; readonly configuration: Configuration; readonly wasForeign: boolean },
   linked: ReadonlyMap<string, Neighbour>,
 ) => Trust;
 
 export interface NeighboursListener extends Pick<MeshListener, "onMessage" | "onGone" | "onProblem"> {
-  /** Called when a connection to a peer, a peer's status notice, or the outcome of a connection attempt has changed. */
+  /**
+   * Called when a connection to a peer, a peer's status notice, or the outcome of a connection attempt has
+   * changed.
+   */
   readonly onChange: () => void;
 }
 
@@ -72,7 +78,10 @@ export class Neighbours {
     this.notify([]);
   }
 
-  /** Sets the function that decides which peers to trust. Untrusted peers count as disconnected, and their messages are dropped. */
+  /**
+   * Sets the function that decides which peers to trust. Untrusted peers count as disconnected, and their
+   * messages are dropped.
+   */
   screenWith(screen: PeerScreen): void {
     this.screen = screen;
     this.review();
@@ -87,8 +96,8 @@ export class Neighbours {
   }
 
   linked(): ReadonlyMap<string, Neighbour> {
-    // Build the map directly, without temporary arrays, because the periodic maintenance calls this method several times per
-    // tick.
+    // Build the map directly, without temporary arrays, because the periodic maintenance calls this method
+    // several times per tick.
     const linked = new Map<string, Neighbour>();
     this.heard.forEach((neighbour, node) => {
       if (this.isLinked(node)) linked.set(node, neighbour);
@@ -96,7 +105,9 @@ export class Neighbours {
     return linked;
   }
 
-  /** Sets this node's notice. It is sent to all peers if it has changed, and to each peer that links later. */
+  /**
+   * Sets this node's notice. It is sent to all peers if it has changed, and to each peer that links later.
+   */
   setNotice(notice: Omit<Notice, "order" | "addresses">): void {
     this.own = notice;
     this.self.isRunning = notice.configuration !== null;
@@ -114,7 +125,10 @@ export class Neighbours {
     return this.heard.get(node)?.notice ?? null;
   }
 
-  /** Redials the addresses that linked peers report, because an address learned from peers is given up after a while. */
+  /**
+   * Redials the addresses that linked peers report, because an address learned from peers is given up after a
+   * while.
+   */
   dialReportedAddresses(): void {
     for (const [node, { notice }] of this.heard)
       if (notice !== null && this.isLinked(node)) this.learn(node, notice);
@@ -154,7 +168,10 @@ export class Neighbours {
     this.listener.onChange();
   }
 
-  /** Rechecks each peer's cluster identity. The handshake is not enough, because a node may learn its identity after linking. */
+  /**
+   * Rechecks each peer's cluster identity. The handshake is not enough, because a node may learn its identity
+   * after linking.
+   */
   private review(): void {
     for (const [name, { notice }] of this.heard) {
       if (notice === null) continue;
@@ -186,14 +203,15 @@ export class Neighbours {
     for (const address of addresses) {
       const endpoint = endpointOf(address);
       if (endpoint === null) continue;
-      // A loopback address reported by a remote peer would lead to this machine, not to the node that it means.
+      // A loopback address reported by a remote peer would lead to this machine, not to the node that it
+      // means.
       if (!isLoopback(endpoint.host) || isLoopback(sender?.endpoint.host ?? "")) this.mesh.learn(endpoint);
     }
   }
 
   /**
-   * Sends this node's status notice, which includes the addresses of its connected peers. It goes to the given peers, or to all
-   * peers if it has changed.
+   * Sends this node's status notice, which includes the addresses of its connected peers. It goes to the
+   * given peers, or to all peers if it has changed.
    */
   private notify(nodes: readonly string[]): void {
     if (this.own === null) return;
@@ -217,7 +235,10 @@ export class Neighbours {
   }
 }
 
-/** Returns null for an address that is unusable here, such as `[fe80::1%eth0]:7400`, which names an interface of the sender. */
+/**
+ * Returns null for an address that is unusable here, such as `[fe80::1%eth0]:7400`, which names an interface
+ * of the sender.
+ */
 function endpointOf(address: string): Endpoint | null {
   try {
     return readEndpoint("address", address, {});

@@ -20,25 +20,36 @@ import { problemOf } from "./socket-problems.ts";
 import { connectThrough, limitWait } from "./through-proxy.ts";
 import type { Connection, ConnectionHandlers, Endpoint, SocketError, Sockets } from "./sockets.ts";
 
-/** A node's TLS key and certificate, in PEM format. If `ca` is set, the other side must present a certificate too. */
+/**
+ * A node's TLS key and certificate, in PEM format. If `ca` is set, the other side must present a certificate
+ * too.
+ */
 export interface TlsIdentity {
   readonly key: string | Uint8Array;
   readonly cert: string | Uint8Array;
-  /** The CA of the peers' certificates. If omitted, callers need no certificate, and servers are verified with public CAs. */
+  /**
+   * The CA of the peers' certificates. If omitted, callers need no certificate, and servers are verified with
+   * public CAs.
+   */
   readonly ca?: string | Uint8Array | undefined;
-  /** The name that the peers' certificates must have. Defaults to the host name or address that was dialed. */
+  /**
+   * The name that the peers' certificates must have. Defaults to the host name or address that was dialed.
+   */
   readonly serverName?: string | undefined;
 }
 
 export interface NodeSocketsOptions {
   /**
-   * The TLS key and certificate. If this is a function, it is called for each new connection, and can renew the certificate by
-   * returning a different object.
+   * The TLS key and certificate. If this is a function, it is called for each new connection, and can renew
+   * the certificate by returning a different object.
    */
   readonly tls?: TlsIdentity | (() => TlsIdentity) | undefined;
   /** Receives a message about a failed TLS handshake, at most once a minute for each cause. */
   readonly onHandshakeFailure?: ((message: string) => void) | undefined;
-  /** DNS names that are accepted in a called peer's certificate instead of its address. Ignored if `tls.serverName` is set. */
+  /**
+   * DNS names that are accepted in a called peer's certificate instead of its address. Ignored if
+   * `tls.serverName` is set.
+   */
   readonly peerNames?: readonly string[] | undefined;
   /** A SOCKS5 proxy for all outgoing connections, which also resolves host names. */
   readonly proxy?: Endpoint | undefined;
@@ -53,11 +64,20 @@ interface SocketSettings {
   readonly reportHandshake: HandshakeReport;
 }
 
-/** Each direction of a connection is closed separately, so that data can still be sent after the other side has finished sending. */
+/**
+ * Each direction of a connection is closed separately, so that data can still be sent after the other side
+ * has finished sending.
+ */
 const HALF_OPEN = { allowHalfOpen: true, noDelay: true } as const;
-/** A machine that loses power or connectivity never closes its connections, so TCP keep-alive probes those that stay idle. */
+/**
+ * A machine that loses power or connectivity never closes its connections, so TCP keep-alive probes those
+ * that stay idle.
+ */
 const KEEP_ALIVE = { keepAlive: true, keepAliveInitialDelay: 300_000 } as const;
-/** How long a closed socket waits for the peer to close too. An idle client may not notice the close until its next use. */
+/**
+ * How long a closed socket waits for the peer to close too. An idle client may not notice the close until its
+ * next use.
+ */
 const LINGER_MS = 500;
 /** The default connect timeout, which is longer than any caller waits. */
 const CONNECT_MS = 5000;
@@ -189,7 +209,8 @@ function listenOn(
       const port = typeof address === "object" && address !== null ? address.port : endpoint.port;
       resolve({
         endpoint: { host: endpoint.host, port },
-        // Resolve immediately, because the callback of `server.close` would wait until all connections have ended.
+        // Resolve immediately, because the callback of `server.close` would wait until all connections have
+        // ended.
         async close() {
           server.close();
         },
@@ -206,10 +227,12 @@ function createTlsServer(
 ): Server {
   let identity = currentIdentity();
   const options = { ...HALF_OPEN, ...KEEP_ALIVE, ...pem(identity), requestCert: identity.ca !== undefined };
-  // Half-open sockets are allowed only after the handshake. Before that, no code would close one whose peer has hung up.
+  // Half-open sockets are allowed only after the handshake. Before that, no code would close one whose peer
+  // has hung up.
   const server = createSecureServer({ ...options, allowHalfOpen: false, handshakeTimeout }, take);
   server.prependListener("connection", (socket: Socket) => {
-    // Read the remote address now so that Node.js caches it. It is unavailable after a failed handshake has closed the socket.
+    // Read the remote address now so that Node.js caches it. It is unavailable after a failed handshake has
+    // closed the socket.
     remoteOf(socket);
     const current = currentIdentity();
     if (current !== identity) server.setSecureContext(pem((identity = current)));
@@ -304,7 +327,8 @@ class NodeConnection implements Connection {
     const { socket } = this;
     if (socket.writableEnded) return;
     socket.end(() => {
-      // Drain the input: closing a socket with unread input sends a reset, which could discard our final output.
+      // Drain the input: closing a socket with unread input sends a reset, which could discard our final
+      // output.
       socket.resume();
       const limit = setTimeout(() => socket.destroy(), LINGER_MS).unref();
       socket.once("close", () => clearTimeout(limit));
@@ -314,9 +338,11 @@ class NodeConnection implements Connection {
   destroy(): void {
     this.isDestroyed = true;
     const { socket } = this;
-    // A reset fails while the shutdown is in progress. Node.js then never closes the socket, and the process cannot exit.
+    // A reset fails while the shutdown is in progress. Node.js then never closes the socket, and the process
+    // cannot exit.
     const hasSentAll = socket.writableEnded && socket.writableLength === 0;
-    // Send a reset, so that the peer does not see a graceful close. TLS sockets cannot be reset, so they are simply destroyed.
+    // Send a reset, so that the peer does not see a graceful close. TLS sockets cannot be reset, so they are
+    // simply destroyed.
     if (this.isSecure || hasSentAll) socket.destroy();
     else socket.resetAndDestroy();
   }

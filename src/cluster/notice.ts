@@ -1,4 +1,7 @@
-/** A notice announces a node's complete state to all peers whenever that changes, so only the latest notice matters. */
+/**
+ * A notice announces a node's complete state to all peers whenever that changes, so only the latest notice
+ * matters.
+ */
 import type { Configuration } from "../base/configuration.ts";
 import type { Recovery } from "../storage/wal/recovery-files.ts";
 import type { ControlMessage } from "./control-messages.ts";
@@ -22,11 +25,14 @@ export interface Acceptance extends NodeIncarnation {
 /** The options that must be the same on all nodes of a cluster. */
 export interface Terms {
   /**
-   * The name of the policy. A renamed policy is sent under its original name, because earlier releases compare this string with
-   * their own.
+   * The name of the policy. A renamed policy is sent under its original name, because earlier releases
+   * compare this string with their own.
    */
   readonly policy: string;
-  /** The policy's name as the user wrote it, if that differs. It is used only in messages, and may differ between nodes. */
+  /**
+   * The policy's name as the user wrote it, if that differs. It is used only in messages, and may differ
+   * between nodes.
+   */
   readonly givenPolicy?: string;
   readonly replication: number;
   readonly ttlMode: string;
@@ -50,16 +56,19 @@ export interface Notice {
   /** The identity of the sender's cluster; null while it knows none. */
   readonly clusterId?: string | null;
   /**
-   * The configuration in the sender's write-ahead log, while the sender checks that log before opening it (`check-log.ts`). The
-   * sender's stage is then `seeking`.
+   * The configuration in the sender's write-ahead log, while the sender checks that log before opening it
+   * (`check-log.ts`). The sender's stage is then `seeking`.
    */
   readonly opening?: Configuration;
-  /** How far the sender's write-ahead log has been synced to disk. Sent only once the log records which cluster it belongs to. */
+  /**
+   * How far the sender's write-ahead log has been synced to disk. Sent only once the log records which
+   * cluster it belongs to.
+   */
   readonly logPosition?: LogPosition | undefined;
   readonly logReports?: readonly LogReport[];
   /**
-   * The `phyxius-cache recover` run whose values are still being imported. Null if the sender knows that its cluster's recovery
-   * is complete.
+   * The `phyxius-cache recover` run whose values are still being imported. Null if the sender knows that its
+   * cluster's recovery is complete.
    */
   readonly recovery?: Recovery | null;
   readonly isInMemory?: boolean;
@@ -67,7 +76,10 @@ export interface Notice {
   readonly lost?: readonly string[];
   /** The lost members whose address now belongs to another node, or has left the DNS. */
   readonly displaced?: readonly string[];
-  /** True if nothing is left of the cluster that the sender tried to join, so other nodes should not join it either. */
+  /**
+   * True if nothing is left of the cluster that the sender tried to join, so other nodes should not join it
+   * either.
+   */
   readonly isStranded?: boolean;
   /** A sequence number that increases with each notice of the same incarnation. */
   readonly order: number;
@@ -81,14 +93,23 @@ export interface Notice {
   readonly configuration: Configuration | null;
   /** The nodes that founded the cluster, or an empty list if the sender does not know them. */
   readonly founders: readonly NodeIncarnation[];
-  /** Whether the sender has finished copying its records from its peers, and so may vote in quorums for every key. */
+  /**
+   * Whether the sender has finished copying its records from its peers, and so may vote in quorums for every
+   * key.
+   */
   readonly hasCaughtUp: boolean;
   readonly terms: Terms;
   /** The addresses of the peers to which the sender is linked. */
   readonly addresses: readonly string[];
-  /** The sender and the members that it is linked to (see `replacement.ts`). Sent only by clusters with atomic transactions. */
+  /**
+   * The sender and the members that it is linked to (see `replacement.ts`). Sent only by clusters with atomic
+   * transactions.
+   */
   readonly reached?: readonly string[];
-  /** The peers that the sender is linked to. Sent only by nodes that report their readiness: see `link-watch.ts`. */
+  /**
+   * The peers that the sender is linked to. Sent only by nodes that report their readiness: see
+   * `link-watch.ts`.
+   */
   readonly links?: readonly NodeIncarnation[];
   /** Former members whose place another node has taken: see `replacement.ts`. */
   readonly replaced?: readonly string[];

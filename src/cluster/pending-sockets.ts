@@ -4,8 +4,9 @@ interface Socket {
 }
 
 /**
- * Bounds the file descriptors used by connections that a listener has not admitted yet. It closes the oldest connection rather
- * than the newest, so that idle connections cannot lock out a peer or a health probe, which needs only a moment.
+ * Bounds the file descriptors used by connections that a listener has not admitted yet. It closes the oldest
+ * connection rather than the newest, so that idle connections cannot lock out a peer or a health probe, which
+ * needs only a moment.
  */
 export class PendingSockets {
   private readonly sockets = new Set<Socket>();

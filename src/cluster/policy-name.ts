@@ -1,4 +1,7 @@
-/** Formats a policy as nodes announce it, such as `quorum(read=1,write=3)`. Only the given parameters appear, as numbers. */
+/**
+ * Formats a policy as nodes announce it, such as `quorum(read=1,write=3)`. Only the given parameters appear,
+ * as numbers.
+ */
 import type { PolicyOptions, PolicyParameter, PolicyParameters } from "../base/policy-parameters.ts";
 
 export function nameOfPolicy(

@@ -2,9 +2,9 @@
  * The rules for nodes that take part in a recovery from a lost majority, or encounter one. See
  * `docs/decisions/0081-cluster-identity.md`.
  *
- * The survivor announces its recovery in its notices. A node that receives this never joins the cluster that the survivor has
- * left. The new cluster's identity includes the recovery's id. Its nodes pass the announcement on, and stay unready until the
- * import is complete.
+ * The survivor announces its recovery in its notices. A node that receives this never joins the cluster that
+ * the survivor has left. The new cluster's identity includes the recovery's id. Its nodes pass the
+ * announcement on, and stay unready until the import is complete.
  */
 import type { Recovery } from "../storage/wal/recovery-files.ts";
 import type { Notice } from "./notice.ts";
@@ -15,8 +15,8 @@ const SEPARATOR = "/recovery-";
 const RUNBOOK = "docs/cache/runbooks.md#lost-majority";
 
 /**
- * Returns the id for a new cluster. If the cluster is founded for a recovery, the id includes the recovery's id. Earlier releases
- * treat it like any other id.
+ * Returns the id for a new cluster. If the cluster is founded for a recovery, the id includes the recovery's
+ * id. Earlier releases treat it like any other id.
  */
 export function clusterIdFor(drawnId: string, recovery: Recovery | undefined): string {
   return recovery === undefined ? drawnId : drawnId + SEPARATOR + recovery.id;
@@ -32,7 +32,10 @@ export function recoveriesAmong(own: Recovery | null, linked: Linked): readonly 
   return [...new Map(announced.flatMap((each) => (each === null ? [] : [[each.id, each]]))).values()];
 }
 
-/** Why no cluster may be founded or joined, if several nodes have run `recover`. Their values would be mixed at random. */
+/**
+ * Why no cluster may be founded or joined, if several nodes have run `recover`. Their values would be mixed
+ * at random.
+ */
 export function conflictOf(recoveries: readonly Recovery[]): string | null {
   if (recoveries.length < 2) return null;
   const names = recoveries.map(({ survivor }) => `"${survivor}"`).sort();
@@ -43,8 +46,8 @@ export function conflictOf(recoveries: readonly Recovery[]): string | null {
 }
 
 /**
- * Returns the reason why this cluster must not be continued, if a node has left it through `phyxius-cache recover`. Otherwise
- * returns null.
+ * Returns the reason why this cluster must not be continued, if a node has left it through
+ * `phyxius-cache recover`. Otherwise returns null.
  */
 export function abandonmentOf(clusterId: string | null, recoveries: readonly Recovery[]): string | null {
   const survivor = recoveries.find(({ leftClusterId }) => leftClusterId === clusterId)?.survivor;
@@ -57,8 +60,8 @@ export function abandonmentOf(clusterId: string | null, recoveries: readonly Rec
 }
 
 /**
- * Returns the reason why the node that ran `recover` must not import its values, if this cluster was founded for another
- * recovery. Otherwise returns null.
+ * Returns the reason why the node that ran `recover` must not import its values, if this cluster was founded
+ * for another recovery. Otherwise returns null.
  */
 export function rivalryOf(clusterId: string | null, own: Recovery | null): string | null {
   if (own === null || (recoveryIdOf(clusterId) ?? own.id) === own.id) return null;
@@ -70,7 +73,10 @@ export function rivalryOf(clusterId: string | null, own: Recovery | null): strin
 }
 
 export interface RecoveryStart {
-  /** The recovery that was started on this node with `phyxius-cache recover`, until its values are imported. Null on other nodes. */
+  /**
+   * The recovery that was started on this node with `phyxius-cache recover`, until its values are imported.
+   * Null on other nodes.
+   */
   readonly own: Recovery | null;
   /** The recovery for which this node was waiting when it stopped. */
   readonly marked: Recovery | null;
@@ -81,7 +87,10 @@ export interface RecoveryStart {
 export const NO_RECOVERY: RecoveryStart = { own: null, marked: null, mark: async () => {} };
 
 export class RecoveryState {
-  /** The recovery that was started on this node with `phyxius-cache recover`, until its values are imported. Null on other nodes. */
+  /**
+   * The recovery that was started on this node with `phyxius-cache recover`, until its values are imported.
+   * Null on other nodes.
+   */
   own: Recovery | null;
   /** The unfinished cluster recovery that must end before this node serves clients. */
   private pending: Recovery | null;
@@ -94,8 +103,8 @@ export class RecoveryState {
   }
 
   /**
-   * Returns the `recovery` field of the status notice that this node sends to its peers. If no recovery is in progress, the field
-   * is null in a cluster that was founded by a recovery, and omitted in any other.
+   * Returns the `recovery` field of the status notice that this node sends to its peers. If no recovery is in
+   * progress, the field is null in a cluster that was founded by a recovery, and omitted in any other.
    */
   announcement(clusterId: string | null): Pick<Notice, "recovery"> {
     const recoveryId = recoveryIdOf(clusterId);
@@ -104,33 +113,36 @@ export class RecoveryState {
   }
 
   /**
-   * Determines which recovery, if any, this node must wait for, and records it in the marker file. Call this before the node
-   * announces the cluster's identity.
-   * @returns the marker file's write, which must end before the node writes its log, or null if none is needed
+   * Determines which recovery, if any, this node must wait for, and records it in the marker file. Call this
+   * before the node announces the cluster's identity.
+   * @returns the marker file's write, which must end before the node writes its log, or null if none is
+   * needed
    */
   enter(clusterId: string | null, linked: Linked, hasLog: boolean): Promise<void> | null {
-    // The node that ran `recover` needs no marker file. Its snapshot serves as one, so deleting the snapshot ends the recovery in
-    // one step.
+    // The node that ran `recover` needs no marker file. Its snapshot serves as one, so deleting the snapshot
+    // ends the recovery in one step.
     if (this.own !== null) return null;
     const marked = this.pending;
-    // A node that has a write-ahead log of this cluster but no "recovering" marker file has already seen the recovery end, so it
-    // ignores peers that still announce the recovery.
+    // A node that has a write-ahead log of this cluster but no "recovering" marker file has already seen the
+    // recovery end, so it ignores peers that still announce the recovery.
     const known = [marked, ...(hasLog ? [] : recoveriesAmong(null, linked))];
     this.pending = known.find((each) => each !== null && each.id === recoveryIdOf(clusterId)) ?? null;
     return this.pending === marked ? null : this.mark(this.pending);
   }
 
   /**
-   * Returns why this node may not serve clients yet, or null. The node that ran `recover` is never held back, because it has to
-   * import the values.
-   * @param isBypassed whether this node would serve a peer's keys without that peer, and so miss values that only the peer has
+   * Returns why this node may not serve clients yet, or null. The node that ran `recover` is never held back,
+   * because it has to import the values.
+   * @param isBypassed whether this node would serve a peer's keys without that peer, and so miss values that
+   * only the peer has
    */
   whyIncomplete(linked: Linked, isBypassed: (name: string) => boolean): string | null {
     if (this.pending === null || this.own !== null) return null;
     const { id, survivor } = this.pending;
     const isComplete = [...linked].some(([name, { notice }]) => {
       if (notice === null || recoveryIdOf(notice.clusterId ?? null) !== id) return false;
-      // If the node that ran `recover` was rolled back to an earlier release, it announces nothing, so do not wait for it.
+      // If the node that ran `recover` was rolled back to an earlier release, it announces nothing, so do not
+      // wait for it.
       return notice.recovery === null || (name === survivor && notice.recovery === undefined);
     });
     if (isComplete && linked.has(survivor) && isBypassed(survivor))
@@ -143,8 +155,8 @@ export class RecoveryState {
   }
 
   /**
-   * Marks the recovery as complete. Call this when the node is ready. The node that ran `recover` must also have imported the
-   * values.
+   * Marks the recovery as complete. Call this when the node is ready. The node that ran `recover` must also
+   * have imported the values.
    */
   async complete(): Promise<void> {
     if (this.pending !== null) await this.mark(null);

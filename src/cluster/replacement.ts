@@ -1,14 +1,19 @@
 /**
- * Transactions are atomic across keys only while every member stores every key. In such a cluster, a new node therefore replaces
- * a lost member in a single change. Adding it first and removing the lost member later would split transactions in between.
+ * Transactions are atomic across keys only while every member stores every key. In such a cluster, a new node
+ * therefore replaces a lost member in a single change. Adding it first and removing the lost member later
+ * would split transactions in between.
  *
- * Replacing a member that was only restarting loses no data, because it is an ordinary membership change. That node then stays on
- * standby until another member is lost, because joining again would split transactions.
+ * Replacing a member that was only restarting loses no data, because it is an ordinary membership change.
+ * That node then stays on standby until another member is lost, because joining again would split
+ * transactions.
  */
 import { type Configuration, includes } from "../base/configuration.ts";
 import type { Neighbour } from "./neighbours.ts";
 
-/** Members with an earlier release do not report their links. The new node then considers a silent member lost after this time. */
+/**
+ * Members with an earlier release do not report their links. The new node then considers a silent member lost
+ * after this time.
+ */
 const SILENCE_MS = 5000;
 
 const REPLACED_MAX = 64;
@@ -23,8 +28,9 @@ export type JoinStep =
   | { readonly kind: "wait"; readonly reason: string };
 
 /**
- * Decides how a node joins a cluster that has as many members as replicas. A member counts as lost only if no other member reaches it
- * either. Otherwise two nodes that cannot reach each other would replace each other in turn.
+ * Decides how a node joins a cluster that has as many members as replicas. A member counts as lost only if no
+ * other member reaches it either. Otherwise two nodes that cannot reach each other would replace each other
+ * in turn.
  *
  * @param linked the nodes to which the new node has a link
  * @param waitedMs how long the new node has been trying to join
@@ -58,9 +64,10 @@ export function nextJoinStep(
 }
 
 /**
- * Decides how a new node joins a cluster without atomic transactions. It replaces a member only if that member had no write-ahead
- * log, has stopped, and has lost its address, because it is then probably the same machine under its former name. Otherwise it is
- * added. Waiting for `removeAfterMs` instead is unsafe, because two such members would block all further membership changes.
+ * Decides how a new node joins a cluster without atomic transactions. It replaces a member only if that
+ * member had no write-ahead log, has stopped, and has lost its address, because it is then probably the same
+ * machine under its former name. Otherwise it is added. Waiting for `removeAfterMs` instead is unsafe,
+ * because two such members would block all further membership changes.
  */
 export function replaceLostOrGrow(
   members: readonly string[],
@@ -72,8 +79,8 @@ export function replaceLostOrGrow(
 }
 
 /**
- * Tracks the former members that were replaced. Nodes share this list, since a replaced node may come back without its disk. Call
- * the returned function with each new configuration.
+ * Tracks the former members that were replaced. Nodes share this list, since a replaced node may come back
+ * without its disk. Call the returned function with each new configuration.
  */
 export function trackReplaced(
   first: Configuration,

@@ -1,6 +1,6 @@
 /**
- * The network interface of a node and its server: ordered byte streams, which may break at any byte. Production code uses the
- * operating system's sockets, and the simulator provides its own.
+ * The network interface of a node and its server: ordered byte streams, which may break at any byte.
+ * Production code uses the operating system's sockets, and the simulator provides its own.
  */
 
 export interface Sockets {
@@ -9,10 +9,11 @@ export interface Sockets {
   /** Resolves when the other side has accepted the connection. @throws SocketError */
   connect(endpoint: Endpoint): Promise<Connection>;
   /**
-   * Calls `accept` for each incoming connection. The callback must `open` or `destroy` the connection immediately.
+   * Calls `accept` for each incoming connection. The callback must `open` or `destroy` the connection
+   * immediately.
    * @param endpoint port 0 picks any free port
-   * @param pendingMax how many connections may be open without having been admitted, including those in a TLS handshake. Beyond
-   * that, the oldest of them is closed. There is no limit by default.
+   * @param pendingMax how many connections may be open without having been admitted, including those in a TLS
+   * handshake. Beyond that, the oldest of them is closed. There is no limit by default.
    * @throws SocketError
    */
   listen(
@@ -39,13 +40,18 @@ export interface Connection {
   readonly local?: Endpoint | undefined;
   /** The bytes that have been written, but not yet accepted by the operating system. */
   readonly waitingBytes: number;
-  /** Stops counting this accepted connection towards its listener's limit on pending connections (`pendingMax`). */
+  /**
+   * Stops counting this accepted connection towards its listener's limit on pending connections
+   * (`pendingMax`).
+   */
   admit?(): void;
   /** Starts reading. Call it once. Data that arrives earlier is buffered until then. */
   open(handlers: ConnectionHandlers): void;
   /**
-   * Sends the bytes, which must not be modified afterwards. Never throws: data that cannot be sent is lost with the connection.
-   * @param isLast whether this is the last write in this event loop turn, so that it can be flushed immediately
+   * Sends the bytes, which must not be modified afterwards. Never throws: data that cannot be sent is lost
+   * with the connection.
+   * @param isLast whether this is the last write in this event loop turn, so that it can be flushed
+   * immediately
    * @returns false if the send buffer is full, and the caller should wait for `onDrain`
    */
   write(bytes: Uint8Array, isLast?: boolean): boolean;
@@ -64,7 +70,9 @@ export interface ConnectionHandlers {
   onDrain?(): void;
   /** Called when the peer has finished sending. Without this handler, our side is closed too. */
   onEnd?(): void;
-  /** The final callback, called once when the connection has closed. `problem` is null after a graceful close. */
+  /**
+   * The final callback, called once when the connection has closed. `problem` is null after a graceful close.
+   */
   onClose(problem: SocketError | null): void;
 }
 

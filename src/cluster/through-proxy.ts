@@ -59,7 +59,8 @@ export async function connectThrough(
     if (error instanceof SocketError) throw error;
     const problem = problemOf(error, what);
     if (problem.code !== "refused") throw problem;
-    // Do not report "refused": that would mean that no node runs at the target, but it was the proxy that refused.
+    // Do not report "refused": that would mean that no node runs at the target, but it was the proxy that
+    // refused.
     throw new SocketError("unreachable", `${what}: the proxy refuses connections`, error);
   }
 }
@@ -95,8 +96,8 @@ function take(socket: Socket, count: number): Promise<Uint8Array> {
 }
 
 /**
- * Destroys a socket that does not connect in time. Some hosts accept and never respond, which would leave the socket open
- * forever.
+ * Destroys a socket that does not connect in time. Some hosts accept and never respond, which would leave the
+ * socket open forever.
  *
  * @returns a function that cancels the timeout, to call once the connection is established
  */

@@ -146,7 +146,8 @@ const NO_VALUE = "the value is empty: give one, or remove the flag";
 
 /** The parser's error messages: one line for each mistake, ending with how to fix it. */
 function wording(args: readonly string[]): ApplicationText {
-  // A stray word may be part of a secret: the shell splits a password at spaces, and a leading dash makes it a flag.
+  // A stray word may be part of a secret: the shell splits a password at spaces, and a leading dash makes it
+  // a flag.
   const hasSecret = args.some((word) => SECRET_FLAG.test(word));
   return {
     ...text_en,

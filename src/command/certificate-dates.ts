@@ -1,4 +1,7 @@
-/** Determines how long peers and clients will accept a certificate, which also depends on the certificates of its issuers. */
+/**
+ * Determines how long peers and clients will accept a certificate, which also depends on the certificates of
+ * its issuers.
+ */
 import { X509Certificate } from "node:crypto";
 import { rootCertificates } from "node:tls";
 
@@ -38,8 +41,8 @@ function parse(pem: string, source: string): Candidate[] {
 }
 
 /**
- * Returns every chain from the first certificate of `cert` to a root, or as far as the issuers are known. There are several chains
- * when a CA was renewed or cross-signed, and one valid chain suffices.
+ * Returns every chain from the first certificate of `cert` to a root, or as far as the issuers are known.
+ * There are several chains when a CA was renewed or cross-signed, and one valid chain suffices.
  */
 export function chainsOf(cert: string, ca: string | undefined): Chain[] {
   const [own, ...intermediates] = parse(cert, "--tls-cert");
@@ -60,8 +63,8 @@ export function chainsOf(cert: string, ca: string | undefined): Chain[] {
     if (!isRoot && issuers.length > 0) return issuers.flatMap((issuer) => extend([...chain, issuer]));
     if (ca === undefined || issuers.length > 0 || chain.some((link) => authorities.includes(link)))
       return [chain];
-    // None of the CAs has signed this node's certificate. Add each of them to the chain anyway, because the node needs a valid
-    // one to accept its peers.
+    // None of the CAs has signed this node's certificate. Add each of them to the chain anyway, because the
+    // node needs a valid one to accept its peers.
     return authorities.map((authority) => [...chain, authority]);
   }
   return extend([own]);

@@ -1,4 +1,6 @@
-/** Watches the dates of the certificates that a running node uses, and loads renewed ones from their files. */
+/**
+ * Watches the dates of the certificates that a running node uses, and loads renewed ones from their files.
+ */
 import { readFile } from "node:fs/promises";
 import { type Clock, inBackground, ms, type TimerHandle } from "@phyxius/clock";
 import { messageOf } from "../base/errors.ts";
@@ -9,7 +11,10 @@ import { type Identities, identitiesOf } from "./tls.ts";
 
 const CHECK_MS = ms(5000);
 const DAY_MS = 86_400_000;
-/** Warnings begin this long before the expiry. For a short-lived certificate, they begin in the last quarter of its lifetime. */
+/**
+ * Warnings begin this long before the expiry. For a short-lived certificate, they begin in the last quarter
+ * of its lifetime.
+ */
 const WARNING_MS_MAX = 14 * DAY_MS;
 
 export class Certificates {

@@ -1,4 +1,7 @@
-/** Divides the process's file descriptors, so that clients cannot take those that the write-ahead log, the peers and the probes need. */
+/**
+ * Divides the process's file descriptors, so that clients cannot take those that the write-ahead log, the
+ * peers and the probes need.
+ */
 import { readFileSync } from "node:fs";
 import { PENDING_PEERS_MAX } from "../cluster/cluster-options.ts";
 import { CLIENTS_MAX, REJECTED_MAX } from "../server/server.ts";
@@ -8,13 +11,13 @@ import { isAlone } from "./node-options.ts";
 import type { Settings } from "./settings.ts";
 
 /**
- * The file descriptors reserved for the node's own use. Node.js takes about 20, and the rest are for the write-ahead log, its
- * compaction, DNS lookups and metrics.
+ * The file descriptors reserved for the node's own use. Node.js takes about 20, and the rest are for the
+ * write-ahead log, its compaction, DNS lookups and metrics.
  */
 const OWN_MAX = 48;
 /**
- * The file descriptors reserved for peer connections. This suffices for 32 peers, because two nodes that connect to each other
- * simultaneously have two connections for a moment.
+ * The file descriptors reserved for peer connections. This suffices for 32 peers, because two nodes that
+ * connect to each other simultaneously have two connections for a moment.
  */
 const PEER_LINKS_MAX = 64;
 /** A node with a very low limit still serves a few clients. */
@@ -35,7 +38,10 @@ export function readDescriptorLimit({ platform, report }: NodeJS.Process): numbe
   }
 }
 
-/** Returns how many clients the node accepts, and warns if the descriptor limit allows fewer than the settings. */
+/**
+ * Returns how many clients the node accepts, and warns if the descriptor limit allows fewer than the
+ * settings.
+ */
 export function clientsMaxOf(settings: Settings, descriptorsMax: number, log: Log): number {
   const { maxClients = CLIENTS_MAX, members = [], expect = 0 } = settings;
   const linksMax = Math.max(PEER_LINKS_MAX, 2 * members.length, 2 * expect);

@@ -1,11 +1,17 @@
-/** The `dev` command runs three local nodes as child processes that exit with it, so that users can try a cluster and kill nodes. */
+/**
+ * The `dev` command runs three local nodes as child processes that exit with it, so that users can try a
+ * cluster and kill nodes.
+ */
 import { type ChildProcess, spawn } from "node:child_process";
 import { createServer } from "node:net";
 import { EXIT } from "./exit-code.ts";
 import { type Settings, variableOf } from "./settings.ts";
 
 const NODES = 3;
-/** `dev` defaults to multi-paxos, which has atomic transactions like Redis. Its nodes store nothing, so no old log can conflict. */
+/**
+ * `dev` defaults to multi-paxos, which has atomic transactions like Redis. Its nodes store nothing, so no old
+ * log can conflict.
+ */
 const POLICY = "multi-paxos";
 const RESTART_MS = 3000;
 
@@ -24,7 +30,10 @@ async function freePorts(count: number): Promise<number[]> {
   return ports;
 }
 
-/** The children's environment, without PHYXIUS_ settings except the password. Settings like the log folder cannot be shared. */
+/**
+ * The children's environment, without PHYXIUS_ settings except the password. Settings like the log folder
+ * cannot be shared.
+ */
 function environmentOf({ password }: Settings, { env }: NodeJS.Process): NodeJS.ProcessEnv {
   const others = Object.entries(env).filter(([name]) => !name.startsWith("PHYXIUS_"));
   return {

@@ -1,9 +1,10 @@
 /**
- * Detects a disk that has stopped responding, such as a detached network volume. Such a disk returns no error, and the node's peers
- * hide it from clients until one of them is stopped.
+ * Detects a disk that has stopped responding, such as a detached network volume. Such a disk returns no
+ * error, and the node's peers hide it from clients until one of them is stopped.
  *
- * An idle node writes nothing, and syncing an unchanged file need not reach the disk. So the watch writes and syncs a file of its own.
- * It must not sync the log: the system reports a failed write only once, and the log has to receive that error.
+ * An idle node writes nothing, and syncing an unchanged file need not reach the disk. So the watch writes and
+ * syncs a file of its own. It must not sync the log: the system reports a failed write only once, and the log
+ * has to receive that error.
  */
 import { join } from "node:path";
 import { type Clock, inBackground, ms, type TimerHandle } from "@phyxius/clock";
@@ -13,8 +14,8 @@ import { isOutOfSpace } from "../storage/wal/folders.ts";
 import type { Log } from "./log.ts";
 
 /**
- * The period of the watch's timer. Disk delays are measured by counting its ticks, not by the clock, so that a pause of the
- * process is not blamed on the disk.
+ * The period of the watch's timer. Disk delays are measured by counting its ticks, not by the clock, so that
+ * a pause of the process is not blamed on the disk.
  */
 const TICK_MS = ms(1000);
 const TICKS_PER_PROBE = 2;
@@ -31,7 +32,10 @@ export class DiskWatch {
   private isProbing = false;
   private runningProbe: Promise<void> | null = null;
   private probeError: string | null = null;
-  /** The tick at which the first test write after the last successful one started, or null if none has started since. */
+  /**
+   * The tick at which the first test write after the last successful one started, or null if none has started
+   * since.
+   */
   private unsyncedSinceTick: number | null = null;
   private oldestWrite: { readonly call: unknown; readonly sinceTick: number } | null = null;
 
@@ -73,7 +77,10 @@ export class DiskWatch {
     if (this.isProbing && this.ticks % TICKS_PER_PROBE === 0) this.startProbe();
   }
 
-  /** Only one probe runs at a time, because each blocked call takes one of the four threads that Node.js has for files and DNS. */
+  /**
+   * Only one probe runs at a time, because each blocked call takes one of the four threads that Node.js has
+   * for files and DNS.
+   */
   private startProbe(): void {
     if (this.runningProbe !== null) return;
     this.unsyncedSinceTick ??= this.ticks;
@@ -81,7 +88,8 @@ export class DiskWatch {
   }
 
   private async probe(): Promise<void> {
-    // Ignore an out-of-space error. A full disk still responds, so the node should still be reported as ready.
+    // Ignore an out-of-space error. A full disk still responds, so the node should still be reported as
+    // ready.
     this.probeError = await this.writeProbeFile().then(
       () => null,
       (error: unknown) => (isOutOfSpace(error) ? null : messageOf(error)),

@@ -4,7 +4,10 @@ import type { Registry } from "prom-client";
 import { PendingSockets } from "../cluster/pending-sockets.ts";
 import { errorCode } from "../storage/wal/error-code.ts";
 
-/** The limit on open HTTP connections, each of which carries one request. Beyond it, the oldest connection is closed. */
+/**
+ * The limit on open HTTP connections, each of which carries one request. Beyond it, the oldest connection is
+ * closed.
+ */
 export const PROBES_MAX = 32;
 
 export interface Health {

@@ -1,6 +1,7 @@
 /**
- * Records the policy under which a server wrote its write-ahead log. The file `policy` next to the log holds the name that
- * earlier releases know. The file `policy-name` holds the name that the user gave, if that differs.
+ * Records the policy under which a server wrote its write-ahead log. The file `policy` next to the log holds
+ * the name that earlier releases know. The file `policy-name` holds the name that the user gave, if that
+ * differs.
  */
 import { join } from "node:path";
 import { messageOf } from "../base/errors.ts";
@@ -9,7 +10,9 @@ import type { Computer } from "../storage/wal/file-system.ts";
 import { parsePolicy } from "./policy-setting.ts";
 import { UsageError } from "./usage-error.ts";
 
-/** Returns the recorded policy, or null if there is none. @throws UsageError if the file holds no valid policy */
+/**
+ * Returns the recorded policy, or null if there is none. @throws UsageError if the file holds no valid policy
+ */
 export async function readPolicy(computer: Computer, folder: string): Promise<string | null> {
   const path = join(folder, "policy");
   const text = await readLine(computer, path);
@@ -17,8 +20,8 @@ export async function readPolicy(computer: Computer, folder: string): Promise<st
   try {
     const policy = parsePolicy(text);
     const given = await readLine(computer, join(folder, "policy-name"));
-    // Use the name from the file `policy-name` only if it means the same policy as the file `policy`, because an earlier release
-    // may have rewritten only `policy` since.
+    // Use the name from the file `policy-name` only if it means the same policy as the file `policy`, because
+    // an earlier release may have rewritten only `policy` since.
     return given !== null && withFirstName(given) === policy ? given : policy;
   } catch (error) {
     throw new UsageError(`${path}: ${messageOf(error)}; remove that file, and start with --policy`);

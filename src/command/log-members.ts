@@ -2,8 +2,8 @@ import type { Cache } from "../node/cache.ts";
 import type { Log } from "./log.ts";
 
 /**
- * Logs each completed membership change. Flushes and the exclusion of absent nodes also raise the epoch, but keep the members,
- * and are not logged.
+ * Logs each completed membership change. Flushes and the exclusion of absent nodes also raise the epoch, but
+ * keep the members, and are not logged.
  */
 export function logMemberChanges(cache: Pick<Cache, "members" | "subscribe">, log: Log): void {
   const { members: current, previous } = cache.members();

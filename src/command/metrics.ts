@@ -154,7 +154,10 @@ function addLatencyQuantiles(registry: Registry, cache: Cache): void {
   });
 }
 
-/** The histogram of prom-client only takes single observations, so this registers the cache's own counts as a custom metric. */
+/**
+ * The histogram of prom-client only takes single observations, so this registers the cache's own counts as a
+ * custom metric.
+ */
 function addLatencyHistogram(registry: Registry, cache: Cache): void {
   const name = `${PREFIX}operation_duration_seconds`;
   const description = { name, help: "Latency of operations", type: "histogram", aggregator: "sum" };

@@ -34,7 +34,10 @@ const HUNG_CHECK_MS = ms(1000);
 const SPLITS =
   "MULTI is atomic for each key, not across keys; that needs --policy multi-paxos, and every key on every node";
 
-/** Rejects listening on a non-loopback address without a password, because anyone could then read and change all data. */
+/**
+ * Rejects listening on a non-loopback address without a password, because anyone could then read and change
+ * all data.
+ */
 function requirePassword({ host = HOST, password, protectedMode = "yes" }: Settings): void {
   if (password !== undefined || protectedMode === "no" || isLoopback(host)) return;
   throw new UsageError(
@@ -42,7 +45,10 @@ function requirePassword({ host = HOST, password, protectedMode = "yes" }: Setti
   );
 }
 
-/** Warns about whitespace or quotes around a secret. They are not stripped, because clients and peers may use the same raw text. */
+/**
+ * Warns about whitespace or quotes around a secret. They are not stripped, because clients and peers may use
+ * the same raw text.
+ */
 function warnOfStrayCharacters(settings: Settings, log: Log): void {
   for (const name of ["password", "secret", "previousSecret"] as const) {
     const text = settings[name] ?? "";
@@ -143,8 +149,8 @@ export async function runNode(
   try {
     return await runUntilEnd(own, start);
   } finally {
-    // Start the watchdog for a hung disk here as well as in the signal handler, because a node that has failed shuts down without
-    // receiving a signal.
+    // Start the watchdog for a hung disk here as well as in the signal handler, because a node that has
+    // failed shuts down without receiving a signal.
     void killIfDiskHangs(own, clock, watchdog.signal);
     await Promise.all([disk?.stop(), certificates?.stop()]);
     watchdog.abort();
@@ -152,8 +158,8 @@ export async function runNode(
 }
 
 /**
- * Kills a stopping process whose disk hangs. Peers see this as a crash, and no acknowledged write is lost. `process.exit` would
- * not work, because it waits for the thread that is blocked in the disk call.
+ * Kills a stopping process whose disk hangs. Peers see this as a crash, and no acknowledged write is lost.
+ * `process.exit` would not work, because it waits for the thread that is blocked in the disk call.
  */
 async function killIfDiskHangs(
   { disk, certificates, process, log }: NodeProcess,
@@ -170,7 +176,8 @@ async function killIfDiskHangs(
     "the node cannot stop gracefully because its disk does not respond, so it kills its own process",
   );
   process.kill(process.pid, "SIGKILL");
-  // Abort as a fallback, because the first process of a container (PID 1) ignores a SIGKILL that it sends to itself.
+  // Abort as a fallback, because the first process of a container (PID 1) ignores a SIGKILL that it sends to
+  // itself.
   process.abort();
 }
 
@@ -202,7 +209,8 @@ async function runUntilEnd(own: NodeProcess, start: typeof startNode): Promise<n
   if (typeof started === "string") {
     health.problem = () => "the node is stopping";
     ending.abort();
-    // Start probing the disk, because startup may be blocked in a disk read, and only a probe can detect that.
+    // Start probing the disk, because startup may be blocked in a disk read, and only a probe can detect
+    // that.
     disk?.startProbes();
     // Peers may already count this node as a member, so tell them that it is leaving instead of just exiting.
     if (!isAlone(settings)) await starting.then(({ leave }) => leave()).catch(() => {});

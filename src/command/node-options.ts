@@ -1,4 +1,7 @@
-/** The cache options that follow from a server's settings. The simulator uses them too, to test a deployed configuration. */
+/**
+ * The cache options that follow from a server's settings. The simulator uses them too, to test a deployed
+ * configuration.
+ */
 import { DEFAULT_HEALTH } from "../base/observe/node-health.ts";
 import { DEFAULT_TIMING, type Limits } from "../base/options.ts";
 import type { CacheSetup } from "../node/setup.ts";
@@ -6,7 +9,10 @@ import type { Settings } from "./settings.ts";
 
 export const DEFAULT_POLICY = "paxos";
 
-/** The server's limits are higher than the library's defaults, because Redis clients use longer keys and values. */
+/**
+ * The server's limits are higher than the library's defaults, because Redis clients use longer keys and
+ * values.
+ */
 export const LIMITS: Partial<Limits> = {
   keyBytesMax: 16_384,
   valueBytesMax: 16_777_216,
@@ -28,7 +34,10 @@ export function capacityOptionsOf({ maxMemory = 0 }: Settings): Pick<CacheSetup,
   return maxMemory > 0 ? { limits: { ...LIMITS, bytesMax: maxMemory }, eviction: "lru" } : { limits: LIMITS };
 }
 
-/** Each field of the options `timing` and `health` is a setting of the same name. Options that no setting names are omitted. */
+/**
+ * Each field of the options `timing` and `health` is a setting of the same name. Options that no setting
+ * names are omitted.
+ */
 export function timingOptionsOf(settings: Settings): Pick<CacheSetup, "timing" | "health" | "clockSkewMs"> {
   const given = Object.entries(settings).filter(([, value]) => value !== undefined);
   const timing = given.filter(([name]) => name in DEFAULT_TIMING);

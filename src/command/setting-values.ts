@@ -1,6 +1,6 @@
 /**
- * Parsers for setting values, shared by flags, environment variables and the config file. Each throws a `UsageError` that says
- * what it expected. No message includes text that may be a secret.
+ * Parsers for setting values, shared by flags, environment variables and the config file. Each throws a
+ * `UsageError` that says what it expected. No message includes text that may be a secret.
  */
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
@@ -31,7 +31,10 @@ const UNITS: ReadonlyMap<string, number> = new Map([
   ]),
 ]);
 
-/** Parses a size as Redis and Kubernetes do: 1k is 1000 bytes, and 1kb or 1Ki is 1024. Also accepts Helm's 5.36870912e+08. */
+/**
+ * Parses a size as Redis and Kubernetes do: 1k is 1000 bytes, and 1kb or 1Ki is 1024. Also accepts Helm's
+ * 5.36870912e+08.
+ */
 export function parseBytes(text: string): number {
   const [, count = "", unit = ""] =
     /^((?:\d+(?:_\d{3})*(?:\.\d+)?|\.\d+)(?:e\+?\d+)?)\s*([a-z]*)$/.exec(text.trim().toLowerCase()) ?? [];
@@ -50,7 +53,10 @@ export function parseCount(text: string): number {
 
 const MS_PER_UNIT: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
 
-/** Returns a parser for durations of at least `minMs`, such as 300ms or 1.5s. A number without a unit is in milliseconds. */
+/**
+ * Returns a parser for durations of at least `minMs`, such as 300ms or 1.5s. A number without a unit is in
+ * milliseconds.
+ */
 export function durationFrom(minMs: number): (text: string) => number {
   return (text) => {
     const [, count, unit = "ms"] = /^(\d+(?:\.\d+)?)\s*(ms|s|m|h)?$/.exec(text.trim().toLowerCase()) ?? [];
@@ -97,7 +103,9 @@ function requireValue(text: string): void {
   if (text.includes("\uFFFD")) throw new UsageError("the value is not UTF-8 text: convert it to UTF-8");
 }
 
-/** @param isQuoted whether the value was quoted in the config file, in which case "null" is an ordinary string */
+/**
+ * @param isQuoted whether the value was quoted in the config file, in which case "null" is an ordinary string
+ */
 export function parseSecret(text: string, isQuoted = false): string {
   requireValue(text);
   if (isQuoted || !NULL.test(text.trim())) return text;
@@ -116,7 +124,10 @@ export function parseAddress(text: string): string {
   return parseText(text.trim());
 }
 
-/** Splits an address list. A space separates only after a port, so `cache 7400` is one invalid address rather than two members. */
+/**
+ * Splits an address list. A space separates only after a port, so `cache 7400` is one invalid address rather
+ * than two members.
+ */
 export function parseAddresses(text: string): readonly string[] {
   return text
     .split(/[,;\n]|(?<=:\d+)\s/)
@@ -124,7 +135,10 @@ export function parseAddresses(text: string): readonly string[] {
     .map(parseAddress);
 }
 
-/** Parses a path and expands `~/`, which no shell does in a config file, in a systemd unit, or after `--journal=`. */
+/**
+ * Parses a path and expands `~/`, which no shell does in a config file, in a systemd unit, or after
+ * `--journal=`.
+ */
 export function parsePath(text: string): string {
   // The second pattern is "-----BEGIN" in Base64, as it appears in a Kubernetes Secret.
   if (/-----BEGIN |^LS0tLS1CRUdJTi/.test(text)) {

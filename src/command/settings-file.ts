@@ -1,9 +1,10 @@
 /**
- * Reads the YAML file given by `--config`. Each value is taken as the text that was typed, so `007` is not converted to a number.
+ * Reads the YAML file given by `--config`. Each value is taken as the text that was typed, so `007` is not
+ * converted to a number.
  *
- * YAML silently drops parts of a value: `#x` is a comment, `&x` an anchor, and `!x` a tag. That could leave a server without its
- * password, so this module works on the syntax tree and rejects them. Its error messages never quote a value, which is why it
- * does not pass on the parser's messages.
+ * YAML silently drops parts of a value: `#x` is a comment, `&x` an anchor, and `!x` a tag. That could leave a
+ * server without its password, so this module works on the syntax tree and rejects them. Its error messages
+ * never quote a value, which is why it does not pass on the parser's messages.
  */
 import { readFileSync, statSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -25,7 +26,10 @@ interface Source {
   readonly document: Document.Parsed;
 }
 
-/** The YAML package is loaded on first use, because it has about 70 files and most nodes start without `--config`. */
+/**
+ * The YAML package is loaded on first use, because it has about 70 files and most nodes start without
+ * `--config`.
+ */
 const yaml = (): typeof Yaml => createRequire(import.meta.url)("yaml") as typeof Yaml;
 
 const BYTES_MAX = 1_048_576;
@@ -114,8 +118,8 @@ function fieldOf(
   const written = yaml().isScalar(key) ? key.source : "";
   const found = [...fields].find(([name]) => lettersOf(name) === lettersOf(written));
   if (found !== undefined) return found;
-  // Keep an odd-looking key out of the error message, because it may be part of a password, as in `password:abc: d` or `{
-  // password: abc,d }`.
+  // Keep an odd-looking key out of the error message, because it may be part of a password, as in
+  // `password:abc: d` or `{ password: abc,d }`.
   if (value === null || !/^[\w-]+$/.test(written)) throw new UsageError(`${EXPECTED_LINES} ${place}`);
   throw new UsageError(
     `there is no setting "${written}"${didYouMean(written, [...fields.keys()])} (${place})`,
@@ -147,7 +151,8 @@ function valueOf(
       `got a boolean, but this is not a yes/no setting: remove the line or, if you meant a string, ${QUOTE}`,
     );
   }
-  // No client would send such a password. The cluster `secret` is exempt, because nodes only compare it with each other.
+  // No client would send such a password. The cluster `secret` is exempt, because nodes only compare it with
+  // each other.
   if (name === "password" && /\p{Cc}/u.test(text)) {
     throw new UsageError(`the value has a line break or a control character, as after | or \\: ${QUOTE}`);
   }

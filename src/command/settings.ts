@@ -1,6 +1,6 @@
 /**
- * The server's settings. Each can be given as a flag (`--max-memory`), as an environment variable (`PHYXIUS_MAX_MEMORY`), or in a
- * YAML file (`max-memory: 512mb`), in that order of precedence.
+ * The server's settings. Each can be given as a flag (`--max-memory`), as an environment variable
+ * (`PHYXIUS_MAX_MEMORY`), or in a YAML file (`max-memory: 512mb`), in that order of precedence.
  */
 import { messageOf } from "../base/errors.ts";
 import { didYouMean } from "../base/names.ts";
@@ -136,7 +136,9 @@ function fileSettings(file: string): Settings {
   );
 }
 
-/** Merges the flags, environment variables and config file, in that order of precedence. @throws UsageError */
+/**
+ * Merges the flags, environment variables and config file, in that order of precedence. @throws UsageError
+ */
 export function mergeSettings(
   flags: Settings & { readonly config?: string | undefined },
   variables: Readonly<Record<string, string | undefined>>,
@@ -160,7 +162,10 @@ export function mergeSettings(
   return { ...(config !== undefined && fileSettings(config)), ...fromVariables, ...fromFlags };
 }
 
-/** Recognizes the variables that Kubernetes injects for each Service, which start with PHYXIUS_ if a Service has that name. */
+/**
+ * Recognizes the variables that Kubernetes injects for each Service, which start with PHYXIUS_ if a Service
+ * has that name.
+ */
 function isKubernetesServiceVariable(name: string, value: string | undefined): boolean {
   if (/_SERVICE_(?:HOST|PORT)|_PORT_\d+_/.test(name)) return true;
   return name.endsWith("_PORT") && /^(?:tcp|udp|sctp):\/\//.test(value ?? "");

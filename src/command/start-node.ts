@@ -57,7 +57,8 @@ export interface RunningNode {
 /**
  * Resolves when the node is ready to serve requests.
  * @param onProblem receives the problems that keep cluster nodes from connecting, including during startup
- * @param further options that are not settings: a signal that aborts joining a cluster, and overrides for simulations
+ * @param further options that are not settings: a signal that aborts joining a cluster, and overrides for
+ * simulations
  */
 export async function startNode(
   settings: Settings,
@@ -84,7 +85,8 @@ export async function startNode(
     if (noted !== null && withFirstName(noted) !== withFirstName(policy))
       log("warn", `the journal was written under the policy ${noted}, and the node now uses ${policy}`);
     if (policy !== before) await savePolicy();
-    // If the log's folder was emptied while the node ran, the file that records the policy is gone too, so write it again.
+    // If the log's folder was emptied while the node ran, the file that records the policy is gone too, so
+    // write it again.
     const restorePolicy = async (): Promise<void> => {
       if ((await readPolicy(computer, journal).catch(() => null)) === null) await savePolicy();
     };
@@ -105,8 +107,8 @@ interface StartContext {
 }
 
 /**
- * Refuses to start a standalone node on the log of a cluster member. The node would assume a replication factor of 1, and drop
- * the keys assigned to its former peers.
+ * Refuses to start a standalone node on the log of a cluster member. The node would assume a replication
+ * factor of 1, and drop the keys assigned to its former peers.
  */
 async function requireNoPeers(
   computer: Computer,

@@ -42,7 +42,10 @@ export function readPem(flag: string, file: string, read: ReadFile = readFileSyn
   return text;
 }
 
-/** Returns the DNS name to expect in peer certificates, if `members` is a single name for all nodes. Nodes connect by IP address. */
+/**
+ * Returns the DNS name to expect in peer certificates, if `members` is a single name for all nodes. Nodes
+ * connect by IP address.
+ */
 function commonNameOf(members: readonly string[] = []): string | undefined {
   const [only, ...others] = members;
   if (only === undefined || others.length > 0) return undefined;

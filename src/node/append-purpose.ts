@@ -5,10 +5,13 @@ import type { RecordMap } from "../base/records/record-map.ts";
 import { onlyDeletes } from "../policies/multi-paxos/entries.ts";
 import type { AppendPurpose } from "../storage/wal/disk.ts";
 
-/** A full disk keeps a reserve of space. Returns the reason why these records may use it, or null if they add data and may not. */
+/**
+ * A full disk keeps a reserve of space. Returns the reason why these records may use it, or null if they add
+ * data and may not.
+ */
 export function purposeOf(records: readonly CacheRecord[], held: RecordMap): AppendPurpose | null {
-  // An unfinished `multi-paxos` transaction blocks all later deletions, so its records may use the reserved disk space as a
-  // deletion does.
+  // An unfinished `multi-paxos` transaction blocks all later deletions, so its records may use the reserved
+  // disk space as a deletion does.
   const entry = held.get(LOG_KEY);
   if (
     entry !== undefined &&

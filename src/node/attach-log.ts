@@ -7,7 +7,10 @@ import { recordsOf } from "../base/state.ts";
 import type { PolicyStorage } from "./kit.ts";
 import type { Steps } from "../base/steps.ts";
 
-/** Connects the write-ahead log to the running node, which supplies the data for rewrites and receives disk events. */
+/**
+ * Connects the write-ahead log to the running node, which supplies the data for rewrites and receives disk
+ * events.
+ */
 export function attachLog(
   log: RecordLog,
   { self, state, catchUp, incarnations, membership, rpc, emit, failStop, onStop }: PolicyKit,
@@ -18,8 +21,8 @@ export function attachLog(
   if (votes === null) return;
   let promisedUpTo = 0;
   /**
-   * Returns the highest Paxos promise to persist, which never decreases. Promises copied from peers are included if they exceed
-   * the highest version counter of any dropped record (`forgotten`).
+   * Returns the highest Paxos promise to persist, which never decreases. Promises copied from peers are
+   * included if they exceed the highest version counter of any dropped record (`forgotten`).
    */
   function promised(): number | undefined {
     const current = state.deref();
@@ -31,8 +34,8 @@ export function attachLog(
   log.follow({
     life: () => ({
       node: self,
-      // Log the current incarnation number, which may have risen since startup, because the node must use a higher one after its
-      // next restart.
+      // Log the current incarnation number, which may have risen since startup, because the node must use a
+      // higher one after its next restart.
       incarnation: rpc.incarnation,
       isWhole: catchUp.isDone(),
       known: incarnations.restarted,

@@ -1,4 +1,7 @@
-/** The audit log: a `Journal` of the node's events. It lives in memory, and is unrelated to the write-ahead log. */
+/**
+ * The audit log: a `Journal` of the node's events. It lives in memory, and is unrelated to the write-ahead
+ * log.
+ */
 import type { Atom } from "@phyxius/atom";
 import { createJournal, type Journal } from "@phyxius/journal";
 import { countJournalError } from "../base/observe/counting.ts";
@@ -39,7 +42,9 @@ export function createAudit(
   };
 }
 
-/** Returns `emit`, which appends an event to the journal and notifies the subscribers. `emit` never throws. */
+/**
+ * Returns `emit`, which appends an event to the journal and notifies the subscribers. `emit` never throws.
+ */
 export function createEmit(
   state: Atom<CacheState>,
   journal: Journal<CacheEvent> | null,
@@ -49,7 +54,8 @@ export function createEmit(
     try {
       journal?.append(event);
     } catch {
-      // Only count the error. The operation may have taken effect already, so a full journal must not make it fail.
+      // Only count the error. The operation may have taken effect already, so a full journal must not make it
+      // fail.
       state.swap(countJournalError);
     }
     subscriptions.emit(event);

@@ -34,11 +34,14 @@ export interface CacheNode extends OperationHost {
   /** How many records peers have fetched from this node so far. */
   readonly fetched: () => number;
   /**
-   * Prepares for shutdown. The node still serves its records to peers, but stops voting, so it acknowledges no write that they
-   * could miss.
+   * Prepares for shutdown. The node still serves its records to peers, but stops voting, so it acknowledges
+   * no write that they could miss.
    */
   readonly retire: () => void;
-  /** Copies all newer records from a peer, and calls back when they are stored. Returns a function that cancels the transfer. */
+  /**
+   * Copies all newer records from a peer, and calls back when they are stored. Returns a function that
+   * cancels the transfer.
+   */
   readonly takeFrom: (peer: string, onTaken: () => void) => () => void;
   /** Interrupts all operations, stops background work, and ignores all further messages. */
   readonly stop: () => Promise<void>;

@@ -51,7 +51,9 @@ export interface CacheOptions {
    * `new`.
    */
   readonly start?: "new" | "rejoin" | undefined;
-  /** Receives the audit log. By default the node has one of its own, limited by `limits.journalEntriesMax`. */
+  /**
+   * Receives the audit log. By default the node has one of its own, limited by `limits.journalEntriesMax`.
+   */
   readonly journal?: Journal<CacheEvent> | undefined;
   /**
    * Returns numbers in [0, 1), which spread background work over time. By default they depend on the node's
@@ -70,20 +72,21 @@ export interface CacheOptions {
    */
   readonly ttlMode?: TtlMode | undefined;
   /**
-   * The maximum clock skew in milliseconds: the errors of all nodes' wall clocks always lie in a band of this width. A node
-   * treats values as expired this much earlier. So it never returns a value too late, and values may expire up to twice this time
-   * too early. With `ttlMode: "relative"`, only the timestamps of the policy `quorum` depend on it. Default: 0.
+   * The maximum clock skew in milliseconds: the errors of all nodes' wall clocks always lie in a band of this
+   * width. A node treats values as expired this much earlier. So it never returns a value too late, and
+   * values may expire up to twice this time too early. With `ttlMode: "relative"`, only the timestamps of the
+   * policy `quorum` depend on it. Default: 0.
    */
   readonly clockSkewMs?: number | undefined;
   /**
-   * The maximum drift of a monotonic clock, in parts per million. Only used with `ttlMode: "relative"`. Default: 1000, which
-   * exceeds the error of a poor quartz oscillator plus a time service's corrections.
+   * The maximum drift of a monotonic clock, in parts per million. Only used with `ttlMode: "relative"`.
+   * Default: 1000, which exceeds the error of a poor quartz oscillator plus a time service's corrections.
    */
   readonly clockDriftPpm?: number | undefined;
   /**
-   * What a full node does: `refuse` new keys (the default), or evict the least recently used value (`lru`), after
-   * those that have expired. An evicted value may be missing on some replicas earlier than on others, but a read
-   * never returns an older one. All nodes need the same value.
+   * What a full node does: `refuse` new keys (the default), or evict the least recently used value (`lru`),
+   * after those that have expired. An evicted value may be missing on some replicas earlier than on others,
+   * but a read never returns an older one. All nodes need the same value.
    */
   readonly eviction?: Eviction | undefined;
   /**
@@ -94,8 +97,8 @@ export interface CacheOptions {
   /** The time to live of values that are set without one, in milliseconds. Default: five minutes. */
   readonly defaultTtlMs?: number | undefined;
   /**
-   * Shortens each time to live by a random share of up to this much, so that values written together do not expire together. From
-   * 0 (the default) to 1.
+   * Shortens each time to live by a random share of up to this much, so that values written together do not
+   * expire together. From 0 (the default) to 1.
    */
   readonly ttlJitter?: number | undefined;
   /**

@@ -1,4 +1,7 @@
-/** The public API of one node of the cache. `src/README.md` follows a `set` from here to the disk and the audit log. */
+/**
+ * The public API of one node of the cache. `src/README.md` follows a `set` from here to the disk and the
+ * audit log.
+ */
 import { EffectInterruptedError, EffectTimeoutError } from "@phyxius/effect";
 import { requireDeadline, requireTag } from "../base/arguments.ts";
 import { type Configuration, type MemberChange, membersAfter } from "../base/configuration.ts";
@@ -72,8 +75,8 @@ export interface Cache extends KeyedOperations {
    */
   readonly lock: TakeLock;
   /**
-   * Returns a separate key space within the cache, with its own statistics. Keep the object: another call with the same name
-   * returns the same keys, but statistics that start from 0.
+   * Returns a separate key space within the cache, with its own statistics. Keep the object: another call
+   * with the same name returns the same keys, but statistics that start from 0.
    *
    * @throws InvalidArgumentError
    */
@@ -116,8 +119,8 @@ export interface Cache extends KeyedOperations {
    * then be stopped. Call it on any node, for one change at a time. The audit logs report each step
    * (`cache.membership.changed`).
    *
-   * A change needs a majority of the members, and majorities of each key's old and new replicas. Removed nodes
-   * do not count. Once begun, a change is completed even if this node fails.
+   * A change needs a majority of the members, and majorities of each key's old and new replicas. Removed
+   * nodes do not count. Once begun, a change is completed even if this node fails.
    *
    * @param options.deadlineMs how long to wait; one minute by default
    * @throws InvalidArgumentError, ConflictingChangeError, StoppedError: nothing happened
@@ -140,8 +143,8 @@ export interface Cache extends KeyedOperations {
   /** Handles all messages with this topic from now on. The returned function removes the handler. */
   onAsk(topic: string, answer: AnswerQuestion): () => void;
   /**
-   * Reports every key that changes anywhere in the cluster, or that every key may have changed. Use it in a program
-   * that keeps values outside the cache. The returned function removes the listener.
+   * Reports every key that changes anywhere in the cluster, or that every key may have changed. Use it in a
+   * program that keeps values outside the cache. The returned function removes the listener.
    *
    * @throws StoppedError
    */
@@ -220,8 +223,8 @@ export function cacheOf(parts: NodeParts, node: CacheNode, resolved: ResolvedOpt
     members: () => node.membership.configuration,
     changeMembers: (change, options) => changeMembers(node, client, change, options),
     stop,
-    // Add `get`, `set` and the other operations on keys. The key prefix is empty and the counting callback does nothing, because
-    // only namespaces have their own prefix and counters.
+    // Add `get`, `set` and the other operations on keys. The key prefix is empty and the counting callback
+    // does nothing, because only namespaces have their own prefix and counters.
     ...parts.createKeyedOperations(keyed, "", () => {}),
     ...createSnapshots(node, client, generations, resolved),
     ...createClusterCalls(node, listing, requireRunning),
@@ -251,8 +254,8 @@ function createKeyedParts(
   requireRunning: () => void,
 ): KeyedParts {
   const { values, clock, policy, policyName, membership } = node;
-  // Use a late-bound reference to break a dependency cycle: a read looks up the generations of the value's tags, and each lookup
-  // is itself a read.
+  // Use a late-bound reference to break a dependency cycle: a read looks up the generations of the value's
+  // tags, and each lookup is itself a read.
   const lateGenerations = new Late<Generations>("generation lookup");
   const client = parts.createClientOperations(node, latencies, requireRunning, (...args) =>
     lateGenerations.get().now(...args),

@@ -4,7 +4,10 @@ import type { Operations } from "../operations/operations.ts";
 /** How many repair rounds a membership change may stay pending before this node steps in to finish it. */
 export const PATIENCE_ROUNDS = 3;
 
-/** Finishes a membership change whose coordinator has stalled. Call the returned function in every repair round. */
+/**
+ * Finishes a membership change whose coordinator has stalled. Call the returned function in every repair
+ * round.
+ */
 export function createChangeWatchdog(operations: Operations, reconfiguration: Reconfiguration): () => void {
   let pendingRounds = 0;
   let isFinishing = false;

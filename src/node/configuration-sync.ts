@@ -5,7 +5,10 @@ import type { Rpc } from "../wire/transport/rpc.ts";
 /** The minimum interval between two requests for a newer configuration. */
 const LEARN_EVERY_MS = 20;
 
-/** Returns a function that requests the current configuration from a peer in a newer epoch. One rate limit covers all peers. */
+/**
+ * Returns a function that requests the current configuration from a peer in a newer epoch. One rate limit
+ * covers all peers.
+ */
 export function createConfigurationSync(
   clock: Clock,
   membership: Membership,

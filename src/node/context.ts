@@ -42,24 +42,36 @@ export type RecordListener = (before: CacheRecord | undefined, after: CacheRecor
 
 /** Late bindings for the parts that are called by a part created before them. `createNode` binds them all. */
 export class Cycles {
-  /** Bound late because RPC passes requests to handlers, which themselves use RPC to send delayed responses and invalidations. */
+  /**
+   * Bound late because RPC passes requests to handlers, which themselves use RPC to send delayed responses
+   * and invalidations.
+   */
   readonly rpc = new Late<Rpc>("RPC endpoint");
   /**
-   * Bound late because the TTL clock is created first, but must correct the records that are waiting for the disk if the wall
-   * clock is set back.
+   * Bound late because the TTL clock is created first, but must correct the records that are waiting for the
+   * disk if the wall clock is set back.
    */
   readonly writeAhead = new Late<WriteAhead | null>("write-ahead log", null);
   /** Bound late because the store notifies listeners, which themselves read the store. */
   readonly onRecordChange = new Late<RecordListener>("store listener");
-  /** Bound late because any component that detects a broken invariant must stop all components, including those created after it. */
+  /**
+   * Bound late because any component that detects a broken invariant must stop all components, including
+   * those created after it.
+   */
   readonly stop = new Late<() => Promise<void>>("stop function");
-  /** Bound late because the write-ahead log and the catch-up process call the policy, which itself depends on both. */
+  /**
+   * Bound late because the write-ahead log and the catch-up process call the policy, which itself depends on
+   * both.
+   */
   readonly policyNode = new Late<PolicyNode>("policy");
-  /** Bound late because an incoming request that needs this node's vote triggers the join protocol, which itself sends requests. */
+  /**
+   * Bound late because an incoming request that needs this node's vote triggers the join protocol, which
+   * itself sends requests.
+   */
   readonly arrival = new Late<Arrival>("join protocol");
   /**
-   * Bound late because the messaging layer delivers requests to the policy and the other protocols, which themselves depend on
-   * messaging.
+   * Bound late because the messaging layer delivers requests to the policy and the other protocols, which
+   * themselves depend on messaging.
    */
   readonly dispatch = new Late<RequestDispatcher>("request dispatcher");
 }

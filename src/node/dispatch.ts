@@ -72,8 +72,8 @@ export function createAnswers(options: DispatcherOptions): RequestDispatcher {
     if (isRetired() && !isServedWhenRetired(request)) return null;
     switch (request.type) {
       case "store":
-        // Ignore the write if this node is no longer a replica of its key. The membership can change while a write is held for an
-        // unreachable replica, or waits for the disk.
+        // Ignore the write if this node is no longer a replica of its key. The membership can change while a
+        // write is held for an unreachable replica, or waits for the disk.
         if (membership.epoch > 1 && hasFixedOwners && !isReplicaHere(request.record.key)) return null;
         return policy.answer(from, request);
       case "policy":

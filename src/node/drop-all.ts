@@ -1,14 +1,16 @@
 /**
- * Empties a large node that has no peers, in O(1). It needs no tombstones, because no older record can arrive once all operations
- * have ended. A node with peers could receive one, so a cluster agrees on a flush instead (`flush.ts`).
+ * Empties a large node that has no peers, in O(1). It needs no tombstones, because no older record can arrive
+ * once all operations have ended. A node with peers could receive one, so a cluster agrees on a flush instead
+ * (`flush.ts`).
  */
 import { ms } from "@phyxius/clock";
 import { IndeterminateError } from "../base/errors.ts";
 import type { OperationHost } from "../operations/host.ts";
 
 /**
- * Deletes all keys of these namespaces (`undefined` selects the keys outside any namespace). Resolves to false, and does nothing,
- * if the node has peers, few records or values in other namespaces, or if it stays busy.
+ * Deletes all keys of these namespaces (`undefined` selects the keys outside any namespace). Resolves to
+ * false, and does nothing, if the node has peers, few records or values in other namespaces, or if it stays
+ * busy.
  *
  * @throws IndeterminateError if the write-ahead log fails
  */

@@ -1,6 +1,6 @@
 /**
- * Decides when to fence absent nodes: to exclude them, so that tombstones can be dropped without them. It also coordinates the
- * reachable nodes in doing so. `Fence` explains why that is safe.
+ * Decides when to fence absent nodes: to exclude them, so that tombstones can be dropped without them. It
+ * also coordinates the reachable nodes in doing so. `Fence` explains why that is safe.
  */
 import { EffectInterruptedError, EffectTimeoutError } from "@phyxius/effect";
 import { type Configuration, epochsBetween, FLUSH_EPOCHS } from "../base/configuration.ts";
@@ -26,21 +26,25 @@ interface FencingParts extends Pick<OperationHost, "operations" | "questions"> {
 const TOPIC = "cache.fence";
 const STATUS_TOPIC = "cache.fence.status";
 /**
- * Excluding (fencing) an absent node forces it to copy all data again. So wait until tombstones and the records of evicted values
- * fill this share of their capacity.
+ * Excluding (fencing) an absent node forces it to copy all data again. So wait until tombstones and the
+ * records of evicted values fill this share of their capacity.
  */
 const STUB_SHARE = 2 / 3;
 /**
- * How long a node may be absent before it is excluded from the cluster, in units of `healthMs`. This gives it time to restart.
- * `STUB_SHARE` alone would not: without eviction, a nearly full store reaches that threshold with only a few tombstones.
+ * How long a node may be absent before it is excluded from the cluster, in units of `healthMs`. This gives it
+ * time to restart. `STUB_SHARE` alone would not: without eviction, a nearly full store reaches that threshold
+ * with only a few tombstones.
  */
 const ABSENT_HEALTH_ROUNDS = 5;
-/** The time limit for each membership change that excludes absent nodes. After that, the change watchdog completes the change. */
+/**
+ * The time limit for each membership change that excludes absent nodes. After that, the change watchdog
+ * completes the change.
+ */
 const CHANGE_MS = 10_000;
 
 /**
- * Returns how many absent members may be fenced (excluded). They discard their records, so the limit is what the policy can lose
- * without losing a guaranteed write.
+ * Returns how many absent members may be fenced (excluded). They discard their records, so the limit is what
+ * the policy can lose without losing a guaranteed write.
  */
 function absentMaxOf(policy: Policy, replication: number, parameters: PolicyParameters): number {
   const failsOver = policy.handover?.(replication, parameters).isBestEffort === true;
@@ -76,16 +80,18 @@ export class Fencing {
     this.absentMax = absentMaxOf(policy, membership.replication, kit.parameters);
     this.patienceMs = store.evicts ? 0 : ABSENT_HEALTH_ROUNDS * timing.healthMs;
 
-    // A returning node stays suspected until a full round of health checks has seen it, so do not exclude it again before then.
+    // A returning node stays suspected until a full round of health checks has seen it, so do not exclude it
+    // again before then.
     fence.onLift(() => (this.notBeforeMs = clock.now().monoMs + 2 * timing.healthMs));
     membership.onLeave((next) => {
       if (!membership.mayBeFencedIn(next)) return;
-      // Drop all writes that are kept for unreachable replicas (hints), because other nodes may have dropped the records that
-      // superseded them.
+      // Drop all writes that are kept for unreachable replicas (hints), because other nodes may have dropped
+      // the records that superseded them.
       hints.keepFor(() => false);
       reportIfDiscarding(kit, next);
     });
-    // The nodes agree on who is present, not on who is absent, because an absent non-member may be known only to the proposer.
+    // The nodes agree on who is present, not on who is absent, because an absent non-member may be known only
+    // to the proposer.
     questions.onAsk(TOPIC, (proposed): Json => {
       const group = this.presentGroup();
       if (group === null || JSON.stringify(group) !== JSON.stringify(proposed)) return "declined";
@@ -119,7 +125,10 @@ export class Fencing {
     return barrierNodesOf(this.kit).some((node) => !this.responds(node));
   }
 
-  /** Returns the responsive nodes if they can write and change the membership without the others, and otherwise null. */
+  /**
+   * Returns the responsive nodes if they can write and change the membership without the others, and
+   * otherwise null.
+   */
   private presentGroup(): readonly string[] | null {
     const { self, clock, catchUp, membership, handover } = this.kit;
     if (!catchUp.isDone() || clock.now().monoMs < this.notBeforeMs) return null;
@@ -141,7 +150,8 @@ export class Fencing {
       const proposed = group;
       const responses = await Promise.all(group.map((node) => questions.askAside(node, TOPIC, proposed)));
       if (responses.includes("declined") || !responses.includes("raised")) return;
-      // Do nothing if the membership has changed or is changing, because another node is then already excluding the absent nodes.
+      // Do nothing if the membership has changed or is changing, because another node is then already
+      // excluding the absent nodes.
       if (membership.epoch !== epoch || reconfiguration.isPending()) return;
       await operations.aside(CHANGE_MS, (context) =>
         reconfiguration.change(context, { from: members, to: members, drained: [] }),
@@ -151,9 +161,9 @@ export class Fencing {
   }
 
   /**
-   * Called when all nodes respond again. Stops excluding the absent nodes, unless another node of `group` still needs them
-   * excluded. If this node stopped too early, its tombstone collection could wait for a new exclusion that restarted nodes have
-   * no reason to begin.
+   * Called when all nodes respond again. Stops excluding the absent nodes, unless another node of `group`
+   * still needs them excluded. If this node stopped too early, its tombstone collection could wait for a new
+   * exclusion that restarted nodes have no reason to begin.
    */
   private async liftUnlessNeeded(group: readonly string[]): Promise<void> {
     const { fence, questions } = this.parts;
@@ -173,8 +183,8 @@ export class Fencing {
     this.absentSinceMs ??= monoMs;
     if (monoMs < this.absentSinceMs + this.patienceMs) return false;
     if (store.stubShare() >= STUB_SHARE) return true;
-    // If all members respond, only non-members are absent. Exclude those as soon as they hold up tombstone collection, since
-    // exclusion does not force them to copy any data again.
+    // If all members respond, only non-members are absent. Exclude those as soon as they hold up tombstone
+    // collection, since exclusion does not force them to copy any data again.
     return this.parts.fence.hasWaitingBarrier && membership.others.every((node) => this.responds(node));
   }
 
@@ -182,8 +192,8 @@ export class Fencing {
     this.isRunning = true;
     void task
       .catch((error: unknown) => {
-        // These errors mean that a peer is unresponsive or runs an earlier release, or that this node is stopping. The next round
-        // retries.
+        // These errors mean that a peer is unresponsive or runs an earlier release, or that this node is
+        // stopping. The next round retries.
         if (![CacheError, EffectTimeoutError, EffectInterruptedError].some((kind) => error instanceof kind))
           throw error;
       })

@@ -1,10 +1,11 @@
 /**
- * Deletes all of a cluster's keys outside of namespaces, at a cost that does not depend on their number. The members agree on a
- * flush as on a membership change, and each node drops those keys when it enters the new epoch: see
- * `docs/decisions/0032-flush.md`.
+ * Deletes all of a cluster's keys outside of namespaces, at a cost that does not depend on their number. The
+ * members agree on a flush as on a membership change, and each node drops those keys when it enters the new
+ * epoch: see `docs/decisions/0032-flush.md`.
  *
- * This file has the steps before the vote. It checks that all nodes run a release that supports flushes. It also lets running
- * operations finish, since the flush would abort them. That only spares clients an error, and no guarantee depends on it.
+ * This file has the steps before the vote. It checks that all nodes run a release that supports flushes. It
+ * also lets running operations finish, since the flush would abort them. That only spares clients an error,
+ * and no guarantee depends on it.
  */
 import { inBackground, ms } from "@phyxius/clock";
 import { EffectInterruptedError, EffectTimeoutError } from "@phyxius/effect";
@@ -62,7 +63,9 @@ export class Flusher {
     kit.membership.onFlush(() => this.endHold?.());
   }
 
-  /** Whether this node holds so many keys outside of namespaces that a flush is cheaper than deleting each. */
+  /**
+   * Whether this node holds so many keys outside of namespaces that a flush is cheaper than deleting each.
+   */
   isWorthwhile(): boolean {
     const { counts, steps } = this.parts;
     if (this.kit.state.deref().records.size <= steps.recordsMax) return false;
@@ -70,7 +73,10 @@ export class Flusher {
     return groups === undefined || [...groups].reduce((sum, [, count]) => sum + count, 0) > steps.recordsMax;
   }
 
-  /** Asks peers in advance whether they support flushes, since a node may be down during one. Call this periodically. */
+  /**
+   * Asks peers in advance whether they support flushes, since a node may be down during one. Call this
+   * periodically.
+   */
   tend(): void {
     if (this.isWorthwhile()) void this.ask(this.unconfirmedPeers(), false);
   }
@@ -91,8 +97,8 @@ export class Flusher {
           reconfiguration.flush(context, {
             prepare: async () => {
               const isReady = await this.prepare();
-              // If the task has timed out, this pause never resolves. That keeps the flush from being proposed after the caller
-              // was told that nothing happened.
+              // If the task has timed out, this pause never resolves. That keeps the flush from being
+              // proposed after the caller was told that nothing happened.
               await pause(this.kit.clock, context, 0);
               return isReady;
             },
@@ -133,8 +139,8 @@ export class Flusher {
   }
 
   /**
-   * Returns the peers that are not known to support flushes. Non-members that are down are ignored, since they cannot restore
-   * keys.
+   * Returns the peers that are not known to support flushes. Non-members that are down are ignored, since
+   * they cannot restore keys.
    */
   private unconfirmedPeers(): string[] {
     const { state, membership, incarnations } = this.kit;
@@ -167,7 +173,10 @@ export class Flusher {
     }
   }
 
-  /** Holds back new operations until the flush. Resolves when the running operations have finished, or after a time limit. */
+  /**
+   * Holds back new operations until the flush. Resolves when the running operations have finished, or after a
+   * time limit.
+   */
   private async hold(): Promise<void> {
     const { clock } = this.kit;
     const { operations } = this.parts;

@@ -14,18 +14,24 @@ import { Steps } from "../base/steps.ts";
 import { createKeyCounts, type KeyCounts } from "../replication/key-counts.ts";
 import type { NodeContext } from "./context.ts";
 
-/** An expired value is freed only after this delay, so that slow reads and readers with a lagging clock still find it. */
+/**
+ * An expired value is freed only after this delay, so that slow reads and readers with a lagging clock still
+ * find it.
+ */
 const FREE_AFTER_MS = 1000;
 
-/** A node's local state: its records, the cluster's members, which nodes have restarted, and which keys it may vote on. */
+/**
+ * A node's local state: its records, the cluster's members, which nodes have restarted, and which keys it may
+ * vote on.
+ */
 export interface Knowledge {
   readonly self: string;
   readonly incarnation: number;
   readonly state: Atom<CacheState>;
   readonly membership: Membership;
   /**
-   * Shuts out absent nodes, so that tombstones can be dropped without waiting for those nodes. Undefined unless the policy can
-   * drop tombstones early.
+   * Shuts out absent nodes, so that tombstones can be dropped without waiting for those nodes. Undefined
+   * unless the policy can drop tombstones early.
    */
   readonly fence: Fence | undefined;
   readonly steps: Steps;

@@ -24,8 +24,8 @@ export interface LateVotesOptions extends Pick<
 }
 
 /**
- * Defers the requests that arrive while this node may not vote yet, and handles them as soon as it may. When a cluster starts,
- * that is only a moment later, and senders should not have to wait for their next retry.
+ * Defers the requests that arrive while this node may not vote yet, and handles them as soon as it may. When
+ * a cluster starts, that is only a moment later, and senders should not have to wait for their next retry.
  */
 export function createLateVotes(options: LateVotesOptions): LateVotes {
   const { clock, membership, incarnations, catchUp, answer, patienceMs, reply, onAwaited } = options;
@@ -45,8 +45,8 @@ export function createLateVotes(options: LateVotesOptions): LateVotes {
   const openUntilMs = options.isOpen ? clock.now().monoMs + patienceMs : Number.NEGATIVE_INFINITY;
 
   function wait(from: string, request: RequestMessage): ReplyMessage | null {
-    // Senders never retry a message of `cache.ask`. So if the queue is full, handle such a message at once instead of dropping
-    // it.
+    // Senders never retry a message of `cache.ask`. So if the queue is full, handle such a message at once
+    // instead of dropping it.
     const isOnce = request.type === "policy" && isQuestion(request);
     if (isOnce && waiting.length >= waitingMax) return answer(from, request);
     const untilMs = clock.now().monoMs + patienceMs;
@@ -57,7 +57,8 @@ export function createLateVotes(options: LateVotesOptions): LateVotes {
 
   function answerOrWait(from: string, request: RequestMessage): ReplyMessage | null {
     if (catchUp.isDone()) return answer(from, request);
-    // A policy's own protocol depends on whether the node has lost data, so its messages wait briefly until that is known.
+    // A policy's own protocol depends on whether the node has lost data, so its messages wait briefly until
+    // that is known.
     if (request.type === "policy" && clock.now().monoMs < openUntilMs) return wait(from, request);
     const now = answer(from, request);
     if (now !== null || (request.type !== "read" && request.type !== "store")) return now;

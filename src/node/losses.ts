@@ -1,13 +1,13 @@
 /**
  * Announces values that have expired or were evicted.
  *
- * One replica's loss of a value proves little: it may have missed a renewal, other replicas may still serve the value, and its
- * own log may restore it. So the replica makes a claim: it asks the policy to replace exactly that write by a tombstone
- * (`PolicyNode.bury`), and announces the loss only if that succeeds. The tombstone makes the event true and final, and keeps
- * other replicas from repeating it.
+ * One replica's loss of a value proves little: it may have missed a renewal, other replicas may still serve
+ * the value, and its own log may restore it. So the replica makes a claim: it asks the policy to replace
+ * exactly that write by a tombstone (`PolicyNode.bury`), and announces the loss only if that succeeds. The
+ * tombstone makes the event true and final, and keeps other replicas from repeating it.
  *
- * Every replica makes the claim, so a node failure loses no event. They start in replica order, so later ones usually find the
- * tombstone.
+ * Every replica makes the claim, so a node failure loses no event. They start in replica order, so later ones
+ * usually find the tombstone.
  */
 import { type Clock, inBackground, type TimerHandle } from "@phyxius/clock";
 import { hashText } from "../base/hash.ts";
@@ -34,7 +34,10 @@ export interface Loss {
 }
 
 export interface LossListener {
-  /** Called synchronously during the store change that removes a value. Returns whether to announce the loss, which costs a write. */
+  /**
+   * Called synchronously during the store change that removes a value. Returns whether to announce the loss,
+   * which costs a write.
+   */
   readonly onLoss: (loss: Loss) => boolean;
   /** Called when the value is confirmed to be gone from the whole cluster. */
   readonly announce: (loss: Loss) => void;
@@ -50,20 +53,20 @@ interface Claim extends Loss {
 }
 
 /**
- * Before it confirms that a value is gone, a node waits this long for each replica that ranks before it. This is also the retry
- * delay.
+ * Before it confirms that a value is gone, a node waits this long for each replica that ranks before it. This
+ * is also the retry delay.
  */
 const CLAIM_DELAY_MS = 500;
 /**
- * The delay before an eviction is confirmed, so that other replicas have evicted the value too. Otherwise the check would count
- * as a use there, and displace a newer value.
+ * The delay before an eviction is confirmed, so that other replicas have evicted the value too. Otherwise the
+ * check would count as a use there, and displace a newer value.
  */
 const EVICTION_DELAY_MS = 100;
 const ATTEMPTS_MAX = 20;
 const RUNNING_MAX = 64;
 /**
- * The limit on lost values that wait for confirmation. Each takes about 200 bytes, so together they take up to a tenth of the
- * heap.
+ * The limit on lost values that wait for confirmation. Each takes about 200 bytes, so together they take up
+ * to a tenth of the heap.
  */
 const CLAIMS_MAX = HEAP_BYTES / 2048;
 /** The tolerance for clock skew: a peer may consider a value expired this much earlier. */
@@ -72,7 +75,10 @@ const SKEW_TOLERANCE_MS = 1000;
 const isSameWrite = (earlier: CacheRecord, later: CacheRecord): boolean =>
   compareVersions(lastChange(earlier), lastChange(later)) === 0 || isMissOf(later.version, earlier.version);
 
-/** Starts to report losses to the listener, and returns a function that stops. A node has at most one listener. */
+/**
+ * Starts to report losses to the listener, and returns a function that stops. A node has at most one
+ * listener.
+ */
 export function watchLosses(node: CacheNode, parts: LossParts, listener: LossListener): () => void {
   const { membership, operations, policy, store, ttl, clock } = node;
   const queue = new ClaimQueue(node, attempt);
@@ -81,16 +87,16 @@ export function watchLosses(node: CacheNode, parts: LossParts, listener: LossLis
     const leftMs = ttl.remainingMs(held);
     if (!isSameWrite(held, next)) return leftMs <= 0 ? "expired" : null;
     if (next.value !== null) return null;
-    // If the version is unchanged, this node dropped the value itself. Otherwise a peer found the value gone and wrote the
-    // tombstone.
+    // If the version is unchanged, this node dropped the value itself. Otherwise a peer found the value gone
+    // and wrote the tombstone.
     const isOwn = compareVersions(held.version, next.version) === 0;
     if (leftMs <= (isOwn ? 0 : SKEW_TOLERANCE_MS)) return "expired";
     return parts.eviction === "lru" ? "evicted" : null;
   }
 
   /**
-   * Whether the write that replaces this expired value began after the expiry, and so is not a renewal. Only a node without peers
-   * can know this.
+   * Whether the write that replaces this expired value began after the expiry, and so is not a renewal. Only
+   * a node without peers can know this.
    */
   function beganAfter(held: CacheRecord): boolean {
     const longestMs = Math.max(0, clock.now().monoMs - node.underWay.oldestMs());
@@ -125,7 +131,10 @@ export function watchLosses(node: CacheNode, parts: LossParts, listener: LossLis
     );
   }
 
-  /** For a policy without `bury`, which would write a tombstone: the first replica confirms with a read that the value is gone. */
+  /**
+   * For a policy without `bury`, which would write a tombstone: the first replica confirms with a read that
+   * the value is gone.
+   */
   async function isMissing(operation: Operation): Promise<boolean> {
     return replicaRank(node, operation.key) === 0 && (await policy.get(operation)) === null;
   }
@@ -147,8 +156,8 @@ export function watchLosses(node: CacheNode, parts: LossParts, listener: LossLis
 }
 
 /**
- * Schedules claims, the checks that a value is gone everywhere. It delays them, limits how many run at a time, and retries failed
- * ones.
+ * Schedules claims, the checks that a value is gone everywhere. It delays them, limits how many run at a
+ * time, and retries failed ones.
  */
 class ClaimQueue {
   isOver = false;
@@ -156,8 +165,8 @@ class ClaimQueue {
   private readonly clock: Clock;
   private readonly attempt: (claim: Claim) => Promise<void>;
   /**
-   * The checks (that a value is gone everywhere) that were queued in this turn of the event loop, grouped by their delay so that
-   * they can share timers.
+   * The checks (that a value is gone everywhere) that were queued in this turn of the event loop, grouped by
+   * their delay so that they can share timers.
    */
   private readonly arrived = new Map<number, Claim[]>();
   private readonly timers = new Set<TimerHandle>();
@@ -231,8 +240,8 @@ class ClaimQueue {
   }
 
   /**
-   * Takes a pseudo-random one of the pending checks that a value is gone, so that replicas share the work instead of competing
-   * for the same key.
+   * Takes a pseudo-random one of the pending checks that a value is gone, so that replicas share the work
+   * instead of competing for the same key.
    */
   private takeDue(): Claim | undefined {
     const last = this.due.pop();
@@ -244,7 +253,9 @@ class ClaimQueue {
   }
 }
 
-/** Returns this node's position among the key's replicas that appear to be up, or -1 if it is not a replica. */
+/**
+ * Returns this node's position among the key's replicas that appear to be up, or -1 if it is not a replica.
+ */
 function replicaRank({ self, state, membership }: CacheNode, key: string): number {
   const { nodes } = state.deref();
   const present = membership.ownersOf(key).filter((replica) => nodes.get(replica)?.isSuspected !== true);

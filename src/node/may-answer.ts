@@ -15,7 +15,8 @@ export function createMayAnswer(
     if (!catchUp.mayVote(key)) return false;
     // This node can still respond to a write, because its own acknowledgement may be waiting for the disk.
     if (kind !== "get") return true;
-    // A read can only be waiting for other replicas or, if there are none, for this node's vote to reach the disk.
+    // A read can only be waiting for other replicas or, if there are none, for this node's vote to reach the
+    // disk.
     const others = membership.ownersOf(key).filter((replica) => replica !== self);
     return others.length === 0 || others.some(isThere);
   };

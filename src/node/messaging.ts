@@ -1,6 +1,6 @@
 /**
- * Sends and receives a node's messages. A request may have to wait before it is dispatched: for the write-ahead log if
- * there is one, and otherwise until the node may vote.
+ * Sends and receives a node's messages. A request may have to wait before it is dispatched: for the
+ * write-ahead log if there is one, and otherwise until the node may vote.
  */
 import { createFailStop, type FailStop } from "../base/fail-stop.ts";
 import { sizeOf } from "../base/hooks.ts";
@@ -116,8 +116,8 @@ function connect(
       clock,
       charactersMax: LONG_VALUES_CHARACTERS,
       retryMs: timing.retryMs / 2,
-      // Limit how long a message with a long value is delayed to a small fraction of the time that a message may be in flight:
-      // see `IN_FLIGHT`.
+      // Limit how long a message with a long value is delayed to a small fraction of the time that a message
+      // may be in flight: see `IN_FLIGHT`.
       heldMsMax: Math.min(timing.deadlineMs, timing.graceMs / 32),
     },
     slotsMax: sizeOf(hooks, "callSlots"),

@@ -1,8 +1,10 @@
 /**
- * Assembles one node. `createNode` lists the parts in dependency order: each receives only parts from the lines above
- * it. A part that must call a later one does so through `Cycles`, which gives the reason for each case.
+ * Assembles one node. `createNode` lists the parts in dependency order: each receives only parts from the
+ * lines above it. A part that must call a later one does so through `Cycles`, which gives the reason for each
+ * case.
  *
- * Parts register listeners, start timers and draw random numbers, so reordering them can change simulated runs.
+ * Parts register listeners, start timers and draw random numbers, so reordering them can change simulated
+ * runs.
  */
 import { createAtom } from "@phyxius/atom";
 import { NO_HOOKS } from "../base/hooks.ts";
@@ -64,8 +66,8 @@ export interface RecoveredNode extends Recovered {
 }
 
 /**
- * @param recovered the state read from disk, or null for a node that keeps everything in memory. No closure may capture it, or
- * the recovered records would never be garbage collected.
+ * @param recovered the state read from disk, or null for a node that keeps everything in memory. No closure
+ * may capture it, or the recovered records would never be garbage collected.
  * @param parts the factory of each part. Tests of the simulator replace one to plant a known bug.
  */
 export function createNode(
@@ -74,8 +76,8 @@ export function createNode(
   recovered: RecoveredNode | null = null,
   parts: NodeParts = PARTS,
 ): CacheNode {
-  // Create the local state. `context` holds the state atom and the audit log. `knowledge` holds the store and the view of the
-  // cluster.
+  // Create the local state. `context` holds the state atom and the audit log. `knowledge` holds the store and
+  // the view of the cluster.
   const cycles = new Cycles();
   const context = createContext(options, resolved, recovered, parts, cycles);
   const recoveredValueCount = recordsOf(context.state).valueCount;
@@ -95,12 +97,12 @@ export function createNode(
   const stop = createStop(context, messaging, operations);
   cycles.stop.bind(stop);
 
-  // Create the replication policy, such as multi-paxos. `kit` is the object through which the policy uses the parts created
-  // above.
+  // Create the replication policy, such as multi-paxos. `kit` is the object through which the policy uses the
+  // parts created above.
   const storage = openPolicyStorage(context, recovered);
   const kit = createKit(context, knowledge, messaging, listeners, replication, operations, storage);
-  // Connect the write-ahead log before the policy starts, because the policy's `create` may already write, and the log then needs
-  // the node's state.
+  // Connect the write-ahead log before the policy starts, because the policy's `create` may already write,
+  // and the log then needs the node's state.
   if (recovered !== null) attachLog(recovered.log, kit, storage, knowledge.steps, recovered.clusterStamp);
   const policyNode = startPolicy(context, kit);
   cycles.policyNode.bind(policyNode);
@@ -117,7 +119,8 @@ export function createNode(
   const background = startProcesses(context, replication, kit, protocols, arrival);
   registerCleanup(knowledge, listeners, operations, kit, arrival, background);
   exchangeClocks(context, knowledge, messaging);
-  // Let the simulator inspect the node's state. This does nothing in production, where `hooks.witness` is unset.
+  // Let the simulator inspect the node's state. This does nothing in production, where `hooks.witness` is
+  // unset.
   context.hooks.witness?.meet(inspect(kit, listeners.near, dispatcher.isRetired));
   followMembership(context, knowledge, listeners, kit.hints);
   reportMoves(knowledge, context.log, context.audit.emit);
@@ -216,8 +219,8 @@ function startPolicy({ parts, policy, log }: NodeContext, kit: NodeKit): PolicyN
   try {
     return parts.createPolicyNode(policy, kit);
   } catch (error) {
-    // The policy failed to start. Stop the parts that already run, so that the half-built node neither responds to peers nor
-    // keeps writing.
+    // The policy failed to start. Stop the parts that already run, so that the half-built node neither
+    // responds to peers nor keeps writing.
     kit.rpc.stop();
     log?.close();
     kit.timers.stop();
@@ -255,7 +258,10 @@ function registerCleanup(
   operations.onEnd(() => near?.stop());
 }
 
-/** Logs the evictions made at startup, when the store dropped recovered values over its limits before the eviction log existed. */
+/**
+ * Logs the evictions made at startup, when the store dropped recovered values over its limits before the
+ * eviction log existed.
+ */
 function logStartupEvictions(
   { state, store }: Knowledge,
   { evictions }: Messaging,

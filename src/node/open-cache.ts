@@ -28,19 +28,27 @@ import { type RecordMap, VALUES } from "../base/records/record-map.ts";
 import { HEAP_BYTES } from "../storage/store/heap-budget.ts";
 import { InvalidArgumentError } from "../base/errors.ts";
 
-/** Repairing a log rewrites all of it, so its maximum retry delay is this many times that of a request to a replica. */
+/**
+ * Repairing a log rewrites all of it, so its maximum retry delay is this many times that of a request to a
+ * replica.
+ */
 const REPAIR_DELAY_FACTOR = 4;
-/** The share of the heap that replaying a log may use. It exceeds what a running node may fill, so a node can read its own log. */
+/**
+ * The share of the heap that replaying a log may use. It exceeds what a running node may fill, so a node can
+ * read its own log.
+ */
 const READ_HEAP_SHARE = 0.7;
 
 /**
  * Starts a node that may have a write-ahead log on `disk`, so that its acknowledged writes survive a crash.
  *
- * It resolves when the node has replayed its log and can serve requests. It rejects if the disk is full or cannot be written. The
- * node has sent no messages then, so the call can be retried. Frames that arrive before it resolves are dropped.
+ * It resolves when the node has replayed its log and can serve requests. It rejects if the disk is full or
+ * cannot be written. The node has sent no messages then, so the call can be retried. Frames that arrive
+ * before it resolves are dropped.
  *
- * If the log is damaged, or is missing although `start` is `rejoin`, the node catches up from its peers before it votes, like a
- * node without a log. It uses no value from a damaged log, so without peers it starts empty.
+ * If the log is damaged, or is missing although `start` is `rejoin`, the node catches up from its peers
+ * before it votes, like a node without a log. It uses no value from a damaged log, so without peers it starts
+ * empty.
  *
  * @throws InvalidArgumentError
  * @throws DiskError, or any other error that the disk rejects with
@@ -118,7 +126,10 @@ export function requireOwnLog({ node }: IncarnationState, self: string): void {
   );
 }
 
-/** This is a separate function because a closure inside `openNode` would keep all replayed records from being garbage collected. */
+/**
+ * This is a separate function because a closure inside `openNode` would keep all replayed records from being
+ * garbage collected.
+ */
 function constantStamp(stamp: ClusterStamp | undefined): () => ClusterStamp | undefined {
   return () => stamp;
 }
@@ -140,8 +151,8 @@ export async function openNode(
   const membership = nodeState?.membership ?? { configuration: resolved.configuration, votes: NO_VOTES };
   const replicasOf = createReplicaSets(membership.configuration, resolved.replication);
   const isOurs = (key: string): boolean => !policy.hasFixedOwners || replicasOf(key).includes(transport.self);
-  // The log may still contain keys that moved to other nodes in a membership change, so drop those again. Keep records whose
-  // grace period has passed, because all replicas must drop such a record together.
+  // The log may still contain keys that moved to other nodes in a membership change, so drop those again.
+  // Keep records whose grace period has passed, because all replicas must drop such a record together.
   const { members } = membership.configuration;
   const ownsAll = members.length <= resolved.replication && members.some(({ id }) => id === transport.self);
   const records = ownsAll ? found.records : await found.records.only(isOurs, clock.giveWay);
@@ -179,7 +190,8 @@ export async function openNode(
     records.isVoted.bind(records),
   );
   const log = options.hooks?.journal?.watch(started, ownIncarnation) ?? started;
-  // Earlier releases logged their Paxos promises in the `forgotten` counter, so take the higher of the two counters.
+  // Earlier releases logged their Paxos promises in the `forgotten` counter, so take the higher of the two
+  // counters.
   const promisedUpTo = Math.max(forgotten, promised ?? 0);
   const recovered = { records, forgotten, promised, promisedUpTo, known, membership, policyState, log };
   const policyLog = new PolicyLog(started, policyEntries);
@@ -201,8 +213,8 @@ export async function openNode(
 }
 
 /**
- * Truncates an incomplete last entry, so that the log can be appended to if there is no space to rewrite it. Resolves to whether
- * it did.
+ * Truncates an incomplete last entry, so that the log can be appended to if there is no space to rewrite it.
+ * Resolves to whether it did.
  */
 async function cutTornTail(disk: Disk, { droppedAt }: FoundLog): Promise<boolean> {
   if (disk.truncate === undefined || droppedAt === undefined) return false;
@@ -211,8 +223,9 @@ async function cutTornTail(disk: Disk, { droppedAt }: FoundLog): Promise<boolean
 }
 
 /**
- * Chooses the new incarnation number, and whether the node must catch up from its peers. Both follow from the write-ahead log if
- * it is intact. If there is no log, the `start` option says whether the node is new or has lost its log.
+ * Chooses the new incarnation number, and whether the node must catch up from its peers. Both follow from the
+ * write-ahead log if it is intact. If there is no log, the `start` option says whether the node is new or has
+ * lost its log.
  */
 function nextIncarnation(
   { status, life: nodeState, discarded }: FoundLog,
@@ -227,13 +240,13 @@ function nextIncarnation(
       `no value, or more than ${last} (the last incarnation in the write-ahead log)`,
     );
   }
-  // For a rejoining node, `resolveOptions` derives the incarnation number from the time. That exceeds any number that was
-  // counted up from 1.
+  // For a rejoining node, `resolveOptions` derives the incarnation number from the time. That exceeds any
+  // number that was counted up from 1.
   if (status === "none" && start === "rejoin") return { incarnation, start };
   if (status === "none") return { incarnation: incarnation ?? 1, start: "new" };
   const isWhole = status === "whole" && nodeState?.isWhole === true;
-  // If the log may have lost the last incarnation number, use the wall-clock time, which exceeds any number that was counted up
-  // from 1.
+  // If the log may have lost the last incarnation number, use the wall-clock time, which exceeds any number
+  // that was counted up from 1.
   const next =
     nodeState === null || discarded !== undefined ? Math.max(last + 1, Math.trunc(wallMs)) : last + 1;
   return { incarnation: incarnation ?? next, start: isWhole ? "new" : "rejoin" };

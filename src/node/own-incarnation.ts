@@ -14,15 +14,16 @@ const DISCARDS = {
 };
 
 /**
- * How many repair rounds a node waits before it gives up its data, when too many replicas have lost theirs. `blank` applies if
- * this node may vote on no key, and is long enough for operations from before the loss to end. `partial` applies otherwise, and
- * gives an operator time to start a node with `start: "new"`, which keeps the remaining data.
+ * How many repair rounds a node waits before it gives up its data, when too many replicas have lost theirs.
+ * `blank` applies if this node may vote on no key, and is long enough for operations from before the loss to
+ * end. `partial` applies otherwise, and gives an operator time to start a node with `start: "new"`, which
+ * keeps the remaining data.
  */
 const START_OVER_ROUNDS = { blank: 3, partial: 30 };
 
 /**
- * How long a starting cluster waits for an unresponsive node, as a share of `deadlineMs`. It waits twice, and early requests must
- * still meet their deadline.
+ * How long a starting cluster waits for an unresponsive node, as a share of `deadlineMs`. It waits twice, and
+ * early requests must still meet their deadline.
  */
 const SILENCE_SHARE = 1 / 4;
 
@@ -34,17 +35,18 @@ export interface OwnIncarnationOptions {
 }
 
 /**
- * Manages this node's own incarnation: how it becomes eligible to vote, and what it does when peers know of a higher incarnation
- * of it. That happens if its clock was set back, or if it was declared dead during a partition. Peers then ignore the old
- * incarnation, so the node takes a new one and catches up. It keeps its records only if it has a write-ahead log.
+ * Manages this node's own incarnation: how it becomes eligible to vote, and what it does when peers know of a
+ * higher incarnation of it. That happens if its clock was set back, or if it was declared dead during a
+ * partition. Peers then ignore the old incarnation, so the node takes a new one and catches up. It keeps its
+ * records only if it has a write-ahead log.
  */
 export function followOwnIncarnation(kit: PolicyKit, options: OwnIncarnationOptions): Arrival {
   const { resolved, pulls, log, policy } = options;
   const { self, clock, ttl, rpc, hooks, state, store, membership, incarnations, catchUp } = kit;
   const { timing, nextIncarnation, hasForgotten, replication, parameters } = resolved;
   const isBestEffort = policy.handover?.(replication, parameters).isBestEffort === true;
-  // Only a policy with background repair may discard records below. Without repair, a node may acknowledge records before it has
-  // caught up, and nothing would restore them.
+  // Only a policy with background repair may discard records below. Without repair, a node may acknowledge
+  // records before it has caught up, and nothing would restore them.
   const hasRepair = policy.background.includes("repair");
 
   function report(reason: keyof typeof DISCARDS, records: number): void {
@@ -64,8 +66,9 @@ export function followOwnIncarnation(kit: PolicyKit, options: OwnIncarnationOpti
     );
     store.applyAll(
       left.map(({ key, version: { counter }, expireAtMs: endMs }) => {
-        // Keep the original expiry for a generation key, which records the clears of a namespace or tag. Its tombstone starts a
-        // new generation, and if that expired early, all values written in the generation would be lost.
+        // Keep the original expiry for a generation key, which records the clears of a namespace or tag. Its
+        // tombstone starts a new generation, and if that expired early, all values written in the generation
+        // would be lost.
         const expireAtMs = isGenerationKey(key) ? endMs : nowMs;
         const version = { counter: counter + 1, node: self, incarnation: rpc.incarnation };
         return { key, version, value: null, expireAtMs, operation: 0 };
@@ -94,17 +97,17 @@ export function followOwnIncarnation(kit: PolicyKit, options: OwnIncarnationOpti
     incarnations,
     catchUp,
     hooks,
-    // The cluster may restart with empty data only if it has no write-ahead logs. With logs, a node that is down may still hold
-    // the data that the others lost.
+    // The cluster may restart with empty data only if it has no write-ahead logs. With logs, a node that is
+    // down may still hold the data that the others lost.
     isPossible: log === null && policy.hasFixedOwners,
     quorum: Math.max(quorum, hasForgotten ? 2 : 1),
-    // How many unreachable replicas the others may start without. Such a replica discards its records when it reconnects, so none
-    // are allowed without background repair.
+    // How many unreachable replicas the others may start without. Such a replica discards its records when it
+    // reconnects, so none are allowed without background repair.
     silentMax: hasRepair ? replication - Math.max(quorum, majorityOf(replication)) : 0,
     silenceMs: timing.deadlineMs * SILENCE_SHARE,
     retryMs: timing.retryMs,
-    // A best-effort policy uses the shorter of the two timeouts even if only some data was lost. It keeps the remaining data
-    // anyway, so waiting longer would gain nothing.
+    // A best-effort policy uses the shorter of the two timeouts even if only some data was lost. It keeps the
+    // remaining data anyway, so waiting longer would gain nothing.
     patienceMs: { blank: blankMs, partial: isBestEffort ? Math.min(blankMs, partialMs) : partialMs },
     pull: (peer, isAgain) => pulls.begin(peer, isAgain),
     // A best-effort policy, or one without repair, keeps its remaining records instead of deleting them.

@@ -36,8 +36,8 @@ import { followOwnIncarnation } from "./own-incarnation.ts";
 import { createChangeWatchdog } from "./change-watchdog.ts";
 
 /**
- * The factory for each part of a node. They are called once at startup, so replacing one costs nothing afterwards. Tests replace
- * a part with a faulty one to check that the simulator finds the bug.
+ * The factory for each part of a node. They are called once at startup, so replacing one costs nothing
+ * afterwards. Tests replace a part with a faulty one to check that the simulator finds the bug.
  */
 export const PARTS = {
   createEmit,

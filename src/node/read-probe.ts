@@ -1,6 +1,7 @@
 /**
- * Checks whether a node can serve requests, by reading through its policy as a client would. Pings are not enough, because a peer
- * that has lost its disk responds to them but does not vote. These reads are not counted in the statistics.
+ * Checks whether a node can serve requests, by reading through its policy as a client would. Pings are not
+ * enough, because a peer that has lost its disk responds to them but does not vote. These reads are not
+ * counted in the statistics.
  */
 import { inBackground } from "@phyxius/clock";
 import { messageOf, StoreFullError } from "../base/errors.ts";
@@ -33,15 +34,15 @@ export function startReadProbe(node: CacheNode, timing: OperationSettings["timin
       return true;
     } catch (error) {
       lastError = messageOf(explainEnd(operation, error)).replace(`get of ${keyText(key)}`, "a test read");
-      // A read that fails because the store is full still counts as a success, because clients must be able to reach the node to
-      // delete keys.
+      // A read that fails because the store is full still counts as a success, because clients must be able
+      // to reach the node to delete keys.
       return error instanceof StoreFullError;
     }
   }
 
   /**
-   * Returns one key for each set of replicas. The probe passes if any of them is readable, because a partial outage affects all
-   * nodes and must not make them all unready.
+   * Returns one key for each set of replicas. The probe passes if any of them is readable, because a partial
+   * outage affects all nodes and must not make them all unready.
    */
   function oneKeyPerPlacement(): readonly string[] {
     return [...new Map(keys.map((key) => [membership.ownersOf(key).join(), key])).values()];

@@ -1,4 +1,7 @@
-/** Decides whether clients should be sent to a running node. The server's `/readyz` and the simulator both use this decision. */
+/**
+ * Decides whether clients should be sent to a running node. The server's `/readyz` and the simulator both use
+ * this decision.
+ */
 import { includes } from "../base/configuration.ts";
 import { majorityOf } from "../replication/membership/placement.ts";
 import type { Cache } from "./cache.ts";
@@ -7,16 +10,17 @@ import { replicaOf } from "./replica.ts";
 export const WATCH_LINKS = Symbol("watch links");
 
 /**
- * A cache created by `joinCluster` also exposes the state of its connections, which shows a problem sooner than pings and test
- * reads do.
+ * A cache created by `joinCluster` also exposes the state of its connections, which shows a problem sooner
+ * than pings and test reads do.
  */
 export interface WithLinks {
   readonly [WATCH_LINKS]?: () => () => string | null;
 }
 
 /**
- * Call this once, when the node has started. The returned function says why the node is not ready, or null if it is. A node that can
- * read no key turns unready within three times `timing.healthMs + timing.deadlineMs`, with or without client traffic.
+ * Call this once, when the node has started. The returned function says why the node is not ready, or null if
+ * it is. A node that can read no key turns unready within three times `timing.healthMs + timing.deadlineMs`,
+ * with or without client traffic.
  */
 export function watchReadiness(cache: Cache & WithLinks): () => string | null {
   const readError = replicaOf(cache)?.startReadProbe();
@@ -34,7 +38,10 @@ function diskProblem(cache: Cache): string | null {
   return problem === "failed" ? `the node cannot write its journal: ${error}` : null;
 }
 
-/** Returns why the node is not ready if it is no longer a member or cannot reach a majority, and otherwise null. */
+/**
+ * Returns why the node is not ready if it is no longer a member or cannot reach a majority, and otherwise
+ * null.
+ */
 function membershipProblem(cache: Cache): string | null {
   const { members } = cache.members();
   if (!includes(members, cache.self)) return "the node is no longer a member of the cluster";

@@ -1,6 +1,6 @@
 /**
- * The Redis server's internal view of its own node's records, for INFO and keyspace notifications. It is not part of the public
- * API.
+ * The Redis server's internal view of its own node's records, for INFO and keyspace notifications. It is not
+ * part of the public API.
  */
 import { UnavailableError } from "../base/errors.ts";
 import { generationKeyOf, namedKeyOf, prefixOf } from "../base/key-names.ts";
@@ -16,8 +16,8 @@ import type { NodeParts } from "./parts.ts";
 import { startReadProbe } from "./read-probe.ts";
 
 /**
- * A registered symbol, because `compare` runs one build's server on another build's node. Rename it if `Replica` changes
- * incompatibly.
+ * A registered symbol, because `compare` runs one build's server on another build's node. Rename it if
+ * `Replica` changes incompatibly.
  */
 export const REPLICA = Symbol.for("cache-sim.replica");
 
@@ -32,8 +32,8 @@ export interface Replica extends Pick<Operations, "atOnce"> {
   readonly clock: CacheNode["clock"];
   readonly canUpdate: boolean;
   /**
-   * Applies the writes that `atOnce` has batched to the store's state. Call it before any command that does more than look up
-   * individual keys: see `Store.together`.
+   * Applies the writes that `atOnce` has batched to the store's state. Call it before any command that does
+   * more than look up individual keys: see `Store.together`.
    */
   commit(): void;
   /** Runs transactions. Null if the policy or the options do not support them. */
@@ -48,17 +48,24 @@ export interface Replica extends Pick<Operations, "atOnce"> {
   lengthOf(key: string): number;
   /** The total size of the local keys and values, as `limits.bytesMax` counts it. */
   bytes(): number;
-  /** Counts a namespace's local keys in O(1), including expired ones not yet freed. Null if there are none, or during a recount. */
+  /**
+   * Counts a namespace's local keys in O(1), including expired ones not yet freed. Null if there are none, or
+   * during a recount.
+   */
   sizeOf(namespace: string | undefined): Promise<KeyspaceSize | null>;
   /** Reports values that expire or are evicted (see `losses.ts`). Returns a function that unsubscribes. */
   watchLosses(listener: LossListener): () => void;
   /** Frees some expired values now, and returns whether there are more. */
   freeExpired(): boolean;
-  /** Starts periodic test reads. The returned function says why they keep failing, or null if they succeed. */
+  /**
+   * Starts periodic test reads. The returned function says why they keep failing, or null if they succeed.
+   */
   startReadProbe(): () => string | null;
 }
 
-/** The generation lookup has a short deadline, because INFO must respond even when the cluster is unavailable. */
+/**
+ * The generation lookup has a short deadline, because INFO must respond even when the cluster is unavailable.
+ */
 const GENERATION_MS_MAX = 200;
 /** Limits the values that one call frees, because each may trigger a keyspace notification. */
 const FREED_MAX = 128;
@@ -81,7 +88,9 @@ export function createReplica(
 ): Replica {
   const { state, counts, store, ttl } = node;
 
-  /** Returns the key prefix of the namespace's current generation or, without a quorum, of the last one seen. */
+  /**
+   * Returns the key prefix of the namespace's current generation or, without a quorum, of the last one seen.
+   */
   async function prefixFor(namespace: string | undefined): Promise<string> {
     if (namespace === undefined) return "";
     const group = generationKeyOf(namespace);
@@ -96,8 +105,8 @@ export function createReplica(
     policy: node.policyName,
     clock: node.clock,
     canUpdate: node.policy.update !== undefined,
-    // Batch the writes with `store.together` only on a single node. With peers, replication already stores the writes of one
-    // event loop tick together.
+    // Batch the writes with `store.together` only on a single node. With peers, replication already stores
+    // the writes of one event loop tick together.
     atOnce: (start) =>
       node.operations.atOnce(node.membership.others.length > 0 ? start : () => store.together(start)),
     commit: () => store.commit(),

@@ -43,7 +43,9 @@ export interface ResolvedOptions extends OperationSettings {
   readonly nextIncarnation: NextIncarnation;
   /** Whether the node may have lost data, and so must check with its peers before it votes. */
   readonly mustCatchUp: boolean;
-  /** Whether the node was started with `start: "rejoin"`, which means that it has lost acknowledged writes. */
+  /**
+   * Whether the node was started with `start: "rejoin"`, which means that it has lost acknowledged writes.
+   */
   readonly hasForgotten: boolean;
   readonly parameters: PolicyParameters;
   readonly health: HealthThresholds;
@@ -137,7 +139,10 @@ export function resolveOptions(options: CacheOptions): ResolvedOptions {
   };
 }
 
-/** Returns how much of the heap the store may use. With the default limits, most of the heap is left to the program. */
+/**
+ * Returns how much of the heap the store may use. With the default limits, most of the heap is left to the
+ * program.
+ */
 function heapBytesMaxOf(limits: CacheOptions["limits"]): number {
   return Math.floor(HEAP_BYTES * ((limits?.recordsMax ?? limits?.bytesMax) === undefined ? 0.25 : 0.4));
 }
@@ -220,7 +225,10 @@ function requireWhole(name: string, value: unknown, min: number, max: number): v
   throw invalid(name, value, `a whole number from ${min} to ${max}`);
 }
 
-/** Rejects strings explicitly: a numeric string passes the comparisons, but would later be concatenated instead of added. */
+/**
+ * Rejects strings explicitly: a numeric string passes the comparisons, but would later be concatenated
+ * instead of added.
+ */
 function requireUpTo(name: string, value: number, max: number): void {
   if (typeof value !== "string" && value >= 0 && value <= max) return;
   throw invalid(name, describe(value), `a number from 0 to ${max}`);
@@ -270,7 +278,10 @@ export function invalid(name: string, value: unknown, expected: string): Invalid
   );
 }
 
-/** Returns a random number generator seeded with the node's name, so it differs between nodes but not between starts. */
+/**
+ * Returns a random number generator seeded with the node's name, so it differs between nodes but not between
+ * starts.
+ */
 function createNamedRandom(name: string): () => number {
   const seed = hashText(name);
   let drawn = 0;

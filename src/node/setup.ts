@@ -10,7 +10,10 @@ import type { Transport } from "../wire/transport/transport.ts";
 
 /** `CacheOptions` in which every option is optional. */
 export interface CacheSetup extends Omit<CacheOptions, "transport" | "clock" | "policy"> {
-  /** Connects this node to its peers, and provides its name. By default, the cache has a single node called `n1`. */
+  /**
+   * Connects this node to its peers, and provides its name. By default, the cache has a single node called
+   * `n1`.
+   */
   readonly transport?: Transport | undefined;
   /** The source of time and timers. Default: the system clock. */
   readonly clock?: Clock | undefined;

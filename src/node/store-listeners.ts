@@ -86,7 +86,9 @@ function createNearCache(
   });
 }
 
-/** Membership changes and flushes remove records without a call of `notify`, so they need their own handlers. */
+/**
+ * Membership changes and flushes remove records without a call of `notify`, so they need their own handlers.
+ */
 export function followMembership(
   { changes }: NodeContext,
   { membership, store, counts }: Knowledge,

@@ -10,7 +10,10 @@ export interface Usage {
   readonly max: number;
 }
 
-/** Reports each bounded resource in O(1). An audit journal that the caller supplied has its own limit, and is omitted. */
+/**
+ * Reports each bounded resource in O(1). An audit journal that the caller supplied has its own limit, and is
+ * omitted.
+ */
 export function usageOf(
   { state, journal, hints, near }: CacheNode,
   { limits, eviction, nearCopies, ownsJournal }: ResolvedOptions,

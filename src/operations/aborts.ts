@@ -1,4 +1,7 @@
-/** Notifies waiting calls when their `AbortSignal` fires. Each signal gets one listener, however many calls wait on it. */
+/**
+ * Notifies waiting calls when their `AbortSignal` fires. Each signal gets one listener, however many calls
+ * wait on it.
+ */
 import { AbortedError } from "../base/errors.ts";
 
 export interface AbortWatch {

@@ -1,7 +1,7 @@
 /**
- * Tracks the remaining time of a multi-key call. With a deadline, the whole call ends at that deadline. Without one, each key
- * gets the default deadline, but a node that has timed out once is not awaited again. So an outage delays the call by one
- * deadline in total, and not by one for every few keys.
+ * Tracks the remaining time of a multi-key call. With a deadline, the whole call ends at that deadline.
+ * Without one, each key gets the default deadline, but a node that has timed out once is not awaited again.
+ * So an outage delays the call by one deadline in total, and not by one for every few keys.
  */
 import type { Clock } from "@phyxius/clock";
 import { IndeterminateError, UnavailableError } from "../base/errors.ts";
@@ -27,8 +27,8 @@ export class CallTime<Deadline extends number | undefined> {
   }
 
   /**
-   * The time left for the next key in whole milliseconds, or undefined if the call has no deadline. It is at least 1, because 0
-   * would be rejected as an invalid argument.
+   * The time left for the next key in whole milliseconds, or undefined if the call has no deadline. It is at
+   * least 1, because 0 would be rejected as an invalid argument.
    */
   get leftMs(): number | Deadline {
     const { deadlineMs } = this;
@@ -42,7 +42,10 @@ export class CallTime<Deadline extends number | undefined> {
     return this.parts.clock.now().monoMs - this.startMs;
   }
 
-  /** Returns an error if the call has timed out or too few of the key's replicas respond. Returns null if the key is worth trying. */
+  /**
+   * Returns an error if the call has timed out or too few of the key's replicas respond. Returns null if the
+   * key is worth trying.
+   */
   refusalOf(key: string): UnavailableError | null {
     // An invalid key must be reported as invalid, even after the deadline.
     if (typeof key !== "string") return null;

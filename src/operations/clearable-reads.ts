@@ -1,6 +1,6 @@
 /**
- * Single-key reads in a namespace that can be cleared. A read uses the last known generation of the namespace, and looks up the
- * current generation concurrently. If the two differ, the read is retried.
+ * Single-key reads in a namespace that can be cleared. A read uses the last known generation of the
+ * namespace, and looks up the current generation concurrently. If the two differ, the read is retried.
  */
 import { InvalidArgumentError, NotSupportedError, UnavailableError } from "../base/errors.ts";
 import { type GenerationViews, TOO_LATE, type GenerationView } from "./generation-views.ts";
@@ -26,8 +26,8 @@ export function createClearableReads(
   const inPresent = createReadLoop(parts, views);
 
   /**
-   * Throws for invalid arguments before the read starts. Otherwise, once the namespace has been cleared, a read that returns a
-   * version would reject them asynchronously, too late for the retry loop to notice.
+   * Throws for invalid arguments before the read starts. Otherwise, once the namespace has been cleared, a
+   * read that returns a version would reject them asynchronously, too late for the retry loop to notice.
    */
   function requireRead(key: string, options: OperationOptions | undefined): void {
     const { deadlineMs = usualMs } = options ?? {};
@@ -120,8 +120,8 @@ function createReadLoop({ clock, resolved }: KeyedParts, { latest, present }: Ge
         found.atMs = clock.now().monoMs;
         found.remainingMs = remainingMs;
       });
-      // Wait one microtask, so that invalid arguments reject before the generation lookup starts. Later errors are returned
-      // below, or no longer matter.
+      // Wait one microtask, so that invalid arguments reject before the generation lookup starts. Later
+      // errors are returned below, or no longer matter.
       await Promise.race([attempt, Promise.resolve()]);
       attempt.catch(() => {});
       let now: GenerationView;
@@ -137,8 +137,8 @@ function createReadLoop({ clock, resolved }: KeyedParts, { latest, present }: Ge
       const deadlineMs = Math.floor(untilMs - clock.now().monoMs);
       if (deadlineMs < 1) return onUnknown(new UnavailableError(TOO_LATE));
       left = { ...(options as Options), deadlineMs };
-      // The value expired while the namespace's generation was being looked up. Read again instead of reporting a miss, because
-      // the value may have been replaced before it expired.
+      // The value expired while the namespace's generation was being looked up. Read again instead of
+      // reporting a miss, because the value may have been replaced before it expired.
       if (now === tried) return work(tried.uncounted, left);
     }
   };

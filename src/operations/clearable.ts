@@ -1,10 +1,11 @@
 /**
- * The operations of a namespace that can be cleared. Stored keys include the namespace's current generation (see
- * `generations.ts`), so values of earlier generations are no longer found, and eventually expire.
+ * The operations of a namespace that can be cleared. Stored keys include the namespace's current generation
+ * (see `generations.ts`), so values of earlier generations are no longer found, and eventually expire.
  *
- * A read may be retried in a newer generation (see `clearable-reads.ts`). A write looks up the generation first, because a
- * retried write could be observed twice. This is linearizable if the policy is: an operation that saw the earlier generation
- * began before the `clear` completed, so all such operations can be ordered before the `clear`, in their original order.
+ * A read may be retried in a newer generation (see `clearable-reads.ts`). A write looks up the generation
+ * first, because a retried write could be observed twice. This is linearizable if the policy is: an operation
+ * that saw the earlier generation began before the `clear` completed, so all such operations can be ordered
+ * before the `clear`, in their original order.
  */
 import { requireDeadline, requireKey } from "../base/arguments.ts";
 import { AbortedError, UnavailableError } from "../base/errors.ts";
@@ -32,8 +33,9 @@ import type { Loaded } from "../base/results.ts";
 
 export interface Clearable extends KeyedOperations {
   /**
-   * Deletes all keys of the namespace, whichever node wrote them. Once it resolves, no read returns a value written before it,
-   * except that other nodes may serve `nearCopies` for up to `staleMsMax`. Throws as `set` does, and `NotSupportedError`.
+   * Deletes all keys of the namespace, whichever node wrote them. Once it resolves, no read returns a value
+   * written before it, except that other nodes may serve `nearCopies` for up to `staleMsMax`. Throws as `set`
+   * does, and `NotSupportedError`.
    */
   clear(options?: OperationOptions): Promise<void>;
 }
@@ -58,7 +60,8 @@ export function createClearable(parts: KeyedParts, name: string, count: CountEnd
       try {
         await generations.end(group, options, deadlineMs);
       } finally {
-        // Even a failed `clear` may have taken effect, so in any case stop serving this node's local copies from before the call.
+        // Even a failed `clear` may have taken effect, so in any case stop serving this node's local copies
+        // from before the call.
         cleared.noteEnd(group);
       }
     },
@@ -132,7 +135,8 @@ function createClearableLoads(parts: KeyedParts, views: GenerationViews, name: s
   }
 
   /**
-   * Chooses the generation for a load. If the generation cannot be read, the loader still runs, but its value is not stored.
+   * Chooses the generation for a load. If the generation cannot be read, the loader still runs, but its value
+   * is not stored.
    *
    * @returns the operations of that generation, and options whose deadline is the remaining time
    */

@@ -1,13 +1,15 @@
 /**
- * Tracks the latest known generation of each cleared namespace. It is shared by all of a node's objects for a namespace, so that
- * none reads values that another knows to be cleared. It uses O(1) memory per cleared namespace, and none for the others.
+ * Tracks the latest known generation of each cleared namespace. It is shared by all of a node's objects for a
+ * namespace, so that none reads values that another knows to be cleared. It uses O(1) memory per cleared
+ * namespace, and none for the others.
  *
- * A policy that can lose its last writes can also lose a `clear`. A node that has seen the lost generation must then return to
- * the earlier one, or it would be the only node using it. It does so when a lookup that started later returns the earlier
- * generation.
+ * A policy that can lose its last writes can also lose a `clear`. A node that has seen the lost generation
+ * must then return to the earlier one, or it would be the only node using it. It does so when a lookup that
+ * started later returns the earlier generation.
  *
- * If the policy's reads are regular but not linearizable, a later lookup can miss a `clear` that an earlier one saw. In that case
- * the generation never moves back, because a client would otherwise miss its own later writes.
+ * If the policy's reads are regular but not linearizable, a later lookup can miss a `clear` that an earlier
+ * one saw. In that case the generation never moves back, because a client would otherwise miss its own later
+ * writes.
  */
 import { compareMaybeVersions, type Version } from "../base/version.ts";
 import type { PolicyPromise } from "../policies/policy.ts";
@@ -15,7 +17,10 @@ import type { PolicyPromise } from "../policies/policy.ts";
 export interface ClearedNamespaces {
   /** The latest generation that this node has seen for the group, or null if there is none. */
   latestOf(group: string): Version | null;
-  /** Call this when a generation lookup starts. Returns the lookup's sequence number, which is passed back with its result. */
+  /**
+   * Call this when a generation lookup starts. Returns the lookup's sequence number, which is passed back
+   * with its result.
+   */
   noteAsked(): number;
   meet(group: string, generation: Version | null, asked: number): void;
   /** How many `clear` calls for the group have finished on this node. */

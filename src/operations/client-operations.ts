@@ -1,6 +1,6 @@
 /**
- * The steps that turn a client's call into an operation: validate it, give it a number, run it as an `Effect`, report its start
- * and end as events, and record its outcome and latency.
+ * The steps that turn a client's call into an operation: validate it, give it a number, run it as an
+ * `Effect`, report its start and end as events, and record its outcome and latency.
  */
 import { countRefusal, failureKind } from "../base/observe/counting.ts";
 import type { Latencies } from "../base/observe/latencies.ts";
@@ -23,15 +23,18 @@ export interface Read {
 
 export interface ClientOperations {
   /**
-   * Calls `check` to validate the arguments, and verifies that the node is running. If either step throws, counts the call as
-   * rejected and rethrows.
+   * Calls `check` to validate the arguments, and verifies that the node is running. If either step throws,
+   * counts the call as rejected and rethrows.
    */
   admit(check: () => void): void;
   begin(kind: OperationKind, key: string, deadlineMs: number): PendingOperation;
   /** Converts a time of the TTL clock, such as `Operation.startedMs`, to wall time. */
   wallMsOf(timeMs: number): number;
   readonly read: Read;
-  /** Reads a key without updating statistics. Returns a fresh value or a fresh negative entry, and otherwise null. */
+  /**
+   * Reads a key without updating statistics. Returns a fresh value or a fresh negative entry, and otherwise
+   * null.
+   */
   look(operation: PendingOperation): Promise<Found | null>;
   /** Whether the found value is neither expired nor stale. */
   isFresh(found: Found): boolean;
@@ -39,12 +42,18 @@ export interface ClientOperations {
   readNear<T>(key: string): Hit<T> | undefined;
   /** How much longer the key's near copy may be served. */
   nearRemainingMs(key: string): number;
-  /** Returns the local value of a key that has no other replica. This counts as a hit, but starts no operation. */
+  /**
+   * Returns the local value of a key that has no other replica. This counts as a hit, but starts no
+   * operation.
+   */
   readAlone<T>(key: string): Hit<T> | undefined;
   /** Drops the key's near copy, because this node is writing the key or has just written it. */
   dropNear(key: string): void;
   readonly write: RunWrite;
-  /** Converts an operation's failure into the error that the caller sees, and records which replicas did not respond. */
+  /**
+   * Converts an operation's failure into the error that the caller sees, and records which replicas did not
+   * respond.
+   */
   explain(operation: PendingOperation, thrown: unknown): unknown;
 }
 
@@ -124,8 +133,8 @@ function createSharedSteps(
   latencies: Latencies,
 ): SharedSteps {
   /**
-   * Counts the operations that completed synchronously. They are cheap, so only one in every `SYNCHRONOUS_RUN_MAX` yields to the
-   * event loop.
+   * Counts the operations that completed synchronously. They are cheap, so only one in every
+   * `SYNCHRONOUS_RUN_MAX` yields to the event loop.
    */
   let synchronousCount = 0;
   function yieldIfDue(): Promise<void> | null {

@@ -1,6 +1,7 @@
 /**
- * Frees the values of cleared namespaces. Reads no longer find them, but those without an expiry would stay in memory for ever.
- * This runs only in large stores, because small ones do not track which generations they hold.
+ * Frees the values of cleared namespaces. Reads no longer find them, but those without an expiry would stay
+ * in memory for ever. This runs only in large stores, because small ones do not track which generations they
+ * hold.
  */
 import { inBackground, ms } from "@phyxius/clock";
 import { CacheError } from "../base/errors.ts";
@@ -20,7 +21,10 @@ export function freeEndedGenerations(
   { expiryMs, deadlineMs }: Timing,
 ): void {
   const { clock, state, store, counts, steps, membership, operations } = node;
-  /** The key prefixes of cleared generations. They are freed one round later, when operations that still use them have ended. */
+  /**
+   * The key prefixes of cleared generations. They are freed one round later, when operations that still use
+   * them have ended.
+   */
   let ended = new Set<string>();
   let unasked: string[] = [];
 
@@ -28,8 +32,8 @@ export function freeEndedGenerations(
     const { namespace, generation = "" } = namedKeyOf(prefix) ?? {};
     if (namespace === undefined) return;
     const group = generationKeyOf(namespace);
-    // Skip the lookup if this node is a replica of the key that records the namespace's clears and has no such record. The
-    // namespace was then never cleared.
+    // Skip the lookup if this node is a replica of the key that records the namespace's clears and has no
+    // such record. The namespace was then never cleared.
     if (membership.mayHold(group) && !state.deref().records.has(group)) return;
     try {
       const present = await generations.now(group, deadlineMs, false);

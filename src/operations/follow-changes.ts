@@ -1,15 +1,16 @@
 /**
  * Notifies a program of key changes anywhere in the cluster, so that it can keep its own copies of values.
  *
- * Each node reports changes of the keys that it holds (`change-log.ts`). For every change, a listener soon receives either that
- * change or null, which means that any key may have changed. It receives null:
- * - when a node has not responded for `SILENCE_MS`, and then every `EVERYTHING_MS` until it does (only once if the node is
- *   known to be down, since it then serves no reads either);
- * - when a node has lost the listener's position in its change log, because it restarted or the log overflowed;
+ * Each node reports changes of the keys that it holds (`change-log.ts`). For every change, a listener soon
+ * receives either that change or null, which means that any key may have changed. It receives null:
+ * - when a node has not responded for `SILENCE_MS`, and then every `EVERYTHING_MS` until it does (only once
+ *   if the node is known to be down, since it then serves no reads either);
+ * - when a node has lost the listener's position in its change log, because it restarted or the log
+ *   overflowed;
  * - when the replicas of keys change.
  *
- * So a program that invalidates changed keys, and everything on null, never keeps a replaced value for ever. The replica that
- * served the value will either store and report the replacement, or stop responding.
+ * So a program that invalidates changed keys, and everything on null, never keeps a replaced value for ever.
+ * The replica that served the value will either store and report the replacement, or stop responding.
  */
 import { type Clock, inBackground } from "@phyxius/clock";
 import { StoppedError } from "../base/errors.ts";
@@ -29,9 +30,15 @@ export interface KeyChange {
   readonly key: string;
   /** The key's namespace, or undefined if it has none. */
   readonly namespace: string | undefined;
-  /** The new version, in the format that reads return. A retried write may also be reported with an earlier version. */
+  /**
+   * The new version, in the format that reads return. A retried write may also be reported with an earlier
+   * version.
+   */
   readonly version: string;
-  /** The id of the writing operation. Under `async-primary`, its number is 0 if another node forwarded the write. */
+  /**
+   * The id of the writing operation. Under `async-primary`, its number is 0 if another node forwarded the
+   * write.
+   */
   readonly operation: string;
   /** False if the value was deleted, or the reporting replica evicted it. */
   readonly hasValue: boolean;
@@ -40,7 +47,10 @@ export interface KeyChange {
 /** Receives each change, or null if any key may have changed. */
 export type ChangeListener = (change: KeyChange | null) => void;
 
-/** Subscribes to changes. Resolves with an unsubscribe function once every node has started to report or has timed out. */
+/**
+ * Subscribes to changes. Resolves with an unsubscribe function once every node has started to report or has
+ * timed out.
+ */
 export type FollowChanges = (listener: ChangeListener) => Promise<() => void>;
 
 const TOPIC = "cache.changes";
@@ -110,8 +120,9 @@ export function createFollowing(parts: FollowingParts): FollowChanges {
           pauseMs = RETRY_MS;
         }
         onBegun();
-        // Each pause runs as its own task, because this endless task would accumulate cleanup callbacks. The short pause after a
-        // change keeps the process alive, but the pause before retrying an unresponsive node does not.
+        // Each pause runs as its own task, because this endless task would accumulate cleanup callbacks. The
+        // short pause after a change keeps the process alive, but the pause before retrying an unresponsive
+        // node does not.
         const waiting = pauseMs === POLL_PAUSE_MS ? parts.clock : clock;
         if (pauseMs > 0) await operations.task((context) => pause(waiting, context, pauseMs), null);
       }

@@ -7,8 +7,8 @@ import type { ManyLoader, ManyLoadOptions } from "./many-loads.ts";
 import type { OnFound, Reads } from "./reads.ts";
 
 /**
- * Appends the namespace's generation to every version that the operations return. Some policies count writes per key, so the next
- * generation reuses the same versions, and a compare-and-set must not confuse them.
+ * Appends the namespace's generation to every version that the operations return. Some policies count writes
+ * per key, so the next generation reuses the same versions, and a compare-and-set must not confuse them.
  */
 export function withGeneration(keyed: Reads & KeyedOperations, generation: string): Reads & KeyedOperations {
   const ending = `/${generation}`;
@@ -22,7 +22,10 @@ export function withGeneration(keyed: Reads & KeyedOperations, generation: strin
     return new Map([...results].map(([key, result]) => [key, name(result)]));
   }
 
-  /** Removes the generation from an expected version. A version from another generation becomes one that matches no value. */
+  /**
+   * Removes the generation from an expected version. A version from another generation becomes one that
+   * matches no value.
+   */
   function expectedHere(version: string | null): string | null {
     if (typeof version !== "string" || version === "") return version;
     return version.endsWith(ending) ? version.slice(0, -ending.length) : `${version}${ending}`;

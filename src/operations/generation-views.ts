@@ -1,4 +1,7 @@
-/** Tracks a namespace's current generation, as far as this node knows it, and provides the operations on that generation's keys. */
+/**
+ * Tracks a namespace's current generation, as far as this node knows it, and provides the operations on that
+ * generation's keys.
+ */
 import { generationKeyOf, prefixOf } from "../base/key-names.ts";
 import { compareMaybeVersions, formatVersion, type Version } from "../base/version.ts";
 import { withGeneration } from "./generation-versions.ts";
@@ -21,11 +24,14 @@ export interface GenerationViews {
   readonly latest: () => GenerationView;
   /** Looks up the generation, and returns the view of one that was current at some moment during the call. */
   readonly present: (deadlineMs?: number, waitsForGone?: boolean) => Promise<GenerationView>;
-  /** Whether a read may use `latest` without a lookup. With near copies, the generation may be as stale as they are. */
+  /**
+   * Whether a read may use `latest` without a lookup. With near copies, the generation may be as stale as
+   * they are.
+   */
   readonly mayBeOutdated: () => boolean;
   /**
-   * The operations to use when the namespace's current generation cannot be read. They act on a dummy generation that never holds
-   * values.
+   * The operations to use when the namespace's current generation cannot be read. They act on a dummy
+   * generation that never holds values.
    */
   readonly unknown: KeyedOperations;
   /** Validates a call's arguments, which does not depend on the generation. */
@@ -80,8 +86,8 @@ export function createGenerationViews(parts: KeyedParts, name: string, count: Co
     cleared.meet(group, generation, asked);
     const view = latest();
     const isLatest = compareMaybeVersions(generation, view.generation) === 0;
-    // Record that the generation was confirmed, unless a local `clear` finished during the lookup. In that case the lookup may
-    // have returned the cleared generation.
+    // Record that the generation was confirmed, unless a local `clear` finished during the lookup. In that
+    // case the lookup may have returned the cleared generation.
     if (isLatest && cleared.endsOf(group) === before) {
       askedMs = Math.max(askedMs, monoMs);
       endsThen = before;

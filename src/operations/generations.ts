@@ -1,11 +1,14 @@
 /**
- * Deletes a group of keys (a namespace or a tag) at once, without enumerating them. The group has a generation, and each value is
- * stored with the generation in which it was written. Ending the generation takes a single write.
+ * Deletes a group of keys (a namespace or a tag) at once, without enumerating them. The group has a
+ * generation, and each value is stored with the generation in which it was written. Ending the generation
+ * takes a single write.
  *
- * A generation is the version of a special key for the group. So the policy replicates it like any other key, generations never
- * repeat, and eviction, which keeps versions, does not affect it. Before the first deletion, the key does not exist.
+ * A generation is the version of a special key for the group. So the policy replicates it like any other key,
+ * generations never repeat, and eviction, which keeps versions, does not affect it. Before the first
+ * deletion, the key does not exist.
  *
- * Another cluster may use the same versions. The key's value is the time when the generation began, which distinguishes the two.
+ * Another cluster may use the same versions. The key's value is the time when the generation began, which
+ * distinguishes the two.
  */
 import { requireDeadline } from "../base/arguments.ts";
 import { requireOptions } from "../base/names.ts";
@@ -24,10 +27,16 @@ export interface NamedGeneration {
 
 export interface Generations {
   readonly now: GenerationNow;
-  /** Reads the group's current generation, with a name that is unique across clusters. Both are empty before the first deletion. */
+  /**
+   * Reads the group's current generation, with a name that is unique across clusters. Both are empty before
+   * the first deletion.
+   */
   named(group: string, deadlineMs: number): Promise<NamedGeneration>;
   require(): void;
-  /** Ends the group's current generation, which deletes its values. Throws as `set` does, and `NotSupportedError`. */
+  /**
+   * Ends the group's current generation, which deletes its values. Throws as `set` does, and
+   * `NotSupportedError`.
+   */
   end(group: string, options: OperationOptions | undefined, deadlineMs: number): Promise<void>;
 }
 
@@ -76,7 +85,8 @@ export function createGenerations(
     require: requireVersions,
 
     async now(group, deadlineMs, waitsForGone = true) {
-      // Generations are identified by record versions. A policy without `fill` has no versions, and so no generations.
+      // Generations are identified by record versions. A policy without `fill` has no versions, and so no
+      // generations.
       if (policy.fill === undefined) return null;
       const name = `${deadlineMs} ${waitsForGone} ${group}`;
       let asked = upcoming.get(name);

@@ -1,4 +1,7 @@
-/** Converts a node's servable records into snapshot entries, with the keys, namespaces and tags that programs use. */
+/**
+ * Converts a node's servable records into snapshot entries, with the keys, namespaces and tags that programs
+ * use.
+ */
 import type { SnapshotEntry } from "../storage/wal/snapshot-format.ts";
 import { decodeStored } from "../storage/store/stored-value.ts";
 import type { CacheRecord } from "../base/record.ts";
@@ -13,8 +16,8 @@ export type GenerationLookup = (group: string) => Promise<NamedGeneration>;
 export const NO_GROUP: NamedGeneration = { version: "", name: "" };
 
 /**
- * Returns a function that reads the current generation of a namespace or tag once, and caches it. The generation changes when the
- * namespace is cleared or the tag is deleted.
+ * Returns a function that reads the current generation of a namespace or tag once, and caches it. The
+ * generation changes when the namespace is cleared or the tag is deleted.
  */
 export function createGenerationLookup(generations: Generations, deadlineMs: number): GenerationLookup {
   const known = new Map<string, Promise<NamedGeneration>>();
@@ -55,13 +58,17 @@ export async function* heldValues(
   yield* values();
 }
 
-/** Converts a record of this node's store. Null if it has expired, was invalidated, or is not a client's value. */
+/**
+ * Converts a record of this node's store. Null if it has expired, was invalidated, or is not a client's
+ * value.
+ */
 export function entryOf(
   node: Pick<OperationHost, "ttl" | "clock">,
   held: CacheRecord,
   generationOf: GenerationLookup,
 ): Promise<SnapshotEntry | null> {
-  // The result is unused: reading the TTL clock makes it notice whether the wall clock was set back, which `asSetNow` relies on.
+  // The result is unused: reading the TTL clock makes it notice whether the wall clock was set back, which
+  // `asSetNow` relies on.
   node.ttl.nowMs();
   return valueEntryOf(node, node.ttl.asSetNow(held), generationOf);
 }

@@ -44,7 +44,10 @@ export interface OperationHost {
   readonly membership: Membership;
   /** Writes to the audit log. Never throws. */
   readonly emit: (event: CacheEvent) => void;
-  /** Whether the audit log or a listener receives operation events. If not, callers skip creating the frequent ones. */
+  /**
+   * Whether the audit log or a listener receives operation events. If not, callers skip creating the frequent
+   * ones.
+   */
   readonly isAudited: () => boolean;
   readonly counted: FrequentCounts;
   readonly hooks: SimulationHooks;
@@ -56,7 +59,10 @@ export interface OperationHost {
 /** The validated options that operations depend on, with defaults applied. */
 export interface OperationSettings {
   readonly limits: Limits;
-  /** The timing options. `graceMs` includes the possible clock skew, so that the grace period is never too short in real time. */
+  /**
+   * The timing options. `graceMs` includes the possible clock skew, so that the grace period is never too
+   * short in real time.
+   */
   readonly timing: Timing;
   readonly clockDriftPpm: number;
   readonly random: () => number;

@@ -1,12 +1,14 @@
 /**
  * With eviction on, keeps frequently read values on all of their replicas.
  *
- * A read may reach only a leader, a tail or a quorum, and a near copy serves it without any replica. The other replicas would
- * evict the hottest keys first, and a failover would lose them. So the client's node reports its hits to the replicas in batches.
- * A replica counts each as a use, and fetches the value again if it has evicted it. A node that starts or gains keys requests its
- * peers' most recently used keys, since neither its log nor catch-up records that order.
+ * A read may reach only a leader, a tail or a quorum, and a near copy serves it without any replica. The
+ * other replicas would evict the hottest keys first, and a failover would lose them. So the client's node
+ * reports its hits to the replicas in batches. A replica counts each as a use, and fetches the value again if
+ * it has evicted it. A node that starts or gains keys requests its peers' most recently used keys, since
+ * neither its log nor catch-up records that order.
  *
- * All of this is best effort: a lost report costs at most a miss. Earlier releases reject these requests, but serve the fetches.
+ * All of this is best effort: a lost report costs at most a miss. Earlier releases reject these requests, but
+ * serve the fetches.
  */
 import { inBackground, type TimerHandle } from "@phyxius/clock";
 import type { FetchRequest, Json, PullReply } from "../base/messages.ts";
@@ -31,14 +33,17 @@ export interface HotKeysParts {
 /** The topic that reports hits to a replica. The request body is a list of keys. */
 const HITS = "cache.hits";
 /**
- * The topic that pages through a peer's most recently used keys. The request body is the number of keys to skip. The response is
- * the next page's offset (or null), followed by the keys.
+ * The topic that pages through a peer's most recently used keys. The request body is the number of keys to
+ * skip. The response is the next page's offset (or null), followed by the keys.
  */
 const RECENT = "cache.recent";
 
 /** Hits are collected for this long, and then reported in one batch. */
 export const REPORT_MS = 25;
-/** The maximum number of keys in a batch of hits, and in the LRU order that a starting node copies from its peers. */
+/**
+ * The maximum number of keys in a batch of hits, and in the LRU order that a starting node copies from its
+ * peers.
+ */
 const KEYS_MAX = 32_768;
 const PAGE_CHARACTERS = 65_536;
 /** How often a node tries to copy its peers' LRU order. Connections may still be opening when it starts. */
@@ -88,7 +93,10 @@ class HitReports {
     this.reporting?.cancel();
   }
 
-  /** Marks the keys as used, and fetches evicted values from any peer that still has them. @param first the peer to try first */
+  /**
+   * Marks the keys as used, and fetches evicted values from any peer that still has them. @param first the
+   * peer to try first
+   */
   async use(keys: readonly string[], first?: string): Promise<void> {
     const { store, membership } = this.kit;
     const evicted = keys.filter(
@@ -148,7 +156,10 @@ class HitReports {
   }
 }
 
-/** Copies the LRU order of the peers after a start or a membership change, and serves this node's order to them. */
+/**
+ * Copies the LRU order of the peers after a start or a membership change, and serves this node's order to
+ * them.
+ */
 class OrderAdoption {
   private readonly kit: PolicyKit;
   private readonly parts: HotKeysParts;
@@ -201,15 +212,18 @@ class OrderAdoption {
     });
   }
 
-  /** Copies the peers' LRU order, taking one page from each peer in turn. Resolves with whether any peer responded. */
+  /**
+   * Copies the peers' LRU order, taking one page from each peer in turn. Resolves with whether any peer
+   * responded.
+   */
   private async adoptOrder(): Promise<boolean> {
     const { hits } = this;
     const { state, store, timing } = this.kit;
     const { questions, steps } = this.parts;
     const skipped = new Map(peersUp(this.kit).map((peer) => [peer, 0]));
     const recent = new Set<string>();
-    // Take at most as many of the peers' recently used keys as this store has values, because fetching more would evict the most
-    // recently used ones again.
+    // Take at most as many of the peers' recently used keys as this store has values, because fetching more
+    // would evict the most recently used ones again.
     const countMax = Math.min(KEYS_MAX, Math.max(1, recordsOf(state).valueCount));
     let isAnswered = false;
 

@@ -1,4 +1,7 @@
-/** The steps that all single-key calls share, in the whole cache or one namespace: validation, TTL jitter and statistics. */
+/**
+ * The steps that all single-key calls share, in the whole cache or one namespace: validation, TTL jitter and
+ * statistics.
+ */
 import { requireDeadline, requireKey } from "../base/arguments.ts";
 import { InvalidArgumentError } from "../base/errors.ts";
 import { requireOptions } from "../base/names.ts";
@@ -40,7 +43,10 @@ export interface KeyCalls {
     more?: () => void,
     names?: readonly string[],
   ) => string;
-  /** Shortens a TTL by a random share of up to `ttlJitter`, so that values written together do not expire together. */
+  /**
+   * Shortens a TTL by a random share of up to `ttlJitter`, so that values written together do not expire
+   * together.
+   */
   readonly jittered: (ttlMs: number) => number;
   readonly write: <A>(write: Write<A>) => Written<A>;
   /** Like `write`, for a write that only extends a TTL, and so does not invalidate running loads. */
@@ -59,8 +65,8 @@ const OPTIONS = Object.keys({ deadlineMs: true } satisfies Record<keyof Operatio
 
 /**
  * @param prefix the namespace prefix of each key, or an empty string
- * @param lasting the same prefix without the namespace's generation, which changes with each clear. Only this part counts against
- * the key size limit.
+ * @param lasting the same prefix without the namespace's generation, which changes with each clear. Only this
+ * part counts against the key size limit.
  */
 export function createKeyCalls(
   { client, loading, resolved }: KeyedParts,

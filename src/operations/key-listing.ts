@@ -1,9 +1,10 @@
 /**
- * Lists the keys of the whole cluster page by page, ordered by a hash that all nodes share. So any node can continue from a
- * cursor, and no node keeps state for a listing.
+ * Lists the keys of the whole cluster page by page, ordered by a hash that all nodes share. So any node can
+ * continue from a cursor, and no node keeps state for a listing.
  *
- * Every node reports the keys that it holds. As long as fewer nodes are unresponsive than must acknowledge a write, the listing
- * includes every key that existed throughout it, and no key whose deletion was acknowledged before it.
+ * Every node reports the keys that it holds. As long as fewer nodes are unresponsive than must acknowledge a
+ * write, the listing includes every key that existed throughout it, and no key whose deletion was
+ * acknowledged before it.
  */
 import { InvalidArgumentError } from "../base/errors.ts";
 import { describe, requireOptions } from "../base/names.ts";

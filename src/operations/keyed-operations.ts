@@ -22,7 +22,10 @@ export interface EntryChange<Result> {
   /** The new entry. If it is omitted, the key is left unchanged. */
   readonly next?:
     | {
-        /** The new value. Undefined deletes the key. Even if the key is absent, that keeps a running load from storing its value. */
+        /**
+         * The new value. Undefined deletes the key. Even if the key is absent, that keeps a running load from
+         * storing its value.
+         */
         readonly value: unknown;
         /** The new time to live. If it is omitted, the value keeps its remaining time. */
         readonly ttlMs?: number | undefined;
@@ -44,14 +47,15 @@ export interface KeyedOperations {
    */
   peek<T = unknown>(key: string): Hit<T> | undefined;
   /**
-   * Returns the value with its source. If too few replicas respond, it returns the status `unavailable` instead of throwing.
+   * Returns the value with its source. If too few replicas respond, it returns the status `unavailable`
+   * instead of throwing.
    *
    * @throws InvalidArgumentError, StoppedError
    */
   lookup<T = unknown>(key: string, options?: OperationOptions): Promise<Lookup<T>>;
   /**
-   * Returns the value, version and remaining time. The version is null if there is no value. It asks the replicas
-   * even if there is a near copy. Throws as `get` does.
+   * Returns the value, version and remaining time. The version is null if there is no value. It asks the
+   * replicas even if there is a near copy. Throws as `get` does.
    */
   read<T = unknown>(key: string, options?: OperationOptions): Promise<Entry<T | undefined>>;
   /**

@@ -30,8 +30,8 @@ export function createLoadFailures(
   failuresMax: number = SIZES.failedLoads,
 ): LoadFailures {
   /**
-   * The recent load failures, oldest first. The map's keys omit the namespace's generation number, because clearing a namespace
-   * does not repair the data source.
+   * The recent load failures, oldest first. The map's keys omit the namespace's generation number, because
+   * clearing a namespace does not repair the data source.
    */
   const failures = new Map<string, Noted>();
 

@@ -18,8 +18,8 @@ import type { OperationHost } from "./host.ts";
 /** The default pause before a failed loader is called again, while a stale value can be served. */
 export const STALE_PAUSE_MS = 1000;
 /**
- * The TTL of the "no value" entry that replaces a stale value when its refresh yields nothing to cache. It makes the stale value
- * disappear at once.
+ * The TTL of the "no value" entry that replaces a stale value when its refresh yields nothing to cache. It
+ * makes the stale value disappear at once.
  */
 const STALE_END_MS = 1;
 
@@ -29,14 +29,17 @@ export interface FlightEnd extends LoaderResult {
   readonly found?: Found | undefined;
 }
 
-/** The version that a caller's cache read saw. It is null if the key had none, and undefined if the read failed. */
+/**
+ * The version that a caller's cache read saw. It is null if the key had none, and undefined if the read
+ * failed.
+ */
 export type SeenVersion = Version | null | undefined;
 
 export interface ReadOutcome {
   readonly seenVersion: SeenVersion;
   /**
-   * The highest version counter of any record that the responding replicas have garbage collected. It is copied from the read's
-   * `Operation.forgotten`.
+   * The highest version counter of any record that the responding replicas have garbage collected. It is
+   * copied from the read's `Operation.forgotten`.
    */
   readonly forgotten: number;
   /** True if the read found a stale value, which is served only until it has been reloaded. */
@@ -45,7 +48,9 @@ export interface ReadOutcome {
 
 export interface Flight {
   readonly number: number;
-  /** The version that the load's caller saw. It is updated if the cache is read again before the loader runs. */
+  /**
+   * The version that the load's caller saw. It is updated if the cache is read again before the loader runs.
+   */
   seenVersion: SeenVersion;
   end: Promise<FlightEnd>;
   /** Whether this node has written the key, or a flush has deleted it, since the load began. */
@@ -110,7 +115,8 @@ export class Flights {
     operation.loadedIn = node.membership.epoch;
     const { id } = operation;
     emit({ type: "cache.load.started", operation: id, key });
-    // Read the tags before calling the loader, so that deleting a tag during the load also invalidates the loaded value.
+    // Read the tags before calling the loader, so that deleting a tag during the load also invalidates the
+    // loaded value.
     const tags = request.tags.length === 0 ? undefined : await this.tagsOf(request.tags);
     next.generations = tags ?? null;
     let given: LoaderResult;
@@ -129,8 +135,8 @@ export class Flights {
       limiter?.release(flight);
     }
     const { json, ttlMs } = given;
-    // Keep the value beyond its TTL only if the policy has a `fill` method. Other policies do not report expiry times, so they
-    // cannot serve stale values.
+    // Keep the value beyond its TTL only if the policy has a `fill` method. Other policies do not report
+    // expiry times, so they cannot serve stale values.
     const spareMs = json === null || policy.fill === undefined ? 0 : staleMs;
     const endsStale = ttlMs === 0 && isStale;
     const lifetimeMs = endsStale ? STALE_END_MS : ttlMs === 0 ? 0 : ttlMs + spareMs;
@@ -147,7 +153,10 @@ export class Flights {
     return { json, ttlMs, isStored };
   }
 
-  /** Reads the current generations of the tags. Returns null if that fails, in which case the value cannot be stored. */
+  /**
+   * Reads the current generations of the tags. Returns null if that fails, in which case the value cannot be
+   * stored.
+   */
   async tagsOf(names: readonly string[]): Promise<Tags | null> {
     const { generationNow, operationMs } = this.options;
     try {
@@ -165,7 +174,8 @@ export class Flights {
       emit({ type: "cache.load.shed", operation: id, key, reason: error.reason });
       return;
     }
-    // The node is stopping, so reject the queued loads. Otherwise the slot that this load frees would start one of them.
+    // The node is stopping, so reject the queued loads. Otherwise the slot that this load frees would start
+    // one of them.
     if (error instanceof StoppedError) this.limiter?.rejectQueued(error);
     if (error instanceof LoadError) this.failures.note(key, error, pauseMs ?? STALE_PAUSE_MS);
     const code = failureKind(error);

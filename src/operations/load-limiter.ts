@@ -1,8 +1,9 @@
 /**
- * Limits how many loaders a node runs at a time, so that an empty or unreadable cache does not overload its source.
+ * Limits how many loaders a node runs at a time, so that an empty or unreadable cache does not overload its
+ * source.
  *
- * A plain semaphore would deadlock once every slot is held by a loader that waits for another load. So a loader lends its
- * slot to the loads that it waits for, one at a time.
+ * A plain semaphore would deadlock once every slot is held by a loader that waits for another load. So a
+ * loader lends its slot to the loads that it waits for, one at a time.
  */
 import { LoadShedError } from "../base/errors.ts";
 import type { Limits } from "../base/options.ts";
@@ -19,8 +20,8 @@ interface LoaderCall {
 }
 
 /**
- * A concurrency slot: the loader call that took it, followed by the nested calls that borrowed it. Only the last call may lend it
- * again.
+ * A concurrency slot: the loader call that took it, followed by the nested calls that borrowed it. Only the
+ * last call may lend it again.
  */
 type Slot = LoaderCall[];
 
@@ -95,7 +96,10 @@ export class LoadLimiter {
     if (next !== undefined) this.start(next, []);
   }
 
-  /** Registers a caller that waits for the key, and returns a function that unregisters it. Only loads with a caller are queued. */
+  /**
+   * Registers a caller that waits for the key, and returns a function that unregisters it. Only loads with a
+   * caller are queued.
+   */
   addCaller(key: string): () => void {
     const demand: Demand = this.demands.get(key) ?? { callers: 0, loaders: [], queued: new Map() };
     this.demands.set(key, demand);
@@ -138,7 +142,10 @@ export class LoadLimiter {
     call.starts.clear();
   }
 
-  /** Starts the key's queued load in the slot of `lender`, a loader that waits for it. Does nothing if the slot is already lent. */
+  /**
+   * Starts the key's queued load in the slot of `lender`, a loader that waits for it. Does nothing if the
+   * slot is already lent.
+   */
   private lend(lender: LoaderCall, key: string): boolean {
     const [load] = this.demands.get(key)?.queued.keys() ?? [];
     const borrower = load === undefined ? undefined : this.callsByLoad.get(load);
@@ -150,8 +157,8 @@ export class LoadLimiter {
   private enqueue(call: LoaderCall, load: number, key: string): Promise<void> {
     const demand = this.demands.get(key);
     if (demand === undefined) throw new LoadShedError(key, "no-callers");
-    // A load that another loader waits for is queued even if the queue is full, because rejecting it would waste that loader's
-    // work.
+    // A load that another loader waits for is queued even if the queue is full, because rejecting it would
+    // waste that loader's work.
     if (
       this.queue.size >= this.limits.queuedLoadsMax &&
       !this.queue.has(call) &&

@@ -5,7 +5,10 @@ export interface LoadOptions<T = unknown> {
    * returned and not stored. Default: `defaultTtlMs`.
    */
   readonly ttlMs?: number | ((value: T) => number) | undefined;
-  /** How long after its time to live the value is still returned, while it is reloaded in the background. Default: 0. */
+  /**
+   * How long after its time to live the value is still returned, while it is reloaded in the background.
+   * Default: 0.
+   */
   readonly staleMs?: number | undefined;
   /** How long the cache remembers that there is no value. Default: 0. */
   readonly negativeTtlMs?: number | undefined;
@@ -16,7 +19,10 @@ export interface LoadOptions<T = unknown> {
    * value, or fails at once if there is none. Default: 1000 with a stale value, and 0 without.
    */
   readonly pauseMs?: number | undefined;
-  /** How long to wait for another node that is loading the same key. With 0, the default, nodes do not coordinate their loads. */
+  /**
+   * How long to wait for another node that is loading the same key. With 0, the default, nodes do not
+   * coordinate their loads.
+   */
   readonly waitForOthersMs?: number | undefined;
   /** How long this caller waits, in whole milliseconds. Default: as long as reading and loading may take. */
   readonly deadlineMs?: number | undefined;

@@ -18,8 +18,13 @@ export interface LoadRequest {
   readonly waitForOthersMs: number;
   readonly whenUnavailable: "load" | "fail";
   readonly count: (end: "hits" | "misses" | "getErrors") => void;
-  /** Called when this caller waits for another caller's load or for a free slot. Its own loader may still be called afterwards. */
+  /**
+   * Called when this caller waits for another caller's load or for a free slot. Its own loader may still be
+   * called afterwards.
+   */
   readonly onWait: () => void;
-  /** Returns an object that identifies the batched loader call which this load would join if it started now. */
+  /**
+   * Returns an object that identifies the batched loader call which this load would join if it started now.
+   */
   readonly batch?: (() => object) | undefined;
 }

@@ -1,10 +1,10 @@
 /**
- * Allows one load per key at a time in the whole cluster. Before it calls a loader, a node requests a turn from one replica of
- * the key. That replica grants the first request and holds the others until the value is stored, so that they find it in the
- * cache. If the value was not stored, the next waiter gets the turn.
+ * Allows one load per key at a time in the whole cluster. Before it calls a loader, a node requests a turn
+ * from one replica of the key. That replica grants the first request and holds the others until the value is
+ * stored, so that they find it in the cache. If the value was not stored, the next waiter gets the turn.
  *
- * This only reduces the number of loads, and the policy still orders all reads and writes. So it is harmless if that replica
- * restarts and forgets its turns, or if two nodes choose different replicas and both load.
+ * This only reduces the number of loads, and the policy still orders all reads and writes. So it is harmless
+ * if that replica restarts and forgets its turns, or if two nodes choose different replicas and both load.
  */
 import { EffectTimeoutError } from "@phyxius/effect";
 import { CacheError } from "../base/errors.ts";
@@ -15,16 +15,24 @@ import type { Operations } from "./operations.ts";
 export interface LoadTurns {
   /** Resolves when this node may load the key, when another node has stored the value, or after `waitMs`. */
   take(key: string, waitMs: number): Promise<void>;
-  /** Ends this node's turn. It must be called after every `take`, even if that timed out or nothing was loaded. */
+  /**
+   * Ends this node's turn. It must be called after every `take`, even if that timed out or nothing was
+   * loaded.
+   */
   end(key: string, isStored: boolean): void;
-  /** Handles a peer's request to take or end a turn. Returns null if the response comes later, or none is needed. */
+  /**
+   * Handles a peer's request to take or end a turn. Returns null if the response comes later, or none is
+   * needed.
+   */
   answer(from: string, request: PolicyRequest): PolicyReply | null;
 }
 
 const TAKE = "load-turn";
 const END = "load-over";
 
-/** Each request for permission to load a key also removes up to this many expired permissions of other keys. */
+/**
+ * Each request for permission to load a key also removes up to this many expired permissions of other keys.
+ */
 const EXPIRED_REMOVED_MAX = 4;
 
 interface TurnRequest {
@@ -127,7 +135,8 @@ export function createLoadTurns(kit: PolicyKit, operations: Operations): LoadTur
           await kit.gather(running, { targets: [grantorOf(key)], needed: 1, request }).ended;
         });
       } catch (error) {
-        // After a timeout, or if the granting replica is unreachable, go ahead and load the key without its permission.
+        // After a timeout, or if the granting replica is unreachable, go ahead and load the key without its
+        // permission.
         if (!(error instanceof EffectTimeoutError || error instanceof CacheError)) throw error;
       }
     },

@@ -1,11 +1,12 @@
 /**
- * Tracks which loads wait for which, to detect a deadlock at once: a loader that requests its own key, directly or through other
- * loaders. Otherwise each of them would wait until it timed out.
+ * Tracks which loads wait for which, to detect a deadlock at once: a loader that requests its own key,
+ * directly or through other loaders. Otherwise each of them would wait until it timed out.
  *
- * `AsyncLocalStorage` identifies the calling loader. It slows down every promise in the process, so it is enabled only while a
- * loader runs.
+ * `AsyncLocalStorage` identifies the calling loader. It slows down every promise in the process, so it is
+ * enabled only while a loader runs.
  */
-// `node:async_hooks` has nondeterministic async ids, but only its stored context is used here, and that is deterministic.
+// `node:async_hooks` has nondeterministic async ids, but only its stored context is used here, and that is
+// deterministic.
 // oxlint-disable-next-line no-restricted-imports
 import { AsyncLocalStorage } from "node:async_hooks";
 import { InvalidArgumentError } from "../base/errors.ts";
@@ -23,7 +24,10 @@ export class LoadWaits {
     hooks.whenCutOff?.(() => this.calling.disable());
   }
 
-  /** Runs a load's loader. Until `ended` is called, cache calls made by the loader are attributed to this load. */
+  /**
+   * Runs a load's loader. Until `ended` is called, cache calls made by the loader are attributed to this
+   * load.
+   */
   run<A>(load: number, loader: () => A): A {
     this.running.set(load, []);
     return this.calling.run(load, loader);
@@ -39,7 +43,9 @@ export class LoadWaits {
     return this.running.size === 0 ? undefined : this.calling.getStore();
   }
 
-  /** Whether the current call comes from this load's loader, or from the loader of a load that it waits for. */
+  /**
+   * Whether the current call comes from this load's loader, or from the loader of a load that it waits for.
+   */
   isWaitingForCaller(load: number): boolean {
     const asking = this.caller();
     return asking !== undefined && this.running.has(load) && this.leadsTo(load, asking, new Set());
@@ -55,8 +61,8 @@ export class LoadWaits {
   }
 
   /**
-   * Creates a group of loads that share one loader call. Each load joins by calling the returned function. For deadlock
-   * detection, later loads count as waiting for the first one.
+   * Creates a group of loads that share one loader call. Each load joins by calling the returned function.
+   * For deadlock detection, later loads count as waiting for the first one.
    */
   group(): () => void {
     let first: number | undefined;

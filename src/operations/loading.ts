@@ -1,15 +1,16 @@
 /**
  * Loads a missing value once for all concurrent callers.
  *
- * Single flight: a load belongs to a key and to the version that its first caller saw (or to its absence). Another caller shares
- * the result if it saw the same or an older version, and began its read before the load ended. A caller that saw a newer version,
- * such as a delete, does not share it, because the loader may have fetched the deleted value. Nor does a caller that arrived
- * after the value's TTL had passed, which counts from the start of the load.
+ * Single flight: a load belongs to a key and to the version that its first caller saw (or to its absence).
+ * Another caller shares the result if it saw the same or an older version, and began its read before the load
+ * ended. A caller that saw a newer version, such as a delete, does not share it, because the loader may have
+ * fetched the deleted value. Nor does a caller that arrived after the value's TTL had passed, which counts
+ * from the start of the load.
  *
- * Late fills: a loaded value is stored as the successor of the version that was seen, so a concurrent set or delete on any node
- * wins. A policy that cannot order writes this way stores the value unless this node wrote the key meanwhile, and so misses
- * writes through other nodes. Callers whose read failed share a load only with each other. Their value is not stored, because it
- * might overwrite a newer one.
+ * Late fills: a loaded value is stored as the successor of the version that was seen, so a concurrent set or
+ * delete on any node wins. A policy that cannot order writes this way stores the value unless this node wrote
+ * the key meanwhile, and so misses writes through other nodes. Callers whose read failed share a load only
+ * with each other. Their value is not stored, because it might overwrite a newer one.
  */
 import { EffectInterruptedError, EffectTimeoutError } from "@phyxius/effect";
 import { Aborts } from "./aborts.ts";
@@ -45,7 +46,10 @@ export interface Loading {
   load<T>(request: LoadRequest): Promise<Loaded<T>>;
   /** Groups loads that share one loader call, for deadlock detection: see `LoadWaits.group`. */
   readonly group: LoadWaits["group"];
-  /** Records that this node is writing the key, so that a running load counts as outdated even if the policy has no versions. */
+  /**
+   * Records that this node is writing the key, so that a running load counts as outdated even if the policy
+   * has no versions.
+   */
   noteWrite(key: string): void;
 }
 
@@ -57,7 +61,10 @@ interface Caller {
   readonly sinceMonoMs: number;
 }
 
-/** The loading state of one key: its current callers and its latest load. It exists only while there is a caller or a running load. */
+/**
+ * The loading state of one key: its current callers and its latest load. It exists only while there is a
+ * caller or a running load.
+ */
 interface KeyLoadState {
   callers: number;
   lastCaller: number;
@@ -192,7 +199,8 @@ class SharedLoads {
       generations: null,
       lastCaller: null,
     };
-    // The load's write depends on the caller's read, so tombstone collection must wait for it from the start of that read.
+    // The load's write depends on the caller's read, so tombstone collection must wait for it from the start
+    // of that read.
     const endUnderWay = node.underWay.begin(caller.sinceMonoMs);
     const isAlone = request.waitForOthersMs === 0 || seenVersion === undefined;
     next.end = (
@@ -208,8 +216,8 @@ class SharedLoads {
   }
 
   /**
-   * Waits until no other node is loading the key, and reads the cache again before it calls the loader. A value that was loaded
-   * meanwhile is newer than any version that this load's callers have seen.
+   * Waits until no other node is loading the key, and reads the cache again before it calls the loader. A
+   * value that was loaded meanwhile is newer than any version that this load's callers have seen.
    */
   private async flyInTurn(
     request: LoadRequest,
@@ -233,8 +241,8 @@ class SharedLoads {
         return { json: decodeStored(found.value).json, ttlMs: 0, isStored, found };
       }
       next.seenVersion = again.seen;
-      // Meanwhile, another caller on this node may have seen a newer version and started its own load. Share that load unless the
-      // repeated read (`again`) saw an even newer version.
+      // Meanwhile, another caller on this node may have seen a newer version and started its own load. Share
+      // that load unless the repeated read (`again`) saw an even newer version.
       const { flight } = loadState;
       if (flight !== null && flight !== next && isShareable(flight, next.seenVersion))
         return await flight.end;
@@ -262,13 +270,16 @@ class SharedLoads {
     }
   }
 
-  /** Waits for another caller's load. Returns undefined if one of its tags was deleted after its loader was called. */
+  /**
+   * Waits for another caller's load. Returns undefined if one of its tags was deleted after its loader was
+   * called.
+   */
   private async sharedEnd(flight: Flight, { whenUnavailable }: LoadRequest): Promise<FlightEnd | undefined> {
     if (flight.tags.length === 0) return flight.end;
     const [end, now] = await Promise.all([flight.end, this.flights.tagsOf(flight.tags)]);
     if (end.found !== undefined) return end;
-    // If the tags cannot be read, share the load anyway to avoid another request to the data source, unless the caller chose
-    // `whenUnavailable: "fail"`.
+    // If the tags cannot be read, share the load anyway to avoid another request to the data source, unless
+    // the caller chose `whenUnavailable: "fail"`.
     const isSure = now !== null || whenUnavailable === "load";
     return isSure && haveSameTags(flight.generations, now) ? end : undefined;
   }
@@ -292,8 +303,8 @@ class SharedLoads {
       const { json, ttlMs, isStored, found } = end;
       // A value that was found in the cache may have expired while this caller waited.
       if (found !== undefined && !this.client.isFresh(found)) return undefined;
-      // Record until when the result may be shared. Treat a TTL of 0 as 1 ms, so that the caller that started the load still gets
-      // its value.
+      // Record until when the result may be shared. Treat a TTL of 0 as 1 ms, so that the caller that started
+      // the load still gets its value.
       if (flight.overMonoMs === Number.POSITIVE_INFINITY)
         flight.overMonoMs = flight.startMonoMs + (ttlMs || 1);
       if (json === null) return { status: "negative" };
@@ -325,9 +336,13 @@ function isShareable({ isOutdated, seenVersion }: Flight, own: SeenVersion): boo
   return !isOutdated() && isAsNew(seenVersion, own);
 }
 
-/** Whether version `a` is at least as new as `b`. The outcome of a failed read (undefined) only matches another failed read. */
+/**
+ * Whether version `a` is at least as new as `b`. The outcome of a failed read (undefined) only matches
+ * another failed read.
+ */
 function isAsNew(a: SeenVersion, b: SeenVersion): boolean {
   if (a === undefined || b === undefined) return a === b;
-  // `a` also counts as new enough if `b` is only the tombstone that replaced it after an eviction, which is not a newer write.
+  // `a` also counts as new enough if `b` is only the tombstone that replaced it after an eviction, which is
+  // not a newer write.
   return compareMaybeVersions(a, b) >= 0 || (a !== null && isMissOf(b, a));
 }

@@ -1,6 +1,6 @@
 /**
- * Reads many keys, and loads the missing ones with a single loader call. Each missing key is still an ordinary load: concurrent
- * callers share it, and it never overwrites a later write.
+ * Reads many keys, and loads the missing ones with a single loader call. Each missing key is still an
+ * ordinary load: concurrent callers share it, and it never overwrites a later write.
  */
 import { inBackground, type TimerHandle } from "@phyxius/clock";
 import { requireLoader } from "../base/arguments.ts";
@@ -14,7 +14,10 @@ import { distinctKeys, eachOf, requireCacheError } from "./many.ts";
 import type { Loaded } from "../base/results.ts";
 import { after } from "../base/timers.ts";
 
-/** Fetches the values of several keys from the data source. A key that is missing from the result has no value. */
+/**
+ * Fetches the values of several keys from the data source. A key that is missing from the result has no
+ * value.
+ */
 export type ManyLoader<T> = (
   keys: readonly string[],
 ) => Promise<ReadonlyMap<string, T>> | ReadonlyMap<string, T>;
@@ -34,8 +37,8 @@ export interface ManyLoadParts extends CallTimeParts {
   readonly loadOne: LoadOne;
   readonly loading: Pick<Loading, "group">;
   /**
-   * How long a key may wait for permission to load before the batch goes ahead without it. By then another node is probably
-   * loading the key.
+   * How long a key may wait for permission to load before the batch goes ahead without it. By then another
+   * node is probably loading the key.
    */
   readonly turnMs: number;
 }
@@ -50,8 +53,8 @@ interface Batch<T> {
 }
 
 /**
- * A load's time limit already runs while the other keys are being read. After this share of the limit, the loader is called for
- * the misses found so far.
+ * A load's time limit already runs while the other keys are being read. After this share of the limit, the
+ * loader is called for the misses found so far.
  */
 const BATCHING_SHARE = 1 / 10;
 

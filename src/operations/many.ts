@@ -7,7 +7,10 @@ import type { Lookup } from "../base/results.ts";
 import type { OperationOptions } from "./operation-options.ts";
 
 export interface ManyOptions {
-  /** How long the whole call may take, in whole milliseconds. By default, only the operation for each key has a deadline. */
+  /**
+   * How long the whole call may take, in whole milliseconds. By default, only the operation for each key has
+   * a deadline.
+   */
   readonly deadlineMs?: number | undefined;
   /** How many operations run at a time; 16 by default. */
   readonly concurrency?: number | undefined;
@@ -81,7 +84,8 @@ function checked(options: ManyOptions | undefined): ManyOptions {
 }
 
 /**
- * Returns the last entry for each key. Values are encoded now, because the program may mutate them while others are stored.
+ * Returns the last entry for each key. Values are encoded now, because the program may mutate them while
+ * others are stored.
  *
  * @throws InvalidArgumentError
  */

@@ -15,8 +15,8 @@ export interface NamespaceStatistics {
 }
 
 /**
- * A separate key space within the cache. It shares the cache's policy, limits, deadlines and audit log. The bytes of its name
- * count against the key size limit.
+ * A separate key space within the cache. It shares the cache's policy, limits, deadlines and audit log. The
+ * bytes of its name count against the key size limit.
  */
 export interface Namespace extends Clearable {
   readonly name: string;
@@ -24,7 +24,10 @@ export interface Namespace extends Clearable {
 }
 
 const NAME_LENGTH_MAX = 128;
-/** Characters that a namespace name must not contain: control characters (one of which ends the prefix) and lone surrogates. */
+/**
+ * Characters that a namespace name must not contain: control characters (one of which ends the prefix) and
+ * lone surrogates.
+ */
 const FORBIDDEN_CHARACTERS = /[\p{Cc}\p{Surrogate}]/u;
 
 export function createNamespace(parts: KeyedParts, name: string): Namespace {

@@ -1,6 +1,6 @@
 /**
- * Runs each operation as an `Effect`, which enforces its deadline and runs its cleanup. All of a node's operations are
- * children of one root effect, so ending the root interrupts them all.
+ * Runs each operation as an `Effect`, which enforces its deadline and runs its cleanup. All of a node's
+ * operations are children of one root effect, so ending the root interrupts them all.
  */
 import { type Clock, inBackground } from "@phyxius/clock";
 import { type RunContext, runEffect } from "@phyxius/effect";
@@ -18,8 +18,8 @@ export interface Operations {
   /** Gives a new operation its id, start time and deadline. Pass the result to `run`. */
   readonly begin: (kind: OperationKind, key: string, deadlineMs: number) => PendingOperation;
   /**
-   * Runs the operation in its own effect. Rejects if `work` rejects, the deadline passes, or the node stops. In each
-   * case, the operation's cleanup has run by then.
+   * Runs the operation in its own effect. Rejects if `work` rejects, the deadline passes, or the node stops.
+   * In each case, the operation's cleanup has run by then.
    */
   readonly run: <A>(operation: PendingOperation, work: Work<A>) => Promise<A>;
   /** Yields to the event loop if that is due, and otherwise returns null. */
@@ -41,11 +41,13 @@ export interface Operations {
    */
   readonly task: <A>(work: (context: RunContext) => Promise<A>, deadlineMs: number | null) => Promise<A>;
   /**
-   * Returns the monotonic start time of the oldest running operation that has waited for replies from replicas (in `gather`), or
-   * Infinity if there is none.
+   * Returns the monotonic start time of the oldest running operation that has waited for replies from
+   * replicas (in `gather`), or Infinity if there is none.
    */
   readonly oldestMs: () => number;
-  /** Delays new operations until the returned function is called. Returns null if they are delayed already. */
+  /**
+   * Delays new operations until the returned function is called. Returns null if they are delayed already.
+   */
   readonly hold: () => (() => void) | null;
   /** Registers cleanup for `end`. The callbacks run after all operations have ended, from last to first. */
   readonly onEnd: (cleanUp: () => void | Promise<void>) => void;
@@ -131,8 +133,8 @@ function newOperation(
 }
 
 /**
- * Starts each operation as an `Effect`. It usually starts at once, but may first yield to the event loop, or wait while `hold`
- * delays new operations.
+ * Starts each operation as an `Effect`. It usually starts at once, but may first yield to the event loop, or
+ * wait while `hold` delays new operations.
  */
 class Scheduler {
   private readonly options: OperationsOptions;
@@ -169,7 +171,10 @@ class Scheduler {
     );
   }
 
-  /** Runs the operation once `resumed` resolves or its deadline passes. The time spent waiting counts against the deadline. */
+  /**
+   * Runs the operation once `resumed` resolves or its deadline passes. The time spent waiting counts against
+   * the deadline.
+   */
   private async runAfter<A>(resumed: Promise<void>, operation: PendingOperation, work: Work<A>): Promise<A> {
     const { clock } = this.options;
     await new Promise<void>((resolve) => {

@@ -1,11 +1,12 @@
 /**
- * Request-response messaging between the programs on a cluster's nodes, separate from the cached data. A request is called a
- * question.
+ * Request-response messaging between the programs on a cluster's nodes, separate from the cached data. A
+ * request is called a question.
  *
- * The cache uses it too, for example to list keys. A program cannot replace the handlers of the cache's own topics, and a low
- * `limits.valueBytesMax` does not apply to them.
+ * The cache uses it too, for example to list keys. A program cannot replace the handlers of the cache's own
+ * topics, and a low `limits.valueBytesMax` does not apply to them.
  *
- * A question is sent once, so its handler runs at most once. Nodes of releases without this feature do not respond.
+ * A question is sent once, so its handler runs at most once. Nodes of releases without this feature do not
+ * respond.
  */
 import { inBackground } from "@phyxius/clock";
 import { EffectInterruptedError, EffectTimeoutError, type RunContext } from "@phyxius/effect";
@@ -55,8 +56,8 @@ export interface Questions extends Asking {
 type Work = (context: RunContext) => Promise<Json>;
 
 /**
- * How many times a question is sent without a pause. A node with an outdated configuration learns the new one within two round
- * trips, unless a message is lost.
+ * How many times a question is sent without a pause. A node with an outdated configuration learns the new one
+ * within two round trips, unless a message is lost.
  */
 const ATTEMPTS_AT_ONCE = 3;
 /** The prefix that escapes a program's topic if the cache has a topic of the same name. */
@@ -155,7 +156,10 @@ class QuestionEndpoint {
     return given;
   }
 
-  /** Escapes a program's topic if it collides with one of the cache's. An already escaped name gets another mark, to stay distinct. */
+  /**
+   * Escapes a program's topic if it collides with one of the cache's. An already escaped name gets another
+   * mark, to stay distinct.
+   */
   marked(topic: string): string {
     let bare = topic;
     while (bare.startsWith(MARK)) bare = bare.slice(MARK.length);
@@ -184,10 +188,11 @@ class QuestionEndpoint {
             body: body ?? null,
           };
           const reply = await rpc.ask(node, { type: "policy", ...message });
-          // Any other response means that the two nodes had different configurations, so the question is sent again.
+          // Any other response means that the two nodes had different configurations, so the question is sent
+          // again.
           if (reply.type === "policy-reply") return answerIn(node, topic, reply.body);
-          // After the first few attempts, wait before retrying, because a lagging node may need time to learn the current
-          // configuration.
+          // After the first few attempts, wait before retrying, because a lagging node may need time to learn
+          // the current configuration.
           if (attempt >= ATTEMPTS_AT_ONCE) await pause(inBackground(clock), context, timing.retryMs);
         }
       });
@@ -214,7 +219,10 @@ class QuestionEndpoint {
     return answer;
   }
 
-  /** Throws unless the node is a peer or a member. A new member may be known before there is a connection to it. */
+  /**
+   * Throws unless the node is a peer or a member. A new member may be known before there is a connection to
+   * it.
+   */
   private requireNode(node: string): void {
     const { self, state, membership } = this.kit;
     const known = new Set([self, ...state.deref().nodes.keys(), ...nodesOf(membership.configuration)]);

@@ -46,8 +46,8 @@ export class QuorumRetries {
     const { key, loadedIn, context } = operation;
     const readIn = loadedIn ?? operation.gather?.epoch;
     operation.gather = quorumCall;
-    // A flush deletes all keys. A record that was read or sent before the flush must not be stored after it, or the key would
-    // reappear.
+    // A flush deletes all keys. A record that was read or sent before the flush must not be stored after it,
+    // or the key would reappear.
     if (loadedIn !== undefined || callOptions.outlivesFlush !== true) {
       if (readIn !== undefined && host.membership.isFlushed(key, readIn)) {
         quorumCall.endByFlush(context);
@@ -61,7 +61,8 @@ export class QuorumRetries {
       )
         quorumCall.endsWithFlush = context;
     }
-    // When the membership changes, retry soon, because replicas ignore requests until they know the new configuration.
+    // When the membership changes, retry soon, because replicas ignore requests until they know the new
+    // configuration.
     const retrySoon = (): void => operation.retries?.startAnew();
     quorumCall.whenMoved = retrySoon;
     const { monoMs } = this.options.clock.now();
@@ -80,8 +81,9 @@ export class QuorumRetries {
   }
 
   /**
-   * Whether the operation is too old to send a request. After a process pause, this code may run before the deadline's timer
-   * fires. By then the key may have been deleted and its tombstone removed: see `tombstone-collection.ts`.
+   * Whether the operation is too old to send a request. After a process pause, this code may run before the
+   * deadline's timer fires. By then the key may have been deleted and its tombstone removed: see
+   * `tombstone-collection.ts`.
    */
   private isLate(
     { startedMonoMs, untilMonoMs }: Operation,

@@ -1,4 +1,7 @@
-/** Single-key reads, which are served from a near copy, from the local store if the key has no other replica, or by the replicas. */
+/**
+ * Single-key reads, which are served from a near copy, from the local store if the key has no other replica,
+ * or by the replicas.
+ */
 import { NotSupportedError } from "../base/errors.ts";
 import { END, endIn } from "./exact-end.ts";
 import type { KeyCalls, KeyedParts } from "./key-calls.ts";
@@ -8,7 +11,10 @@ import type { OperationOptions } from "./operation-options.ts";
 import type { PendingOperation } from "../replication/operation.ts";
 import { endOf, type Hit, type Lookup } from "../base/results.ts";
 
-/** Receives the remaining time of a value that was just found, for callers that wait for something else before they return it. */
+/**
+ * Receives the remaining time of a value that was just found, for callers that wait for something else before
+ * they return it.
+ */
 export type OnFound = (remainingMs: number) => void;
 
 export interface Reads extends Pick<KeyedOperations, "peek" | "get"> {
@@ -44,7 +50,8 @@ export function createReads(
 
   return {
     peek<T>(key: string): Hit<T> | undefined {
-      // Check the key only cheaply here. A hit proves that the key is valid, so the full validation runs only after a miss.
+      // Check the key only cheaply here. A hit proves that the key is valid, so the full validation runs only
+      // after a miss.
       const isKey = typeof key === "string" && (prefix !== "" || key.charCodeAt(0) !== RESERVED_CODE);
       const full = prefix === "" ? key : prefix + key;
       const hit = isKey ? (near<T>(full) ?? held<T>(full)) : undefined;

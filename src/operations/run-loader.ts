@@ -15,7 +15,10 @@ export interface LoaderResult {
   readonly ttlMs: number;
 }
 
-/** Runs a request's loader under its time limit. `load` numbers the load. Rejects with a `LoadError` or a `StoppedError`. */
+/**
+ * Runs a request's loader under its time limit. `load` numbers the load. Rejects with a `LoadError` or a
+ * `StoppedError`.
+ */
 export async function runLoader(
   { operations, values }: Pick<OperationHost, "operations" | "values">,
   waits: LoadWaits,

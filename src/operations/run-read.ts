@@ -1,4 +1,7 @@
-/** The steps of a single-key read: run the policy, check the value's tags and freshness, then count and audit the outcome. */
+/**
+ * The steps of a single-key read: run the policy, check the value's tags and freshness, then count and audit
+ * the outcome.
+ */
 import { CacheError, messageOf } from "../base/errors.ts";
 import { countGetError, countLoading, failureKind } from "../base/observe/counting.ts";
 import type { Lookup, Stale } from "../base/results.ts";
@@ -31,7 +34,8 @@ export class ReadRunner {
       const turn = held === undefined ? null : this.steps.yieldIfDue();
       if (turn !== null) {
         await turn;
-        // The value may have expired during the yield. Read it again, because it may have been replaced first.
+        // The value may have expired during the yield. Read it again, because it may have been replaced
+        // first.
         const expireAtMs = held?.expireAtMs ?? Number.POSITIVE_INFINITY;
         if (ttl.remainingMs({ expireAtMs }) <= 0) held = policy.alone?.get(operation);
       }
@@ -66,7 +70,8 @@ export class ReadRunner {
       const isOver = await isDeleted(this.generationNow, tags, leftMs(), waitsForGone);
       const { expireAtMs = Number.POSITIVE_INFINITY, version } = found;
       if (!isOver && ttl.remainingMs({ expireAtMs }) > 0) return found;
-      // Read again: the value may have been replaced before its tag was deleted, and then a miss would be wrong.
+      // Read again: the value may have been replaced before its tag was deleted, and then a miss would be
+      // wrong.
       const again = operations.begin("get", key, leftMs());
       again.waitsForGone = waitsForGone;
       again.precedesLoad = operation.precedesLoad;
@@ -84,7 +89,10 @@ export class ReadRunner {
     }
   }
 
-  /** Turns a found record into the caller's result: a hit, a stale value, or a negative entry (a cached "no value"). */
+  /**
+   * Turns a found record into the caller's result: a hit, a stale value, or a negative entry (a cached "no
+   * value").
+   */
   private reportHit<T>(
     operation: PendingOperation,
     found: Found,

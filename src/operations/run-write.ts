@@ -1,4 +1,7 @@
-/** The steps that all single-key writes share: audit the start, run the policy, then count and audit the outcome. */
+/**
+ * The steps that all single-key writes share: audit the start, run the policy, then count and audit the
+ * outcome.
+ */
 import { IndeterminateError, messageOf } from "../base/errors.ts";
 import { countConflict, countWriteError, failureKind } from "../base/observe/counting.ts";
 import type { CacheEvent } from "../base/observe/events.ts";

@@ -1,4 +1,6 @@
-/** `exportTo` and `importFrom`: writes a node's values to a file, and stores a file's values in the cluster. */
+/**
+ * `exportTo` and `importFrom`: writes a node's values to a file, and stores a file's values in the cluster.
+ */
 import { COMPUTER_FILES } from "../storage/wal/snapshot-file.ts";
 import { readSnapshot, writeSnapshot } from "../storage/wal/snapshot-format.ts";
 import { CacheError, InvalidArgumentError } from "../base/errors.ts";
@@ -24,7 +26,10 @@ export interface Exported {
 export interface Imported {
   /** The number of values that were stored. */
   readonly stored: number;
-  /** The number of values that were skipped because they have expired, or because this cluster has written or deleted their keys. */
+  /**
+   * The number of values that were skipped because they have expired, or because this cluster has written or
+   * deleted their keys.
+   */
   readonly skipped: number;
   /** The number of values that could not be stored. The import is complete only if this is 0. */
   readonly failed: number;

@@ -1,7 +1,7 @@
 /**
- * Runs transactions for the Redis server. Transactions that start together run as one `runEffect` operation with one deadline. In
- * the statistics and the audit log, each key of a transaction counts as a get, a set or an update. Audit events are created only
- * if there is a listener.
+ * Runs transactions for the Redis server. Transactions that start together run as one `runEffect` operation
+ * with one deadline. In the statistics and the audit log, each key of a transaction counts as a get, a set or
+ * an update. Audit events are created only if there is a listener.
  */
 import { requireKey, requireTtl } from "../base/arguments.ts";
 import { IndeterminateError, messageOf } from "../base/errors.ts";
@@ -36,8 +36,8 @@ export interface Transaction {
   /** The distinct keys of the transaction, and how it accesses each. */
   readonly uses: readonly Pick<Access, "key" | "kind">[];
   /**
-   * Whether accessing the keys one after another, in the order of `uses`, preserves the order of the client's commands. See
-   * `PolicyTransaction.isSerial`.
+   * Whether accessing the keys one after another, in the order of `uses`, preserves the order of the client's
+   * commands. See `PolicyTransaction.isSerial`.
    */
   readonly isSerial: boolean;
   /** True if the commands may also run one by one. The transaction is then declined if that is cheaper. */
@@ -48,7 +48,10 @@ export interface Transaction {
   readonly onWriter: ((operation: string) => void) | null;
   /** Receives the current entry of each key, and returns the new entries. It may be called several times. */
   run(entries: readonly (Entry | undefined)[]): readonly EntryChange<unknown>["next"][];
-  /** Reports the outcome. @param error null if the last `run` took effect, or `DECLINED` if the transaction cannot run atomically */
+  /**
+   * Reports the outcome. @param error null if the last `run` took effect, or `DECLINED` if the transaction
+   * cannot run atomically
+   */
   end(error: unknown): void;
 }
 
@@ -64,9 +67,15 @@ interface TransactionParts extends KeyedParts {
 }
 
 const KINDS = { read: "get", write: "update", overwrite: "set" } as const;
-/** The maximum number of keys in a transaction. It is computed synchronously, and blocks other commands meanwhile. */
+/**
+ * The maximum number of keys in a transaction. It is computed synchronously, and blocks other commands
+ * meanwhile.
+ */
 const KEYS_MAX = 16_384;
-/** A transaction entry of up to this many characters always fits into a frame, so its exact size is not computed. */
+/**
+ * A transaction entry of up to this many characters always fits into a frame, so its exact size is not
+ * computed.
+ */
 const ALWAYS_FITTING_CHARACTERS = 65_536;
 
 /** Returns null if the policy does not support transactions, or if near copies are on. */
@@ -120,8 +129,8 @@ export function createTransactions(
           start(isReadOnly(transaction) ? "get" : "update", [transaction]);
         else (isReadOnly(transaction) ? reads : updates).push(transaction);
       }
-      // Run the read-only transactions separately from the updating ones, because flushing the cluster aborts any operation that
-      // writes.
+      // Run the read-only transactions separately from the updating ones, because flushing the cluster aborts
+      // any operation that writes.
       start("get", reads);
       start("update", updates);
     },
@@ -132,7 +141,10 @@ function isReadOnly({ uses }: Transaction): boolean {
   return uses.every(({ kind }) => kind === "read");
 }
 
-/** Whether the keys alone exceed the limits. This is checked first, because a read-only transaction is sent before it is computed. */
+/**
+ * Whether the keys alone exceed the limits. This is checked first, because a read-only transaction is sent
+ * before it is computed.
+ */
 function hasTooManyKeys(parts: TransactionParts, { prefix, uses }: Transaction): boolean {
   if (!isLarge(uses.length)) return false;
   return (
@@ -145,8 +157,8 @@ function hasTooManyKeys(parts: TransactionParts, { prefix, uses }: Transaction):
 }
 
 /**
- * Whether the transaction's rows (one per key) fit into a frame. Their size counts twice, because a transaction is sent and
- * stored twice within the time allowed for the largest value.
+ * Whether the transaction's rows (one per key) fit into a frame. Their size counts twice, because a
+ * transaction is sent and stored twice within the time allowed for the largest value.
  */
 function fitsFrame({ resolved }: TransactionParts, rows: readonly unknown[]): boolean {
   return (
@@ -312,8 +324,8 @@ class TransactionRun implements PolicyTransaction {
   }
 
   /**
-   * Creates the audit events for one key. The start event is emitted only at the end, since the transaction may be declined until
-   * then.
+   * Creates the audit events for one key. The start event is emitted only at the end, since the transaction
+   * may be declined until then.
    */
   private eventsOf(
     { key, kind, number, held, isLive, next }: Access,

@@ -1,12 +1,12 @@
 /**
  * Atomic read-modify-write operations: `update`, `updateEntry` and `increment`.
  *
- * The caller's function may run several times if other writes intervene. If it throws, the caller gets the error and nothing
- * changes.
+ * The caller's function may run several times if other writes intervene. If it throws, the caller gets the
+ * error and nothing changes.
  *
- * Checking whether a value's tag was deleted needs a separate read, which cannot happen inside the atomic step. So an update that
- * finds tags changes nothing, reads their generations, and starts again. If a tag is deleted after that, the updated value is
- * deleted too, because it keeps the old generations.
+ * Checking whether a value's tag was deleted needs a separate read, which cannot happen inside the atomic
+ * step. So an update that finds tags changes nothing, reads their generations, and starts again. If a tag is
+ * deleted after that, the updated value is deleted too, because it keeps the old generations.
  */
 import { requireAddend, requireChange, requireTtl } from "../base/arguments.ts";
 import { InvalidArgumentError, NotSupportedError } from "../base/errors.ts";
@@ -166,8 +166,8 @@ function createUpdateEntry(
 }
 
 /**
- * Returns a function that runs an atomic update. If the value has tags, the function first checks whether one of them was
- * deleted, and then repeats the update.
+ * Returns a function that runs an atomic update. If the value has tags, the function first checks whether one
+ * of them was deleted, and then repeats the update.
  */
 function createRunUpdate(parts: KeyedParts, { check, write, failWrite }: KeyCalls): RunUpdate {
   const { client, generations, policy, policyName } = parts;

@@ -1,6 +1,6 @@
 /**
- * The public `set`, `compareAndSet`, `delete` and `touch`. Each validates its arguments (`check`), begins an operation
- * (`client.begin`, from `operations.ts`), and runs it (`write`, from `run-write.ts`).
+ * The public `set`, `compareAndSet`, `delete` and `touch`. Each validates its arguments (`check`), begins an
+ * operation (`client.begin`, from `operations.ts`), and runs it (`write`, from `run-write.ts`).
  *
  * A `fullKey` includes the prefix of its namespace.
  */
@@ -173,8 +173,8 @@ function createCompareAndSet(parts: KeyedParts, calls: KeyCalls): Writes["compar
       const { json, tags } = value === null ? { json: null } : decodeStored(value);
       if (json === null) {
         if (versionToReplace === expected) return { isSet, version, value: undefined };
-        // The previous attempt found a value with a deleted tag, but that value is gone now. Retry with the caller's expected
-        // version.
+        // The previous attempt found a value with a deleted tag, but that value is gone now. Retry with the
+        // caller's expected version.
         versionToReplace = expected;
         continue;
       }

@@ -1,21 +1,26 @@
 /**
  * A multi-writer atomic register for each key.
  *
- * H. Attiya, A. Bar-Noy, D. Dolev, "Sharing memory robustly in message-passing systems" (Journal of the ACM, 1995); with several
- * writers: N. Lynch, A. Shvartsman, "Robust emulation of shared memory using dynamic quorum-acknowledged broadcasts" (FTCS 1997).
+ * H. Attiya, A. Bar-Noy, D. Dolev, "Sharing memory robustly in message-passing systems" (Journal of the ACM,
+ * 1995); with several writers: N. Lynch, A. Shvartsman, "Robust emulation of shared memory using dynamic
+ * quorum-acknowledged broadcasts" (FTCS 1997).
  *
- * Any node can coordinate. Two majorities of a key's replicas always overlap, so a majority read sees every acknowledged write.
+ * Any node can coordinate. Two majorities of a key's replicas always overlap, so a majority read sees every
+ * acknowledged write.
  *
  * - set reads the versions of a majority, then stores the value on a majority under a higher version.
- * - get reads a majority. If the responses differ, it writes the newest back, so that no later get can find an older record.
+ * - get reads a majority. If the responses differ, it writes the newest back, so that no later get can find
+ *   an older record.
  * - delete writes a tombstone.
- * - fill and touch store a revision of the version that they read. A revision sorts after that write and before every later one.
- *   A touch also sorts before every newer fill. A set that starts after they have ended takes a higher counter.
+ * - fill and touch store a revision of the version that they read. A revision sorts after that write and
+ *   before every later one. A touch also sorts before every newer fill. A set that starts after they have
+ *   ended takes a higher counter.
  *
- * An expired record is still the newest and must not uncover an older one, so it is kept like a tombstone until every replica has
- * held it (`tombstone-collection.ts`). During a membership change, `QuorumCall` needs majorities of both the old and the new
- * replicas. A full replica rejects new keys, because dropping a record would forget an acknowledgement; eviction removes only the
- * value (`eviction.ts`). A replica that restarted empty does not vote until it has caught up (`CatchUpWatch`).
+ * An expired record is still the newest and must not uncover an older one, so it is kept like a tombstone
+ * until every replica has held it (`tombstone-collection.ts`). During a membership change, `QuorumCall` needs
+ * majorities of both the old and the new replicas. A full replica rejects new keys, because dropping a record
+ * would forget an acknowledgement; eviction removes only the value (`eviction.ts`). A replica that restarted
+ * empty does not vote until it has caught up (`CatchUpWatch`).
  */
 import { majorityOf } from "../replication/membership/placement.ts";
 import { forgottenBy, forgottenVersion } from "../replication/quorum/forgotten.ts";
@@ -47,7 +52,8 @@ export const abd: Policy = {
   promises: REGISTER_PROMISES,
   parameters: [HEDGE],
   faultBudget: MAJORITY_BUDGET,
-  // A write first reads the newest version. A fill (storing a loaded value) already knows that version from the preceding get.
+  // A write first reads the newest version. A fill (storing a loaded value) already knows that version from
+  // the preceding get.
   roundTrips: { get: 1, set: 2, delete: 2, touch: 2, fill: 1 },
   reach: [...QUORUM_REACH, "answers-differ", "read-again", "skip-counters", "write-back"],
   background: ["expiry", "health", "statistics", "repair"],
@@ -69,10 +75,15 @@ function createAbd(kit: PolicyKit): PolicyNode {
 class AbdCoordinator implements Coordinator {
   private readonly kit: PolicyKit;
   private readonly majority: number;
-  /** The highest counter that this incarnation has issued. Two concurrent sets must not get the same version. */
+  /**
+   * The highest counter that this incarnation has issued. Two concurrent sets must not get the same version.
+   */
   private lastCounter = 0;
   private readonly revisions: Revisions;
-  /** True if a replica recently reported that it is full. Storing a loaded value then checks capacity first, as a set does. */
+  /**
+   * True if a replica recently reported that it is full. Storing a loaded value then checks capacity first,
+   * as a set does.
+   */
   private isCapacityShort = false;
 
   constructor(kit: PolicyKit) {
@@ -178,8 +189,8 @@ class AbdCoordinator implements Coordinator {
       }
       hooks.sometimes("expired-read");
       if (!ttl.isServable(newest, askedMs)) return null;
-      // The value expired during the read, so read again. Reporting a miss could be wrong, because a newer value may have
-      // replaced this one before it expired.
+      // The value expired during the read, so read again. Reporting a miss could be wrong, because a newer
+      // value may have replaced this one before it expired.
       hooks.sometimes("read-again");
     }
   }
@@ -224,7 +235,10 @@ class AbdCoordinator implements Coordinator {
     }
   }
 
-  /** Stores a loaded or touched value under a version derived from `seen`, which sorts before any set that has happened since. */
+  /**
+   * Stores a loaded or touched value under a version derived from `seen`, which sorts before any set that has
+   * happened since.
+   */
   private async revise(
     operation: Operation,
     reason: Reason,
@@ -238,7 +252,10 @@ class AbdCoordinator implements Coordinator {
     await this.storeAtMajority(operation, { key, version, value, expireAtMs, operation: number });
   }
 
-  /** Writes the record back to a majority, unless every responding replica holds it. An evicted value gets a tombstone. */
+  /**
+   * Writes the record back to a majority, unless every responding replica holds it. An evicted value gets a
+   * tombstone.
+   */
   private async writeBack(operation: Operation, quorumCall: QuorumCall, newest: CacheRecord): Promise<void> {
     const { store, hooks } = this.kit;
     const tombstone = tombstoneForMiss(store, this.revisions, operation, newest);
@@ -251,7 +268,10 @@ class AbdCoordinator implements Coordinator {
     }
   }
 
-  /** Rejects a write that cannot fit before sending it. Once it is sent, replicas may keep it and the outcome is indeterminate. */
+  /**
+   * Rejects a write that cannot fit before sending it. Once it is sent, replicas may keep it and the outcome
+   * is indeterminate.
+   */
   private requireCapacity(operation: Operation, versions: QuorumCall, value: string | null): void {
     if (value === null) return;
     const isUseless = (reply: ReplyMessage): boolean => {
@@ -275,13 +295,14 @@ function answerRead(
   const isFull = store.isFull(record);
   const wantsRecord = wants === "record";
   const held = record?.version ?? null;
-  // A value loaded after a miss gets a version just above `store.forgotten()`, the counter of purged records at that moment. The
-  // next write must exceed that version, so writers get the highest value that this counter has ever had.
+  // A value loaded after a miss gets a version just above `store.forgotten()`, the counter of purged records
+  // at that moment. The next write must exceed that version, so writers get the highest value that this
+  // counter has ever had.
   const counter = wantsRecord ? store.forgotten() : store.forgottenEver();
   const forgotten = held !== null && wantsRecord ? null : forgottenVersion(counter, self, incarnation);
   const version = compareMaybeVersions(forgotten, held) > 0 ? forgotten : held;
-  // A full replica sends its record to writers too, so that they can compare sizes. A reply can carry only one version, so the
-  // record is sent with the version computed above.
+  // A full replica sends its record to writers too, so that they can compare sizes. A reply can carry only
+  // one version, so the record is sent with the version computed above.
   const isSent = record !== undefined && version !== null && (wantsRecord || isFull);
   return {
     type: "read-reply",
@@ -320,7 +341,10 @@ function newestVersion(replies: readonly (ReplyMessage | null)[]): Version | nul
   return newest;
 }
 
-/** Returns undefined if the replica has free capacity. Otherwise returns its record of the key, or null if it has none. */
+/**
+ * Returns undefined if the replica has free capacity. Otherwise returns its record of the key, or null if it
+ * has none.
+ */
 function fullWith(reply: ReplyMessage | null): CacheRecord | null | undefined {
   return reply?.type === "read-reply" && (reply.isFull || reply.record !== null) ? reply.record : undefined;
 }

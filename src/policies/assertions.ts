@@ -1,8 +1,9 @@
 /**
- * The assertions that several policies share. They stay on in production, and a failure stops the node (see `FailStop`).
+ * The assertions that several policies share. They stay on in production, and a failure stops the node (see
+ * `FailStop`).
  *
- * So they concern only what this node has counted or issued itself. They never depend on the content of a response, on a clock, or on
- * the fault budget. Their cost depends only on the number of a key's replicas.
+ * So they concern only what this node has counted or issued itself. They never depend on the content of a
+ * response, on a clock, or on the fault budget. Their cost depends only on the number of a key's replicas.
  */
 import { IndeterminateError, UnavailableError } from "../base/errors.ts";
 import { keyText } from "../base/key-names.ts";
@@ -12,7 +13,10 @@ import type { PolicyKit } from "../replication/policy-kit.ts";
 import type { QuorumCall } from "../replication/quorum/quorum-call.ts";
 import { hasQuorum } from "../replication/quorum/tally.ts";
 
-/** Asserts a condition during an operation. A failure also ends the operation, so that its client gets no wrong result. */
+/**
+ * Asserts a condition during an operation. A failure also ends the operation, so that its client gets no
+ * wrong result.
+ */
 export function assertDuring(
   kit: PolicyKit,
   operation: Operation,
@@ -25,8 +29,8 @@ export function assertDuring(
 }
 
 /**
- * Quorum intersection: a completed call went to the key's replicas, and `size` distinct ones have responded. During a membership
- * change, that holds for both the old and the new replicas.
+ * Quorum intersection: a completed call went to the key's replicas, and `size` distinct ones have responded.
+ * During a membership change, that holds for both the old and the new replicas.
  */
 export function assertQuorum(kit: PolicyKit, operation: Operation, call: QuorumCall, size: number): void {
   const { request, targets, groups, replies } = call;

@@ -1,25 +1,30 @@
 /**
- * Asynchronous primary-backup replication. One replica of each key orders its writes, acknowledges them once it has stored them,
- * and replicates them afterwards. Epochs that belong to one node each follow L. Lamport, "The part-time parliament" (TOCS 1998).
+ * Asynchronous primary-backup replication. One replica of each key orders its writes, acknowledges them once
+ * it has stored them, and replicates them afterwards. Epochs that belong to one node each follow L. Lamport,
+ * "The part-time parliament" (TOCS 1998).
  *
- * Any node forwards a request to the key's primary, the first replica that it does not suspect, so an operation takes one round
- * trip. Each write costs N - 1 background messages and as many acknowledgements. A missed write is resent or repaired.
+ * Any node forwards a request to the key's primary, the first replica that it does not suspect, so an
+ * operation takes one round trip. Each write costs N - 1 background messages and as many acknowledgements. A
+ * missed write is resent or repaired.
  *
- * A key is linearizable as long as each primary hands it over to the next. After two failed pings in a row, the next replica
- * takes over (see `Leadership`). If it cannot reach the old primary, an acknowledged write that no reachable replica has is lost,
- * or reappears later as older than the writes since. A wrongly suspected, unreachable primary keeps serving until it learns of
- * its successor: its reads may be stale and its writes lost, which it then counts (`cache.failover.deposed`). A replica that
- * restarts empty may have held the only copy of a write. Replicas always converge, because versions compare by epoch and
- * sequence, and a newer record is never overwritten.
+ * A key is linearizable as long as each primary hands it over to the next. After two failed pings in a row,
+ * the next replica takes over (see `Leadership`). If it cannot reach the old primary, an acknowledged write
+ * that no reachable replica has is lost, or reappears later as older than the writes since. A wrongly
+ * suspected, unreachable primary keeps serving until it learns of its successor: its reads may be stale and
+ * its writes lost, which it then counts (`cache.failover.deposed`). A replica that restarts empty may have
+ * held the only copy of a write. Replicas always converge, because versions compare by epoch and sequence,
+ * and a newer record is never overwritten.
  *
- * On a membership change, a key's new first replica takes it over, on the first request or in bulk before the change completes
- * (see `Rights`). The change does not wait for suspected members, so writes that only they hold may be lost.
+ * On a membership change, a key's new first replica takes it over, on the first request or in bulk before the
+ * change completes (see `Rights`). The change does not wait for suspected members, so writes that only they
+ * hold may be lost.
  *
- * With a write-ahead log, a write is acknowledged once it is on the primary's disk. A primary that restarts before it is
- * suspected takes its keys over like any replica, and continues from the epoch and sequence in its records. So a crash loses
- * nothing, even if all nodes crash at once.
+ * With a write-ahead log, a write is acknowledged once it is on the primary's disk. A primary that restarts
+ * before it is suspected takes its keys over like any replica, and continues from the epoch and sequence in
+ * its records. So a crash loses nothing, even if all nodes crash at once.
  *
- * Duplicate requests are executed once (see `asking.ts`), so nodes may retry. After a failover, a request may be executed again.
+ * Duplicate requests are executed once (see `asking.ts`), so nodes may retry. After a failover, a request may
+ * be executed again.
  */
 import { StoreFullError } from "../base/errors.ts";
 import type { Operation } from "../replication/operation.ts";
@@ -66,7 +71,8 @@ export const asyncPrimary: Policy = {
       "disk keeps what it synced",
     lossMax: 0.02,
     clockBounds: tombstoneClockBounds,
-    // Recovery waits for health checks, which move the primary role twice: away from the unresponsive node, and later back to it.
+    // Recovery waits for health checks, which move the primary role twice: away from the unresponsive node,
+    // and later back to it.
     recoveryMs: ({ timing, health }) => (1 + health.healthyAfter) * timing.healthMs,
     ownersLost: () => 0,
     replicasNeeded: () => ({ read: 1, write: 1 }),
@@ -91,11 +97,11 @@ export const asyncPrimary: Policy = {
   ],
   background: ["expiry", "health", "statistics", "repair"],
   ...STANDARD_FEATURES,
-  // The memory for a key's leadership state. It allows for one more entry per key, because entries of removed keys are discarded
-  // lazily.
+  // The memory for a key's leadership state. It allows for one more entry per key, because entries of removed
+  // keys are discarded lazily.
   heapBytesPerKey: 512,
-  // Only the primary acknowledges a write, and any replica can be the primary. So a near copy needs invalidations from all
-  // replicas.
+  // Only the primary acknowledges a write, and any replica can be the primary. So a near copy needs
+  // invalidations from all replicas.
   acknowledgedBy: () => 1,
   create: createAsyncPrimary,
 };
@@ -152,8 +158,8 @@ function createAsyncPrimary(kit: PolicyKit): PolicyNode {
       const answer = await forwarder.write(operation, "touch", null, ttl.endMs(operation, ttlMs));
       return answer.outcome === "done";
     },
-    // Implement `expire` with compare-and-set, because a primary that runs an earlier release cannot shorten a TTL through a
-    // `touch` request.
+    // Implement `expire` with compare-and-set, because a primary that runs an earlier release cannot shorten
+    // a TTL through a `touch` request.
     expire: createTouches(ttl, (operation, endOf) => forwarder.retime(operation, endOf)).expire,
     async compareAndSet(operation, expected, value, ttlMs) {
       const answer = await forwarder.write(operation, "swap", value, ttl.endMs(operation, ttlMs), expected);
@@ -198,8 +204,8 @@ class Forwarder {
       }
       hooks.sometimes("expired-read");
       if (!ttl.isServable(record, askedMs)) return null;
-      // The value expired during the read. A newer write may have replaced it before it expired, so read again instead of
-      // reporting a miss.
+      // The value expired during the read. A newer write may have replaced it before it expired, so read
+      // again instead of reporting a miss.
       hooks.sometimes("read-again");
     }
   }

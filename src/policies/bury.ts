@@ -7,8 +7,8 @@ import type { PolicyNode } from "./policy.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
 
 /**
- * Whether the record's value has expired or was evicted on this node. Other nodes may still serve it, if their clock is behind
- * or they have not evicted it.
+ * Whether the record's value has expired or was evicted on this node. Other nodes may still serve it, if
+ * their clock is behind or they have not evicted it.
  */
 export function isExpiredOrEvicted({ store, ttl }: PolicyKit, record: CacheRecord | null): boolean {
   if (record === null) return false;
@@ -16,8 +16,8 @@ export function isExpiredOrEvicted({ store, ttl }: PolicyKit, record: CacheRecor
 }
 
 /**
- * If a read found a record whose value was evicted, returns the tombstone to commit before reporting a miss. Otherwise returns
- * null.
+ * If a read found a record whose value was evicted, returns the tombstone to commit before reporting a miss.
+ * Otherwise returns null.
  */
 export function tombstoneForMiss(
   store: Store,
@@ -32,9 +32,9 @@ export function tombstoneForMiss(
 }
 
 /**
- * Implements `PolicyNode.bury`, which replaces an expired or evicted value by a tombstone, for a policy without atomic updates.
- * It reads the key, and then stores a tombstone that any newer write or load replaces. Two nodes that read at the same time may
- * both succeed.
+ * Implements `PolicyNode.bury`, which replaces an expired or evicted value by a tombstone, for a policy
+ * without atomic updates. It reads the key, and then stores a tombstone that any newer write or load
+ * replaces. Two nodes that read at the same time may both succeed.
  */
 export function buryByFill(
   get: PolicyNode["get"],

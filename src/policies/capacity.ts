@@ -4,7 +4,10 @@ import type { Operation } from "../replication/operation.ts";
 import type { QuorumCall } from "../replication/quorum/quorum-call.ts";
 import { keyText } from "../base/key-names.ts";
 
-/** Rejects a value that exceeds the store's whole capacity. Storing it would evict every other value, and then itself. */
+/**
+ * Rejects a value that exceeds the store's whole capacity. Storing it would evict every other value, and then
+ * itself.
+ */
 export function requireFit(
   { fits }: Pick<Store, "fits">,
   operation: Pick<Operation, "key" | "mayHaveHappened">,

@@ -1,11 +1,13 @@
 /**
- * Chain replication: a write passes through all replicas of its key, from the head to the tail, and a read asks only one.
+ * Chain replication: a write passes through all replicas of its key, from the head to the tail, and a read
+ * asks only one.
  *
- * R. van Renesse, F. Schneider, "Chain Replication for Supporting High Throughput and Availability" (OSDI 2004); with `craq=1`,
- * J. Terrace, M. Freedman, "Object Storage on CRAQ" (USENIX ATC 2009).
+ * R. van Renesse, F. Schneider, "Chain Replication for Supporting High Throughput and Availability" (OSDI
+ * 2004); with `craq=1`, J. Terrace, M. Freedman, "Object Storage on CRAQ" (USENIX ATC 2009).
  *
- * A version is committed when every replica holds it or a newer one. So a replica whose own record is committed has the newest
- * committed one, and may serve it. `docs/decisions/0052-chain.md` says where this differs from the papers.
+ * A version is committed when every replica holds it or a newer one. So a replica whose own record is
+ * committed has the newest committed one, and may serve it. `docs/decisions/0052-chain.md` says where this
+ * differs from the papers.
  */
 import { majorityOf } from "../replication/membership/placement.ts";
 import { ChainCoordinator } from "./chain/coordinator.ts";
@@ -39,10 +41,11 @@ export const chain: Policy = {
       "of them keeps its data; removing a member that is cut off needs monotonic clocks whose rates are right within 20 %",
     lossMax: 0.01,
     clockBounds: tombstoneClockBounds,
-    // Recovery can take one retry interval: a replica that comes back has lost its lease, and its latest lease request may just
-    // have failed.
+    // Recovery can take one retry interval: a replica that comes back has lost its lease, and its latest
+    // lease request may just have failed.
     recoveryMs: ({ timing }) => timing.retryMs,
-    // Reads need a lease, and a member that has accepted a membership change grants none until the change is decided.
+    // Reads need a lease, and a member that has accepted a membership change grants none until the change is
+    // decided.
     waitsForUndecidedChange: true,
     ownersLost: () => 0,
   },
@@ -50,8 +53,8 @@ export const chain: Policy = {
   background: ["expiry", "health", "statistics", "repair"],
   ...STANDARD_FEATURES,
   heapBytesPerKey: 160,
-  // All replicas store each write, but only a majority is declared here. Locally cached copies and key listings hold no read
-  // lease, so they must consult a majority instead of one replica.
+  // All replicas store each write, but only a majority is declared here. Locally cached copies and key
+  // listings hold no read lease, so they must consult a majority instead of one replica.
   acknowledgedBy: majorityOf,
   create(kit) {
     const leases = createLeases(kit);

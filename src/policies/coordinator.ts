@@ -1,4 +1,7 @@
-/** Builds the operations of a policy whose writes replace whole records, from the four steps that such a policy implements. */
+/**
+ * Builds the operations of a policy whose writes replace whole records, from the four steps that such a
+ * policy implements.
+ */
 import type { Version } from "../base/version.ts";
 import type { Operation } from "../replication/operation.ts";
 import type { TtlClock } from "../storage/ttl/ttl-clock.ts";
@@ -11,8 +14,8 @@ export interface Coordinator {
   /** Stores a value, or a tombstone if `value` is null. */
   write(operation: Operation, value: string | null, expireAtMs: number): Promise<void>;
   /**
-   * Stores a loaded value (`PolicyNode.fill`) or, if `value` is null, the tombstone of an expired or evicted value
-   * (`PolicyNode.bury`).
+   * Stores a loaded value (`PolicyNode.fill`) or, if `value` is null, the tombstone of an expired or evicted
+   * value (`PolicyNode.bury`).
    */
   fill(operation: Operation, value: string | null, ttlMs: number, seen: Version | null): Promise<boolean>;
   /** Changes the expiry time of the current value. Returns false if there is none. */

@@ -28,8 +28,8 @@ export const REGISTER_PROMISES: readonly PolicyPromise[] = [
 ];
 
 /**
- * The bounds of every policy that removes tombstones. With absolute TTLs, a tombstone's grace period ends by the wall clock, so a
- * clock that is far ahead may remove it while an older write is still in flight.
+ * The bounds of every policy that removes tombstones. With absolute TTLs, a tombstone's grace period ends by
+ * the wall clock, so a clock that is far ahead may remove it while an older write is still in flight.
  */
 export const tombstoneClockBounds: NonNullable<FaultBudget["clockBounds"]> = ({ timing, ttlMode }) => ({
   driftPpm: 200_000,

@@ -4,8 +4,9 @@ import type { PolicyKit } from "../replication/policy-kit.ts";
 import { notePolicyError } from "./policy-errors.ts";
 
 /**
- * Wraps a policy so that its bugs do not crash the node. If the policy throws while handling a request, the error is counted and
- * the request is treated as lost. An error thrown in an operation fails that operation (see `explainEnd`).
+ * Wraps a policy so that its bugs do not crash the node. If the policy throws while handling a request, the
+ * error is counted and the request is treated as lost. An error thrown in an operation fails that operation
+ * (see `explainEnd`).
  */
 export function createGuarded(policy: Policy, kit: PolicyKit): PolicyNode {
   /** The error that the simulator throws at a crashpoint to kill the node. It must be rethrown. */

@@ -28,12 +28,17 @@ export function policyNamed(name: string): Policy | undefined {
   return policies.find((policy) => policy.name === name);
 }
 
-/** Maps a former policy name to the current one, such as `raft` to `multi-paxos`. Other names are unchanged. */
+/**
+ * Maps a former policy name to the current one, such as `raft` to `multi-paxos`. Other names are unchanged.
+ */
 export function presentNameOf(name: string): string {
   return RENAMED.find(({ firstName }) => firstName === name)?.policy.name ?? name;
 }
 
-/** Rewrites a policy spec with the name that all releases know: `multi-paxos(reads=lease)` becomes `raft(reads=lease)`. */
+/**
+ * Rewrites a policy spec with the name that all releases know: `multi-paxos(reads=lease)` becomes
+ * `raft(reads=lease)`.
+ */
 export function withFirstName(text: string): string {
   return text.replace(/^[\w-]+/, (name) => {
     return RENAMED.find(({ policy }) => policy.name === name.toLowerCase())?.firstName ?? name;

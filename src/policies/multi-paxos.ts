@@ -1,9 +1,11 @@
 /**
- * Multi-Paxos: one group for each set of replicas, whose leader orders the writes of each key and appends them in batches.
+ * Multi-Paxos: one group for each set of replicas, whose leader orders the writes of each key and appends
+ * them in batches.
  *
- * The store takes the place of the log, so any voter may win an election and then recovers from a quorum. Only writes that must take effect
- * together pass through an entry of a log. Terms, pre-vote, appends, ReadIndex, leases, sessions and leadership transfer come from Raft (D. Ongaro,
- * "Consensus: Bridging Theory and Practice", 2014). `docs/decisions/0049-multi-paxos.md` says why.
+ * The store takes the place of the log, so any voter may win an election and then recovers from a quorum.
+ * Only writes that must take effect together pass through an entry of a log. Terms, pre-vote, appends,
+ * ReadIndex, leases, sessions and leadership transfer come from Raft (D. Ongaro, "Consensus: Bridging Theory
+ * and Practice", 2014). `docs/decisions/0049-multi-paxos.md` says why.
  */
 import type { PolicyParameters } from "../base/policy-parameters.ts";
 import { ballotOf } from "../base/record-changes.ts";
@@ -24,8 +26,8 @@ import { createChanges, foundIn } from "./register/changes.ts";
 
 const READS = ["index", "lease"];
 /**
- * The coverage points (code paths that tests should reach) that this policy never reaches, because they are in `QuorumCall`,
- * which it does not use.
+ * The coverage points (code paths that tests should reach) that this policy never reaches, because they are
+ * in `QuorumCall`, which it does not use.
  */
 const UNREACHED: ReadonlySet<Reach> = new Set([
   "outdated-answer",
@@ -76,8 +78,9 @@ export const multiPaxos: Policy = {
       ...(leaseMsOf(settings.parameters) > 0 && { driftPpm: 100_000 }),
     }),
     failoverMs: 600,
-    // The longest time to replace a leader. Followers replace a silent leader after the election timeout. A slow leader takes
-    // longer: it renews its lease until the followers decide that it has stalled, and then that lease must expire.
+    // The longest time to replace a leader. Followers replace a silent leader after the election timeout. A
+    // slow leader takes longer: it renews its lease until the followers decide that it has stalled, and then
+    // that lease must expire.
     recoveryMs: ({ timing: { retryMs }, parameters }) =>
       Math.max(ELECTION_TIMEOUT * retryMs, STALLED_AFTER * retryMs + leaseMsOf(parameters)),
     // Each of the two steps of a membership change waits for the previous epoch's leases to expire.
@@ -132,8 +135,9 @@ export function createMultiPaxos(kit: PolicyKit, parts: MultiPaxosParts = MULTI_
     },
     delete: (operation) => client.put(operation, () => ({ value: null, expireAtMs: operation.startedMs })),
     async fill(operation, value, ttlMs, seen) {
-      // Reset the counter of garbage-collected versions, so that it is ignored. The leader may have collected higher versions in
-      // another replica group, so a record with a lower counter can still be a later write.
+      // Reset the counter of garbage-collected versions, so that it is ignored. The leader may have collected
+      // higher versions in another replica group, so a record with a lower counter can still be a later
+      // write.
       operation.forgotten = 0;
       return (await client.change(operation, filled(operation, value, ttlMs, seen))).result;
     },

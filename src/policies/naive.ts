@@ -1,12 +1,13 @@
 /**
- * The cache as it was first written, kept as the baseline for all other policies. Its defects are deliberate, and each is marked
- * where it occurs. It guarantees nothing.
+ * The cache as it was first written, kept as the baseline for all other policies. Its defects are deliberate,
+ * and each is marked where it occurs. It guarantees nothing.
  *
  * Where the original could not run, this version does what was evidently intended:
  * - The original mixed `Instant` values and numbers. Here both are wall clock milliseconds.
- * - Reads, stores and pings to a peer were stubs. Here they are messages, which fail only if the connection is reset or refused.
- *   A silent peer is waited for indefinitely.
- * - The original had no delete. This one drops the key locally and notifies the peers that a set would notify.
+ * - Reads, stores and pings to a peer were stubs. Here they are messages, which fail only if the connection
+ *   is reset or refused. A silent peer is waited for indefinitely.
+ * - The original had no delete. This one drops the key locally and notifies the peers that a set would
+ *   notify.
  */
 import { createSupervisor } from "@phyxius/process";
 import { CacheError } from "../base/errors.ts";
@@ -31,7 +32,8 @@ export const naive: Policy = {
   // Defect: no background work runs, because nothing schedules the processes of `spawnBackgroundProcesses`.
   reach: ["read", "read-reply", "store", "store-reply", "erase"],
   background: [],
-  // This policy acknowledges before anything is known to be stored, so a write-ahead log would guarantee nothing.
+  // This policy acknowledges before anything is known to be stored, so a write-ahead log would guarantee
+  // nothing.
   durability: ["memory"],
   honoursDeadlines: false,
   hasFixedOwners: false,
@@ -44,7 +46,8 @@ function createNaive(kit: PolicyKit): PolicyNode {
   const { clock, state, rpc, incarnation } = kit;
   spawnBackgroundProcesses(kit);
 
-  // Defect: records have no versions, so the last write to arrive wins, and the order can differ between nodes.
+  // Defect: records have no versions, so the last write to arrive wins, and the order can differ between
+  // nodes.
   function recordOf(operation: Operation, value: string, expireAtMs: number): CacheRecord {
     const version = { counter: 0, node: kit.self, incarnation };
     return { key: operation.key, version, value, expireAtMs, operation: operation.number };
@@ -114,8 +117,8 @@ async function replicate(
   requestOf: (request: number) => DataRequest,
 ): Promise<void> {
   const { state, rpc } = kit;
-  // Defect: the targets are the first nodes that look healthy from here, so nodes with different views write to different
-  // places.
+  // Defect: the targets are the first nodes that look healthy from here, so nodes with different views write
+  // to different places.
   const healthy = healthyNodes(state.deref());
   const targetCount = Math.min(state.deref().replicationFactor, healthy.length);
   const targets = healthy.slice(0, targetCount);
@@ -137,7 +140,8 @@ async function replicate(
     }),
   );
   const successes = results.filter(({ status }) => status === "fulfilled").length;
-  // Defect: half of the healthy-looking nodes is not a majority. With no healthy node, zero acknowledgements succeed.
+  // Defect: half of the healthy-looking nodes is not a majority. With no healthy node, zero acknowledgements
+  // succeed.
   if (successes < Math.ceil(targetCount / 2)) {
     // Defect: the write is reported as failed, but the stored copies remain.
     throw new CacheError(
@@ -235,8 +239,9 @@ interface Handler {
 }
 
 /**
- * Defect: these processes never receive a message, so expired entries, dead nodes and statistics are never updated.
- * Defect: a message would crash them, because `this` is the handler object, which lacks the called method.
+ * Defect: these processes never receive a message, so expired entries, dead nodes and statistics are never
+ * updated. Defect: a message would crash them, because `this` is the handler object, which lacks the called
+ * method.
  */
 function spawnBackgroundProcesses(kit: PolicyKit): void {
   const supervisor = createSupervisor({ clock: kit.clock });

@@ -1,17 +1,18 @@
 /**
  * One register per key, whose replicas agree on each change by Paxos. There is no leader and no log.
  *
- * L. Lamport, "The part-time parliament" (TOCS 1998); for changes instead of values, D. Rystsov, "CASPaxos: Replicated State
- * Machines without logs" (2018). `docs/decisions/0023-paxos.md` explains the differences.
+ * L. Lamport, "The part-time parliament" (TOCS 1998); for changes instead of values, D. Rystsov, "CASPaxos:
+ * Replicated State Machines without logs" (2018). `docs/decisions/0023-paxos.md` explains the differences.
  *
- * - set, delete, touch, compare-and-set and fill are changes: functions of the current record. A change takes two round trips,
- *   or one if the same node made the key's previous change.
- * - get reads a majority. If all of it has voted for the same record, that record is decided. Otherwise the reader collects the
- *   missing votes, and starts a ballot of its own only if another ballot has been prepared.
+ * - set, delete, touch, compare-and-set and fill are changes: functions of the current record. A change takes
+ *   two round trips, or one if the same node made the key's previous change.
+ * - get reads a majority. If all of it has voted for the same record, that record is decided. Otherwise the
+ *   reader collects the missing votes, and starts a ballot of its own only if another ballot has been
+ *   prepared.
  *
- * The clock of the node that changes a key decides whether its value has expired. That decision is part of the change, so other
- * clocks do not matter afterwards. For the same reason, a reader commits a tombstone before it reports an expired value as a
- * miss.
+ * The clock of the node that changes a key decides whether its value has expired. That decision is part of
+ * the change, so other clocks do not matter afterwards. For the same reason, a reader commits a tombstone
+ * before it reports an expired value as a miss.
  */
 import { sizeOf } from "../base/hooks.ts";
 import { compareMaybeVersions } from "../base/version.ts";
@@ -39,8 +40,8 @@ export const paxos: Policy = {
     "compare-and-set included, while a majority of the key's replicas is up",
   promises: REGISTER_PROMISES,
   faultBudget: MAJORITY_BUDGET,
-  // A change's first ballot may be rejected as too low. The second ballot is then prepared and accepted, making three round
-  // trips.
+  // A change's first ballot may be rejected as too low. The second ballot is then prepared and accepted,
+  // making three round trips.
   roundTrips: { get: 1, set: 3, delete: 3, touch: 3, fill: 3, compareAndSet: 3, again: 1, help: 4 },
   reach: [
     ...REPLICAS_REACH,
@@ -73,8 +74,8 @@ export function createPaxos(kit: PolicyKit, parts: PaxosParts): PolicyNode {
   const alone = createAlone(kit, ballots, promises, (key) => register.isFree(key), parts);
   membership.onMove(() => promises.dropAll());
   membership.onLeave((next) => {
-    // A stored record also acts as a Paxos promise. If this node may have been excluded from the cluster (fenced), it must
-    // discard its records, so remember their highest version counter as promised.
+    // A stored record also acts as a Paxos promise. If this node may have been excluded from the cluster
+    // (fenced), it must discard its records, so remember their highest version counter as promised.
     if (membership.mayBeFencedIn(next)) store.notePromised(store.observed().counterMax);
   });
 
@@ -100,7 +101,8 @@ export function createPaxos(kit: PolicyKit, parts: PaxosParts): PolicyNode {
       if (ttl.isServable(record, ttl.nowMs())) {
         return foundIn(record, compareMaybeVersions(held, record.version) === 0 ? "local" : "remote");
       }
-      // The value expired after it was read. Read again to commit a tombstone, so that other nodes stop serving it too.
+      // The value expired after it was read. Read again to commit a tombstone, so that other nodes stop
+      // serving it too.
       hooks.sometimes("read-again");
     }
   }
@@ -117,7 +119,8 @@ export function createPaxos(kit: PolicyKit, parts: PaxosParts): PolicyNode {
   return {
     get,
     set(operation, value, ttlMs) {
-      // Check that the value fits before calling `put`, which merges waiting writes and passes on only the last one.
+      // Check that the value fits before calling `put`, which merges waiting writes and passes on only the
+      // last one.
       requireFit(kit.store, operation, value);
       return put(operation, () => ending(operation, value, ttlMs));
     },

@@ -47,40 +47,45 @@ export interface FaultBudget {
   /** A description of the budget, for lists and reports. */
   readonly summary: string;
   /**
-   * How many of a key's N replicas may be down, cut off or catching up at the same time. With a write-ahead log, only replicas
-   * whose disk is lost or damaged count: if more are down or cut off, operations wait and nothing is lost.
+   * How many of a key's N replicas may be down, cut off or catching up at the same time. With a write-ahead
+   * log, only replicas whose disk is lost or damaged count: if more are down or cut off, operations wait and
+   * nothing is lost.
    */
   ownersLost(replication: number, parameters?: PolicyParameters): number;
-  /** How many replicas, whichever they are, must be up for reads and for writes. Default: all but `ownersLost`. */
+  /**
+   * How many replicas, whichever they are, must be up for reads and for writes. Default: all but
+   * `ownersLost`.
+   */
   replicasNeeded?(replication: number, parameters: PolicyParameters): { read: number; write: number };
   /**
-   * The share of messages that the network may lose. Up to this share, and without other faults, operations succeed within a
-   * second and replicas converge within seconds. Default: any share. The results of successful operations do not depend on it.
+   * The share of messages that the network may lose. Up to this share, and without other faults, operations
+   * succeed within a second and replicas converge within seconds. Default: any share. The results of
+   * successful operations do not depend on it.
    */
   readonly lossMax?: number;
   /**
-   * The nodes that the policy needs to make progress; `primary` means the key's first replica and a majority. The simulator
-   * leaves a fault active on the other nodes, and checks that operations still succeed. Default: all replicas except as many as
-   * `ownersLost` allows.
+   * The nodes that the policy needs to make progress; `primary` means the key's first replica and a majority.
+   * The simulator leaves a fault active on the other nodes, and checks that operations still succeed.
+   * Default: all replicas except as many as `ownersLost` allows.
    */
   readonly needs?: "one" | "majority" | "primary" | "all";
   /**
-   * How much longer than usual operations may take after a replica is lost. This is informational only; to enforce a limit, use a
-   * scenario's `expect`.
+   * How much longer than usual operations may take after a replica is lost. This is informational only; to
+   * enforce a limit, use a scenario's `expect`.
    */
   readonly recoveryMs?: (settings: PolicySettings) => number;
   /** How much longer than usual operations may take during a membership change. Default: 0. */
   readonly changeMs?: (settings: PolicySettings) => number;
   /**
-   * True if operations may wait while a membership change is accepted but undecided. If its caller has given up, the members
-   * resolve the change after three `repairMs`.
+   * True if operations may wait while a membership change is accepted but undecided. If its caller has given
+   * up, the members resolve the change after three `repairMs`.
    */
   readonly waitsForUndecidedChange?: boolean;
   /** How long operations may fail while a lost replica is replaced. For information. */
   readonly failoverMs?: number;
   /**
-   * The clock errors beyond which the guarantees no longer hold, for example because a lease may then outlast its grant. Default:
-   * no bounds, so a wrong clock may only make values expire early or late.
+   * The clock errors beyond which the guarantees no longer hold, for example because a lease may then outlast
+   * its grant. Default: no bounds, so a wrong clock may only make values expire early or late.
    */
   readonly clockBounds?: (settings: PolicySettings & { readonly ttlMode: TtlMode }) => ClockBounds;
 }
@@ -109,7 +114,10 @@ export interface RoundTrips {
   readonly touch: number;
   readonly fill: number;
   readonly compareAndSet?: number | undefined;
-  /** Round trips for a change if the same node made the key's previous change. Default: the same as for any change. */
+  /**
+   * Round trips for a change if the same node made the key's previous change. Default: the same as for any
+   * change.
+   */
   readonly again?: number | undefined;
   /** Extra round trips for a get that has to complete another node's write. Default: 0. */
   readonly help?: number | undefined;
@@ -125,8 +133,9 @@ export interface PolicyCard {
   /** The guarantees with the default parameters. */
   readonly promises: readonly PolicyPromise[];
   /**
-   * Additional guarantees, keyed by the probe (a named event that nodes report) that ends them. They hold in every run in which
-   * that probe does not fire. A node that takes part in an event that voids such a guarantee must report the probe.
+   * Additional guarantees, keyed by the probe (a named event that nodes report) that ends them. They hold in
+   * every run in which that probe does not fire. A node that takes part in an event that voids such a
+   * guarantee must report the probe.
    */
   readonly promisesUntil?: Readonly<Partial<Record<Probe, readonly PolicyPromise[]>>>;
   /** The parameters of the policy, apart from the number of replicas. Default: none. */
@@ -134,23 +143,26 @@ export interface PolicyCard {
   /** Returns the guarantees for the given parameters, if they depend on them. */
   readonly promisesOf?: (parameters: PolicyParameters, replication: number) => readonly PolicyPromise[];
   /**
-   * A replica that lost its memory must catch up from this many of a key's N - 1 other replicas before it votes. The default
-   * suffices for writes that a majority acknowledges. See `CatchUpWatch`.
+   * A replica that lost its memory must catch up from this many of a key's N - 1 other replicas before it
+   * votes. The default suffices for writes that a majority acknowledges. See `CatchUpWatch`.
    */
   readonly catchUpPeers?: (replication: number, parameters: PolicyParameters) => number;
   /** How many of a key's replicas must agree to a change of members. Default: majorities. See `Handover`. */
   readonly handover?: (replication: number, parameters: PolicyParameters) => Handover;
   /**
-   * The instrumented code points and the message types that can occur under this policy. A simulation campaign reports those that
-   * no run reached. Default: all of them.
+   * The instrumented code points and the message types that can occur under this policy. A simulation
+   * campaign reports those that no run reached. Default: all of them.
    */
   readonly reach?: readonly Reach[];
   /**
-   * The kinds of the policy's own messages. The simulator then rejects other names in scenarios, and reports the kinds that no
-   * run has sent. Faults can also hit undeclared kinds.
+   * The kinds of the policy's own messages. The simulator then rejects other names in scenarios, and reports
+   * the kinds that no run has sent. Faults can also hit undeclared kinds.
    */
   readonly messageKinds?: readonly string[] | undefined;
-  /** Each feature defaults to true. The simulator skips the shipped scenarios that need an unsupported one. Nodes do not read this. */
+  /**
+   * Each feature defaults to true. The simulator skips the shipped scenarios that need an unsupported one.
+   * Nodes do not read this.
+   */
   readonly supports?: {
     /** Nodes join and leave the cluster. */
     readonly membershipChanges?: boolean;
@@ -161,35 +173,44 @@ export interface PolicyCard {
   };
   readonly faultBudget: FaultBudget;
   /**
-   * The maximum round trips per operation when no message is lost, the key's replicas are up and agree, and the key is
-   * uncontended. With `--monitors all`, the simulator reports operations that wait longer. Default: unknown.
+   * The maximum round trips per operation when no message is lost, the key's replicas are up and agree, and
+   * the key is uncontended. With `--monitors all`, the simulator reports operations that wait longer.
+   * Default: unknown.
    */
   readonly roundTrips?: RoundTrips | undefined;
   readonly background: readonly BackgroundWork[];
   /** False if operations wait as long as necessary, whatever their deadline. */
   readonly honoursDeadlines: boolean;
-  /** The supported durability modes. With `journal`, a node keeps a write-ahead log and may vote immediately after a crash. */
+  /**
+   * The supported durability modes. With `journal`, a node keeps a write-ahead log and may vote immediately
+   * after a crash.
+   */
   readonly durability: readonly Durability[];
   /** Which clocks may decide that a value has expired. Default: only `absolute`. */
   readonly ttlModes?: readonly TtlMode[];
   /** True if the replicas of a key are always those of `Placement`. False if any node may store any key. */
   readonly hasFixedOwners: boolean;
   /**
-   * True if a node sends records to other replicas only during a running operation, or during work that it has registered with
-   * `PolicyKit.underWay`. No delayed write can then outlive that work, so old records may be removed early when capacity is
-   * short.
+   * True if a node sends records to other replicas only during a running operation, or during work that it
+   * has registered with `PolicyKit.underWay`. No delayed write can then outlive that work, so old records may
+   * be removed early when capacity is short.
    */
   readonly endsWithOperations?: boolean | undefined;
   /**
-   * True if a record that a node read before a flush is never stored after it. `gather` and hinted handoff already ensure this;
-   * other work must check `Membership.isFlushed`. If false, `FLUSHALL` deletes the keys one by one.
+   * True if a record that a node read before a flush is never stored after it. `gather` and hinted handoff
+   * already ensure this; other work must check `Membership.isFlushed`. If false, `FLUSHALL` deletes the keys
+   * one by one.
    */
   readonly supportsFlush?: boolean | undefined;
-  /** The memory that the policy uses per key besides its record. It counts towards the store's share of the heap. Default: 0. */
+  /**
+   * The memory that the policy uses per key besides its record. It counts towards the store's share of the
+   * heap. Default: 0.
+   */
   readonly heapBytesPerKey?: number | undefined;
   /**
-   * Returns the minimum number of a key's replicas that store a write when it is acknowledged. Near copies, key listings and the
-   * choice of an incarnation number depend on it. Omit it if the policy has no versions or no fixed replicas.
+   * Returns the minimum number of a key's replicas that store a write when it is acknowledged. Near copies,
+   * key listings and the choice of an incarnation number depend on it. Omit it if the policy has no versions
+   * or no fixed replicas.
    */
   readonly acknowledgedBy?: ((replication: number, parameters: PolicyParameters) => number) | undefined;
 }
@@ -223,7 +244,10 @@ export interface PolicyUpdate<Result> {
   readonly ttlMs: number;
   /** True if the new value expires when the old one would have, whatever `ttlMs` says. */
   readonly keepsEnd: boolean;
-  /** The value to return to the caller once the update has completed, or once it is certain that nothing needs to change. */
+  /**
+   * The value to return to the caller once the update has completed, or once it is certain that nothing needs
+   * to change.
+   */
   readonly result: Result;
 }
 
@@ -233,8 +257,9 @@ export function leave<Result>(result: Result): PolicyUpdate<Result> {
 }
 
 /**
- * Synchronous fast paths for keys that no other node owns; `get` also works under a lease. Each behaves like its counterpart in
- * `PolicyNode`, but returns undefined or false, having done nothing, if other nodes are needed.
+ * Synchronous fast paths for keys that no other node owns; `get` also works under a lease. Each behaves like
+ * its counterpart in `PolicyNode`, but returns undefined or false, having done nothing, if other nodes are
+ * needed.
  */
 export interface PolicyAlone {
   /** Like `get`, but without side effects. Returns null for a miss, and also if other nodes are needed. */
@@ -252,7 +277,10 @@ export type ChangeValue<Result> = (
   value: string | null,
   counter: number,
   remainingMs: number,
-  /** The version of the current value, or null if there is none. It is the same version that a read reports in `Found`. */
+  /**
+   * The version of the current value, or null if there is none. It is the same version that a read reports in
+   * `Found`.
+   */
   version: Version | null,
   /** When the value expires according to its record. */
   expireAtMs?: number,
@@ -266,8 +294,9 @@ export interface PolicyNode {
   readonly set: (operation: Operation, value: string, ttlMs: number) => Promise<void>;
   readonly delete: (operation: Operation) => Promise<void>;
   /**
-   * Stores a loaded value after a read that found the version `seen`, or nothing. It must not replace a newer write, and returns
-   * false if it knows of one. Without `fill`, the cache uses `set`, unless the key was written through this node meanwhile.
+   * Stores a loaded value after a read that found the version `seen`, or nothing. It must not replace a newer
+   * write, and returns false if it knows of one. Without `fill`, the cache uses `set`, unless the key was
+   * written through this node meanwhile.
    */
   readonly fill?: (
     operation: Operation,
@@ -281,7 +310,10 @@ export interface PolicyNode {
    * does not support `touch`.
    */
   readonly touch?: (operation: Operation, ttlMs: number) => Promise<boolean>;
-  /** Like `touch`, but it also shortens the time to live. The server's `EXPIRE` needs it where there is no `update`. */
+  /**
+   * Like `touch`, but it also shortens the time to live. The server's `EXPIRE` needs it where there is no
+   * `update`.
+   */
   readonly expire?: (operation: Operation, ttlMs: number) => Promise<boolean>;
   /**
    * Sets the value if the present version is the expected one, as `Found` names it. Null expects that there
@@ -295,15 +327,16 @@ export interface PolicyNode {
     ttlMs: number,
   ) => Promise<PolicySwap>;
   /**
-   * Atomically replaces the value with the result of `change`. Null means no value, both as argument and as result. `change` may
-   * be called several times, and only the last result counts. Its `counter` is higher than in every earlier change of the key,
-   * even a forgotten one, and `remainingMs` is 0 if there is no value. Omit `update` if the policy does not support it.
+   * Atomically replaces the value with the result of `change`. Null means no value, both as argument and as
+   * result. `change` may be called several times, and only the last result counts. Its `counter` is higher
+   * than in every earlier change of the key, even a forgotten one, and `remainingMs` is 0 if there is no
+   * value. Omit `update` if the policy does not support it.
    */
   readonly update?: <Result>(operation: Operation, change: ChangeValue<Result>) => Promise<Result>;
   /**
-   * Replaces the record `lost` with a tombstone, if it is still the key's last write and its value has expired or was evicted.
-   * Returns whether this call wrote the tombstone, and only then does the server announce the expiry or eviction. If the policy
-   * has no `bury`, the server announces it after a get misses.
+   * Replaces the record `lost` with a tombstone, if it is still the key's last write and its value has
+   * expired or was evicted. Returns whether this call wrote the tombstone, and only then does the server
+   * announce the expiry or eviction. If the policy has no `bury`, the server announces it after a get misses.
    */
   readonly bury?: (operation: Operation, lost: CacheRecord) => Promise<boolean>;
   readonly alone?: PolicyAlone;
@@ -311,42 +344,59 @@ export interface PolicyNode {
   readonly transactions?: PolicyTransactions;
   /** @deprecated The cache no longer calls this function. */
   readonly openBatch?: () => OrderedBatch | null;
-  /** This node does not vote for the next configuration while this returns false. The proposer retries. Default: true. */
+  /**
+   * This node does not vote for the next configuration while this returns false. The proposer retries.
+   * Default: true.
+   */
   readonly mayAcceptChange?: (next: Configuration) => boolean;
-  /** While this returns false, the node does not report its handover in a membership change as complete. Default: true. */
+  /**
+   * While this returns false, the node does not report its handover in a membership change as complete.
+   * Default: true.
+   */
   readonly mayCompleteChange?: () => boolean;
-  /** Handles a peer's request and returns the response. Return null to send none, or to use `PolicyMessages.answerLater`. */
+  /**
+   * Handles a peer's request and returns the response. Return null to send none, or to use
+   * `PolicyMessages.answerLater`.
+   */
   readonly answer: (from: string, request: DataRequest) => ReplyMessage | null;
-  /** Returns false for a record that must not be stored. `answer` must reject it too. By default all records are accepted. */
+  /**
+   * Returns false for a record that must not be stored. `answer` must reject it too. By default all records
+   * are accepted.
+   */
   readonly admits?: (record: CacheRecord) => boolean;
   /**
-   * Returns the highest version counter up to which this node has promised to reject votes, or 0 if there is none. Promises that
-   * its stored records already imply need not be included. Nodes that catch up or take over from this one receive the counter in
-   * `Store.promisedUpTo`.
+   * Returns the highest version counter up to which this node has promised to reject votes, or 0 if there is
+   * none. Promises that its stored records already imply need not be included. Nodes that catch up or take
+   * over from this one receive the counter in `Store.promisedUpTo`.
    */
   readonly promised?: () => number;
   /**
-   * Called when the node is about to stop. From then on the node must not vote or acknowledge writes, and a leader can hand over.
-   * If the policy has this function, it still receives policy messages afterwards. Otherwise `answer` is no longer called.
+   * Called when the node is about to stop. From then on the node must not vote or acknowledge writes, and a
+   * leader can hand over. If the policy has this function, it still receives policy messages afterwards.
+   * Otherwise `answer` is no longer called.
    */
   readonly retire?: () => void;
   /** How many groups of replicas this node leads, as far as it knows. The server's `INFO` shows it. */
   readonly groupsLed?: () => number;
-  /** Null unless this node believes that it leads the key. Otherwise a number that is higher for each later leader. `sim.leader` reads it. */
+  /**
+   * Null unless this node believes that it leads the key. Otherwise a number that is higher for each later
+   * leader. `sim.leader` reads it.
+   */
   readonly termLed?: (key: string) => number | null;
   /**
-   * The policy's own variables, such as its view and commit number, for the simulator's `explain`, `replay --state` and HTML report.
-   * Values are JSON data, maps or sets. It is called after each event of a recorded run, and must not change anything.
+   * The policy's own variables, such as its view and commit number, for the simulator's `explain`,
+   * `replay --state` and HTML report. Values are JSON data, maps or sets. It is called after each event of a
+   * recorded run, and must not change anything.
    */
   readonly variables?: () => Readonly<Record<string, unknown>>;
   /**
-   * Like `variables`, for a policy that keeps its data outside `kit.store`: this node's copy of a key, or null if it has none.
-   * The checks `replicas-converge` and `replication-factor` read it too.
+   * Like `variables`, for a policy that keeps its data outside `kit.store`: this node's copy of a key, or
+   * null if it has none. The checks `replicas-converge` and `replication-factor` read it too.
    */
   readonly copyOf?: (key: string) => unknown;
   /**
-   * How long a node may still serve reads on its own after the other nodes have moved to a newer membership epoch. A flush waits
-   * this long. Default: 0.
+   * How long a node may still serve reads on its own after the other nodes have moved to a newer membership
+   * epoch. A flush waits this long. Default: 0.
    */
   readonly leaseMs?: number;
 }

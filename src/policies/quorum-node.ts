@@ -82,9 +82,10 @@ class QuorumCoordinator implements Coordinator {
   }
 
   /**
-   * Stores a value, and stores it once more if a replica held a newer version, which may have been acknowledged before this
-   * operation began. A newer version in the second round must be concurrent, or the first round would have reported it. Retrying
-   * further would let two concurrent writers outbid each other forever.
+   * Stores a value, and stores it once more if a replica held a newer version, which may have been
+   * acknowledged before this operation began. A newer version in the second round must be concurrent, or the
+   * first round would have reported it. Retrying further would let two concurrent writers outbid each other
+   * forever.
    */
   async write(operation: Operation, value: string | null, expireAtMs: number): Promise<void> {
     const { store, hooks } = this.kit;
@@ -131,8 +132,9 @@ class QuorumCoordinator implements Coordinator {
   }
 
   /**
-   * Asks the replicas whether they have room for the value, and throws if too few do. This is called when this node is full,
-   * because its replicas may be too, and a partly stored write would have an indeterminate outcome.
+   * Asks the replicas whether they have room for the value, and throws if too few do. This is called when
+   * this node is full, because its replicas may be too, and a partly stored write would have an indeterminate
+   * outcome.
    */
   private async requireCapacity(operation: Operation, value: string | null): Promise<void> {
     const { incarnation, rpc } = this.kit;
@@ -192,8 +194,8 @@ class QuorumCoordinator implements Coordinator {
   }
 
   /**
-   * Stores a record whose version is derived from the version `seen`, and sorts just after it. Unlike `write`, it makes no second
-   * attempt, because a newer record on a replica should win.
+   * Stores a record whose version is derived from the version `seen`, and sorts just after it. Unlike
+   * `write`, it makes no second attempt, because a newer record on a replica should win.
    * @returns whether no replica held a newer record
    */
   private async revise(
@@ -216,7 +218,8 @@ class QuorumCoordinator implements Coordinator {
       onLate() {},
       onSilent(replicas) {
         if (membership.isFlushed(record.key, epoch)) return;
-        // Look up the key's replicas again, because the membership may have changed since the request was sent.
+        // Look up the key's replicas again, because the membership may have changed since the request was
+        // sent.
         const present = placement.ownersOf(record.key);
         for (const replica of replicas) {
           if (!present.includes(replica)) continue;
@@ -226,7 +229,10 @@ class QuorumCoordinator implements Coordinator {
     };
   }
 
-  /** Returns the newest record among R replicas, even if deleted or expired, and starts read repair for the others. */
+  /**
+   * Returns the newest record among R replicas, even if deleted or expired, and starts read repair for the
+   * others.
+   */
   private async readNewest(operation: Operation): Promise<Newest | null> {
     const { incarnation, rpc, store } = this.kit;
     const quorumCall = this.kit.gather(operation, {
@@ -253,14 +259,17 @@ class QuorumCoordinator implements Coordinator {
     return { record, source: compareMaybeVersions(held, record.version) === 0 ? "local" : "remote" };
   }
 
-  /** Like `readNewest`, but retries if the value expired during the read, since it may have been touched or replaced before that. */
+  /**
+   * Like `readNewest`, but retries if the value expired during the read, since it may have been touched or
+   * replaced before that.
+   */
   private async readPresent(operation: Operation): Promise<Newest | null> {
     const { ttl, store, hooks } = this.kit;
     for (;;) {
       const askedMs = ttl.nowMs();
       const newest = await this.readNewest(operation);
-      // A read that finds an evicted value writes a tombstone for it. It skips this if the write quorum is larger than the read
-      // quorum, because reads would then need more replicas to be available.
+      // A read that finds an evicted value writes a tombstone for it. It skips this if the write quorum is
+      // larger than the read quorum, because reads would then need more replicas to be available.
       const tombstone =
         newest !== null && this.writeQuorum <= this.readQuorum
           ? tombstoneForMiss(store, this.revisions, operation, newest.record)
@@ -328,7 +337,10 @@ class QuorumReplica {
     };
   }
 
-  /** Stores the record unless its timestamp is implausibly far ahead. Acknowledges it only if this replica may vote. */
+  /**
+   * Stores the record unless its timestamp is implausibly far ahead. Acknowledges it only if this replica may
+   * vote.
+   */
   answerStore(from: string, { request, incarnation: requester, record }: StoreRequest): StoreReply | null {
     const { hooks, store, self, catchUp, incarnation, incarnations } = this.kit;
     const isAhead = !this.isInTime(record);
@@ -359,29 +371,36 @@ class QuorumReplica {
     return this.stamps.observe(version.counter);
   }
 
-  /** Replicas check capacity on arrival, because a write in this policy usually has no earlier phase that does. */
+  /**
+   * Replicas check capacity on arrival, because a write in this policy usually has no earlier phase that
+   * does.
+   */
   hasCapacityFor(record: CacheRecord): boolean {
     return !this.kit.store.wants(record) || this.kit.store.hasRoomFor(record);
   }
 
   /**
-   * Returns a version that is newer than the record's, or null: either the stored version, or the highest version that was
-   * garbage-collected. The latter matters because a value loaded after a miss is ordered after it, and would replace a write with
-   * a lower timestamp.
+   * Returns a version that is newer than the record's, or null: either the stored version, or the highest
+   * version that was garbage-collected. The latter matters because a value loaded after a miss is ordered
+   * after it, and would replace a write with a lower timestamp.
    */
   private newerThan({ key, version }: CacheRecord): Version | null {
     const { store, self, incarnation } = this.kit;
     const held = store.get(key)?.version ?? null;
     const newer = compareMaybeVersions(held, version) > 0 ? held : null;
     const forgotten = version.revision === undefined ? store.forgottenEver() : 0;
-    // `forgotten` is the highest version counter among the records that the store has purged. Ignore it if it is older than the
-    // known version, or too far ahead of the clock, as it may be for a long time after the clock is set back.
+    // `forgotten` is the highest version counter among the records that the store has purged. Ignore it if it
+    // is older than the known version, or too far ahead of the clock, as it may be for a long time after the
+    // clock is set back.
     if (forgotten < (newer ?? version).counter || !this.stamps.observe(forgotten)) return newer;
     return forgottenVersion(forgotten, self, incarnation);
   }
 }
 
-/** Returns the newest superseding version that a replica reported with its acknowledgement, or null if none did. */
+/**
+ * Returns the newest superseding version that a replica reported with its acknowledgement, or null if none
+ * did.
+ */
 function newestHeld({ replies }: QuorumCall): Version | null {
   let newest: Version | null = null;
   for (const reply of replies) {

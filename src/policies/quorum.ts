@@ -1,25 +1,27 @@
 /**
  * Dynamo-style quorum replication: a key has N replicas, of which R serve a read and W acknowledge a write.
  *
- * G. DeCandia et al., "Dynamo: Amazon's Highly Available Key-value Store" (SOSP 2007). The conditions on R and W come from D.
- * Gifford, "Weighted voting for replicated data" (SOSP 1979):
+ * G. DeCandia et al., "Dynamo: Amazon's Highly Available Key-value Store" (SOSP 2007). The conditions on R
+ * and W come from D. Gifford, "Weighted voting for replicated data" (SOSP 1979):
  *
  * - R + W > N: a read quorum overlaps the quorum of every acknowledged write.
  * - 2 W > N: write quorums overlap too, so a write can order itself after every acknowledged one.
  *
- * Any node can coordinate, and an operation takes one round trip. A set goes to all replicas with a hybrid logical clock
- * timestamp, and succeeds after W acknowledgements. A get returns the newest of R responses and repairs the others, including
- * late ones. A delete writes a tombstone. Among concurrent writes, the highest timestamp wins.
+ * Any node can coordinate, and an operation takes one round trip. A set goes to all replicas with a hybrid
+ * logical clock timestamp, and succeeds after W acknowledgements. A get returns the newest of R responses and
+ * repairs the others, including late ones. A delete writes a tombstone. Among concurrent writes, the highest
+ * timestamp wins.
  *
- * With both conditions, reads are regular. Timestamps alone would not suffice: under clock skew, an acknowledged write could sort
- * before an earlier one and be lost. So a replica reports any newer record with its acknowledgement, and the coordinator writes
- * again with a higher timestamp.
+ * With both conditions, reads are regular. Timestamps alone would not suffice: under clock skew, an
+ * acknowledged write could sort before an earlier one and be lost. So a replica reports any newer record with
+ * its acknowledgement, and the coordinator writes again with a higher timestamp.
  *
- * Reads are not linearizable: one read may see a write in progress, and the next may miss it. Nor do writes follow reads: a write
- * that was read while in progress may be repeated above what its reader then wrote.
+ * Reads are not linearizable: one read may see a write in progress, and the next may miss it. Nor do writes
+ * follow reads: a write that was read while in progress may be repeated above what its reader then wrote.
  *
- * The coordinator keeps a hint for a replica that does not acknowledge, and delivers it later. Hints never count towards W.
- * Background repair fixes the rest. The notes in `abd.ts` on expired records, tombstones, full replicas and membership apply too.
+ * The coordinator keeps a hint for a replica that does not acknowledge, and delivers it later. Hints never
+ * count towards W. Background repair fixes the rest. The notes in `abd.ts` on expired records, tombstones,
+ * full replicas and membership apply too.
  */
 import { majorityOf } from "../replication/membership/placement.ts";
 import { HEDGE } from "../replication/quorum/hedging.ts";
@@ -88,12 +90,13 @@ export const quorum: Policy = {
       return Math.min(replication - Math.max(read, write), write - 1);
     },
   },
-  // How many peers a replica must copy from to catch up. A write that it has lost is on at least W - 1 of the N - 1 other
-  // replicas, so any N - W + 1 of them include a copy.
+  // How many peers a replica must copy from to catch up. A write that it has lost is on at least W - 1 of the
+  // N - 1 other replicas, so any N - W + 1 of them include a copy.
   catchUpPeers: (replication, parameters) =>
     Math.min(replication - (parameters["write"] ?? majorityOf(replication)) + 1, replication - 1),
-  // A new replica sees every write if it copies from all but W - 1 old replicas, and every new quorum must include such a
-  // replica. At most R - 1 old replicas may be left out, or they could serve a read without knowing of the change.
+  // A new replica sees every write if it copies from all but W - 1 old replicas, and every new quorum must
+  // include such a replica. At most R - 1 old replicas may be left out, or they could serve a read without
+  // knowing of the change.
   handover(replication, parameters) {
     const majority = majorityOf(replication);
     const { read = majority, write = majority } = parameters;
@@ -119,8 +122,8 @@ export const quorum: Policy = {
 };
 
 /**
- * Checks Gifford's quorum conditions, R + W > N and 2 W > N. The second also ensures that an acknowledged write survives if a
- * minority of replicas lose their data.
+ * Checks Gifford's quorum conditions, R + W > N and 2 W > N. The second also ensures that an acknowledged
+ * write survives if a minority of replicas lose their data.
  */
 function hasQuorums({ read = 1, write = 1 }: PolicyParameters, replication: number): boolean {
   return read + write > replication && 2 * write > replication;

@@ -1,4 +1,7 @@
-/** The interface for policies that read and change several keys atomically. The Redis server runs its commands through it. */
+/**
+ * The interface for policies that read and change several keys atomically. The Redis server runs its commands
+ * through it.
+ */
 import type { CacheRecord } from "../base/record.ts";
 import type { Operation } from "../replication/operation.ts";
 
@@ -8,11 +11,14 @@ export const DECLINED = Symbol.for("cache-sim.declined");
 /** The default deadline and timeouts allow for a transaction with this many keys. */
 const USUAL_KEYS = 1024;
 /**
- * An extra timeout factor for large transactions. One may wait behind others, and resending it too early overloads the nodes
- * further.
+ * An extra timeout factor for large transactions. One may wait behind others, and resending it too early
+ * overloads the nodes further.
  */
 const LARGE_MARGIN = 8;
-/** The overhead of one key in a message or log entry, besides its name and value. It includes the sessions of a few nodes. */
+/**
+ * The overhead of one key in a message or log entry, besides its name and value. It includes the sessions of
+ * a few nodes.
+ */
 export const KEY_BYTES = 512;
 
 export function isLarge(keys: number): boolean {
@@ -43,7 +49,10 @@ export interface PolicyTransaction {
   readonly isSerial: boolean;
   /** True once the writes may have taken effect, like `Operation.mayHaveHappened`. */
   mayHaveHappened: boolean;
-  /** Computes the writes, or returns false to decline. Only the last of several calls counts. An exception ends the transaction. */
+  /**
+   * Computes the writes, or returns false to decline. Only the last of several calls counts. An exception
+   * ends the transaction.
+   */
   decide(operation: Operation): boolean;
   /** @param error null if the transaction has succeeded */
   end(error: unknown): void;

@@ -1,4 +1,7 @@
-/** Counts a node's keys in a form that can be compared between replicas. A large store maintains the counts incrementally. */
+/**
+ * Counts a node's keys in a form that can be compared between replicas. A large store maintains the counts
+ * incrementally.
+ */
 import type { Atom } from "@phyxius/atom";
 import { namedKeyOf, RESERVED } from "../base/key-names.ts";
 import type { CacheRecord } from "../base/record.ts";
@@ -16,9 +19,15 @@ type Ownership = Pick<Membership, "ownerSetOf" | "commonOwners">;
 
 /** Key counts for one generation of a namespace. */
 export class KeyTally {
-  /** The number of values that have tags or may be stale. Only a lookup can tell whether a get would find them. */
+  /**
+   * The number of values that have tags or may be stale. Only a lookup can tell whether a get would find
+   * them.
+   */
   uncertain = 0;
-  /** The number of values with a TTL. `endSeconds` sums their expiry times, in whole seconds so that the sum stays exact. */
+  /**
+   * The number of values with a TTL. `endSeconds` sums their expiry times, in whole seconds so that the sum
+   * stays exact.
+   */
   expiring = 0;
   endSeconds = 0;
   readonly groups = new Map<string, KeyGroup>();
@@ -51,22 +60,22 @@ export class KeyTally {
 
 export interface KeyCounts {
   /**
-   * Returns a copy of the prefix's counts, including expired values not yet freed. Null during a recount after a membership
-   * change.
+   * Returns a copy of the prefix's counts, including expired values not yet freed. Null during a recount
+   * after a membership change.
    */
   of(prefix: string): KeyTally | null;
   /** Returns the key prefixes that have values. Only a large store tracks them. */
   prefixes(): string[];
   /**
-   * For a large store, returns the internal keys that hold locks and namespace or tag generations. Returns null if there are too
-   * many to track, or if the store has values outside the given namespaces.
+   * For a large store, returns the internal keys that hold locks and namespace or tag generations. Returns
+   * null if there are too many to track, or if the store has values outside the given namespaces.
    */
   keysBesides(namespaces: readonly (string | undefined)[]): readonly string[] | null;
   /** Returns the keys of a large store that survive a flush, or null if they are too many to track. */
   unflushable(): readonly string[] | null;
   /**
-   * Calls back once, as soon as a value in any namespace is stored. Only a large store, which keeps an index of its keys, detects
-   * this.
+   * Calls back once, as soon as a value in any namespace is stored. Only a large store, which keeps an index
+   * of its keys, detects this.
    */
   onFirstNamespace(callback: () => void): void;
   readonly note: NoteChanges;
@@ -121,8 +130,8 @@ export function createKeyCounts(state: Atom<CacheState>, membership: Membership,
 }
 
 /**
- * Returns the namespace prefix of a stored key, or "" if the key is in no namespace. Returns null for the internal keys of locks
- * and generations.
+ * Returns the namespace prefix of a stored key, or "" if the key is in no namespace. Returns null for the
+ * internal keys of locks and generations.
  */
 export function prefixIn(full: string): string | null {
   if (!full.startsWith(RESERVED)) return "";

@@ -24,28 +24,45 @@ export interface Operation {
   readonly context: RunContext;
   /** True once a write may have taken effect on any node. Set it before sending the write. */
   mayHaveHappened: boolean;
-  /** Whether the operation waits until its deadline for replicas that are known to be down, in case they return. */
+  /**
+   * Whether the operation waits until its deadline for replicas that are known to be down, in case they
+   * return.
+   */
   waitsForGone: boolean;
-  /** True if the operation was ended before its deadline because it is too old to send requests. See `endTooOld`. */
+  /**
+   * True if the operation was ended before its deadline because it is too old to send requests. See
+   * `endTooOld`.
+   */
   isTooOld?: boolean;
-  /** The newest version that a get found, even if deleted or expired. Null if there was none, or the policy has no versions. */
+  /**
+   * The newest version that a get found, even if deleted or expired. Null if there was none, or the policy
+   * has no versions.
+   */
   seen: Version | null;
-  /** For a get that found a value: how much longer the value may be served. Null if the policy does not report it. */
+  /**
+   * For a get that found a value: how much longer the value may be served. Null if the policy does not report
+   * it.
+   */
   remainingMs: number | null;
   /** For a get that found a value: when the value expires, on the same clock as `startedMs`. */
   endMs?: number | undefined;
   /**
-   * Set by a get that found no record, for the load that follows: the version counter up to which replicas have garbage collected
-   * records (see `Revisions`). A policy with `fill` must set it, or an import may resurrect a deleted value.
+   * Set by a get that found no record, for the load that follows: the version counter up to which replicas
+   * have garbage collected records (see `Revisions`). A policy with `fill` must set it, or an import may
+   * resurrect a deleted value.
    */
   forgotten: number;
-  /** True for a get that is followed by a load if it misses. That load needs the `forgotten` field to be set. */
+  /**
+   * True for a get that is followed by a load if it misses. That load needs the `forgotten` field to be set.
+   */
   precedesLoad?: boolean | undefined;
   /** For a load: the epoch in which the loader was called. */
   loadedIn?: number;
   /** The operation's current or most recent quorum call. */
   gather: QuorumCall | null;
-  /** The timer that resends unanswered requests. It runs from the first quorum call until the operation ends. */
+  /**
+   * The timer that resends unanswered requests. It runs from the first quorum call until the operation ends.
+   */
   retries: Backoff | null;
   /** @deprecated The cache no longer sets this field. */
   readonly batch?: OrderedBatch | undefined;
@@ -62,8 +79,9 @@ export interface OrderedBatch {
 export type PendingOperation = Omit<Operation, "context"> & { context: RunContext | undefined };
 
 /**
- * Makes an operation time out at once. This is for an operation that needs to send another request, but is older than a quarter
- * of `timing.graceMs`. It can never succeed, and would block queued operations until they are too old as well.
+ * Makes an operation time out at once. This is for an operation that needs to send another request, but is
+ * older than a quarter of `timing.graceMs`. It can never succeed, and would block queued operations until
+ * they are too old as well.
  */
 export function endTooOld(operation: Operation): void {
   operation.isTooOld = true;
@@ -71,8 +89,8 @@ export function endTooOld(operation: Operation): void {
 }
 
 /**
- * Converts a timeout, a `stop` or an exception from the policy into the error that the caller receives. A `CacheError` is
- * unchanged.
+ * Converts a timeout, a `stop` or an exception from the policy into the error that the caller receives. A
+ * `CacheError` is unchanged.
  * @param hint extra text that explains why replicas may be silent
  */
 export function explainEnd(operation: Omit<Operation, "context">, error: unknown, hint = ""): unknown {

@@ -16,8 +16,8 @@ export function policyRequest(
 }
 
 /**
- * Builds the reply to a policy-specific request. The first argument supplies the responding node's incarnation number, and those
- * that it knows of its peers.
+ * Builds the reply to a policy-specific request. The first argument supplies the responding node's
+ * incarnation number, and those that it knows of its peers.
  */
 export function replyTo(
   { incarnation, incarnations }: { readonly incarnation: number; readonly incarnations: Incarnations },

@@ -31,15 +31,19 @@ import type { ReplyMessage } from "../base/messages.ts";
 import type { PolicyParameters } from "../base/policy-parameters.ts";
 import type { SimulationHooks } from "../storage/simulation-hooks.ts";
 
-/** The services that a node provides to its policy and background work: time, messaging, storage, placement, audit log and limits. */
+/**
+ * The services that a node provides to its policy and background work: time, messaging, storage, placement,
+ * audit log and limits.
+ */
 export interface PolicyKit {
   readonly self: string;
   /** The peers that the transport knew when this node started. `state` has the current ones. */
   readonly peers: readonly string[];
   readonly incarnation: number;
   /**
-   * True if the node knows at its start that it has lost confirmed writes: it was started with `start: "rejoin"`, or its write-ahead log
-   * is damaged. Without a log, a node cannot tell a restart from its first start, so false does not mean that nothing was lost.
+   * True if the node knows at its start that it has lost confirmed writes: it was started with
+   * `start: "rejoin"`, or its write-ahead log is damaged. Without a log, a node cannot tell a restart from
+   * its first start, so false does not mean that nothing was lost.
    */
   readonly hasForgotten: boolean;
   /** A value for each parameter of the policy. */
@@ -55,9 +59,15 @@ export interface PolicyKit {
   readonly clockSkewMs: number;
   readonly state: Atom<CacheState>;
   readonly store: Store;
-  /** Stores a record, and calls back at most once: immediately without a write-ahead log, and otherwise when it is on disk. */
+  /**
+   * Stores a record, and calls back at most once: immediately without a write-ahead log, and otherwise when
+   * it is on disk.
+   */
   readonly keep: KeepRecord;
-  /** Like `keep` for a batch, with a single log write. `isWhole` is false if the store or the disk rejected any record. */
+  /**
+   * Like `keep` for a batch, with a single log write. `isWhole` is false if the store or the disk rejected
+   * any record.
+   */
   readonly keepAll: (records: readonly CacheRecord[], done: (isWhole: boolean) => void) => void;
   /** Copies records from a peer (state transfer). */
   readonly copyFrom: CopyFrom;
@@ -74,26 +84,34 @@ export interface PolicyKit {
   readonly votes: Pick<VoteLog, "has" | "add"> | null;
   readonly placement: Placement;
   /**
-   * The members that the cluster has agreed on: all nodes in one `epoch` have the same `configuration`, and the same `ownersOf` each
-   * key. `onMove` reports a new epoch before any of its messages arrive. While members change, `quorumsOf` has two groups, the old
-   * replicas and the new ones. A failed node stays a member until it is removed; `state` says whether this node suspects it.
+   * The members that the cluster has agreed on: all nodes in one `epoch` have the same `configuration`, and
+   * the same `ownersOf` each key. `onMove` reports a new epoch before any of its messages arrive. While
+   * members change, `quorumsOf` has two groups, the old replicas and the new ones. A failed node stays a
+   * member until it is removed; `state` says whether this node suspects it.
    */
   readonly membership: Membership;
   readonly handover: HandoverWatch;
   readonly rpc: Rpc;
   readonly incarnations: Incarnations;
   readonly catchUp: CatchUpWatch;
-  /** Starts a {@link QuorumCall}, which sends a request to several replicas and retries lost ones until the operation ends. */
+  /**
+   * Starts a {@link QuorumCall}, which sends a request to several replicas and retries lost ones until the
+   * operation ends.
+   */
   readonly gather: (operation: Operation, options: QuorumCallOptions) => QuorumCall;
   /** Sends a delayed response to a peer or to this node itself. */
   readonly reply: (to: string, reply: ReplyMessage) => void;
-  /** Sends a record to a node (possibly this one) to store, without waiting for the response. Returns the request number. */
+  /**
+   * Sends a record to a node (possibly this one) to store, without waiting for the response. Returns the
+   * request number.
+   */
   readonly handOver: (to: string, record: CacheRecord) => number;
   readonly hints: Hints;
   readonly underWay: InFlight;
   /**
-   * Tracks the unreachable nodes that the cluster has fenced off (excluded). Present only with eviction. Work registered in
-   * `underWay` must not wait for such a node, or the records of evicted values could never be dropped.
+   * Tracks the unreachable nodes that the cluster has fenced off (excluded). Present only with eviction. Work
+   * registered in `underWay` must not wait for such a node, or the records of evicted values could never be
+   * dropped.
    */
   readonly fence?: Pick<Fence, "excludes" | "seal" | "onLift" | "hasWaitingBarrier"> | undefined;
   /** Writes to the audit log. Never throws. */

@@ -1,8 +1,9 @@
 /**
- * The messages of a policy's own protocol. They arrive at `PolicyNode.answer` as requests of the type `policy`.
+ * The messages of a policy's own protocol. They arrive at `PolicyNode.answer` as requests of the type
+ * `policy`.
  *
- * The network may lose, duplicate and reorder them. A node receives only requests that were sent in its own membership epoch, and
- * none from an incarnation that it knows has ended.
+ * The network may lose, duplicate and reorder them. A node receives only requests that were sent in its own
+ * membership epoch, and none from an incarnation that it knows has ended.
  */
 import type { Json, PolicyReply, PolicyRequest } from "../base/messages.ts";
 import type { CacheRecord } from "../base/record.ts";
@@ -11,11 +12,14 @@ import { replyTo } from "./policy-bodies.ts";
 import type { QuorumCallHost } from "./quorum/quorum-call.ts";
 
 /**
- * A message that a policy sends. Records are separate from the body, so that relative TTLs can be converted to the receiver's
- * clock.
+ * A message that a policy sends. Records are separate from the body, so that relative TTLs can be converted
+ * to the receiver's clock.
  */
 export interface PolicyMessage {
-  /** The message's type within the policy's protocol. The node itself uses `barrier`, `question` and the types in `load-turns.ts`. */
+  /**
+   * The message's type within the policy's protocol. The node itself uses `barrier`, `question` and the types
+   * in `load-turns.ts`.
+   */
   readonly kind: string;
   readonly key?: string | undefined;
   readonly body?: Json | undefined;
@@ -35,11 +39,15 @@ export interface PolicyCall {
 export interface PolicyMessages {
   /** Sends a one-way message. */
   send(to: string, message: PolicyMessage): void;
-  /** Opens a request that belongs to no operation. `onReply` gets every reply, duplicates too. Repeating it is up to the policy. */
+  /**
+   * Opens a request that belongs to no operation. `onReply` gets every reply, duplicates too. Repeating it is
+   * up to the policy.
+   */
   open(message: PolicyMessage, onReply: (from: string, reply: PolicyReply) => void): PolicyCall;
   /**
-   * Returns a function that sends the reply, now or later. Call this in `answer`, and return null there. The function does
-   * nothing once this node has entered another epoch or incarnation, in which it would reject the request.
+   * Returns a function that sends the reply, now or later. Call this in `answer`, and return null there. The
+   * function does nothing once this node has entered another epoch or incarnation, in which it would reject
+   * the request.
    */
   answerLater(from: string, request: PolicyRequest): (body: Json, record?: CacheRecord | null) => void;
 }

@@ -1,11 +1,17 @@
 /** The timers of a policy. They end when the node stops, and do not keep its process alive. */
 import { type Clock, inBackground, ms, type TimerHandle } from "@phyxius/clock";
 
-/** Timers for a replication policy. Delays and periods are rounded down to whole milliseconds, with a minimum of 1 ms. */
+/**
+ * Timers for a replication policy. Delays and periods are rounded down to whole milliseconds, with a minimum
+ * of 1 ms.
+ */
 export interface PolicyTimers {
   after(delayMs: number, work: () => void): TimerHandle;
   every(periodMs: number, work: () => void): TimerHandle;
-  /** Calls back without a delay, after the input that is ready now has been handled. That is the moment to send a batch. */
+  /**
+   * Calls back without a delay, after the input that is ready now has been handled. That is the moment to
+   * send a batch.
+   */
   soon(work: () => void): void;
 }
 

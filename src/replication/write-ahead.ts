@@ -1,7 +1,7 @@
 /**
- * The write-ahead rule: a record enters the store only after the log has synced it. So a crash loses no record that a
- * response has reported, and reads need not wait for the disk. To its peers, a node that crashes and replays its log
- * looks like one that was partitioned for a while.
+ * The write-ahead rule: a record enters the store only after the log has synced it. So a crash loses no
+ * record that a response has reported, and reads need not wait for the disk. To its peers, a node that
+ * crashes and replays its log looks like one that was partitioned for a while.
  *
  * To "keep" a record means to make it durable and then apply it to the store.
  */
@@ -13,11 +13,14 @@ import type { PolicyKit } from "./policy-kit.ts";
 
 export interface WriteAhead {
   /**
-   * Returns the response to a request, or null if there is none yet. After returning null, it may deliver the response through
-   * `reply`.
+   * Returns the response to a request, or null if there is none yet. After returning null, it may deliver the
+   * response through `reply`.
    */
   serve(from: string, request: RequestMessage, reply: (message: ReplyMessage) => void): ReplyMessage | null;
-  /** Logs and stores the records that are newer than the stored ones. Calls back with false if that failed for any of them. */
+  /**
+   * Logs and stores the records that are newer than the stored ones. Calls back with false if that failed for
+   * any of them.
+   */
   readonly keepAll: (records: readonly CacheRecord[], done: (areAllKept: boolean) => void) => void;
   /** Calls back when the store has the record or a newer version, or with the reason for a failure. */
   readonly keep: KeepRecord;
@@ -60,7 +63,10 @@ type PersistResult = WriteEnd | "store-full";
 const BEST_TO_WORST: readonly PersistResult[] = ["kept", "store-full", "full", "failed"];
 
 interface Batch {
-  /** The records to apply after the sync. Keys that have moved to other replicas since the append began are removed. */
+  /**
+   * The records to apply after the sync. Keys that have moved to other replicas since the append began are
+   * removed.
+   */
   records: readonly CacheRecord[];
   readonly callbacks: ((result: PersistResult) => void)[];
 }
@@ -75,8 +81,8 @@ class PendingWrites {
     const { hooks, membership } = options;
     this.options = options;
     hooks.holds?.("records on their way to the disk", () => this.newestByKey.size);
-    // When a membership change moves a key away from this node, discard the key's records that are waiting for the disk. They
-    // stay discarded even if the key moves back before the sync ends.
+    // When a membership change moves a key away from this node, discard the key's records that are waiting
+    // for the disk. They stay discarded even if the key moves back before the sync ends.
     membership.onLeave((next) => {
       const staysHere = membership.keptIn(next);
       if (staysHere === null) return;
@@ -85,7 +91,9 @@ class PendingWrites {
     });
   }
 
-  /** Appends the records to the log. If the same or a newer version of one is pending, waits for that instead. */
+  /**
+   * Appends the records to the log. If the same or a newer version of one is pending, waits for that instead.
+   */
   persist(records: readonly CacheRecord[], done: (result: PersistResult) => void): void {
     const appended: CacheRecord[] = [];
     const batch: Batch = { records: appended, callbacks: [] };
@@ -109,10 +117,11 @@ class PendingWrites {
     const { membership, store } = this.options;
     this.batches.delete(batch);
     const records = batch.records.filter(({ key }) => membership.mayHold(key));
-    // Apply the records to the store synchronously. The next compaction rewrites the log from the store, and would lose a record
-    // that is not there yet.
+    // Apply the records to the store synchronously. The next compaction rewrites the log from the store, and
+    // would lose a record that is not there yet.
     const isStoreFull = result === "kept" && !store.applyAll(records);
-    // Remove the pending entries only after applying them, so that each record is always either pending or stored.
+    // Remove the pending entries only after applying them, so that each record is always either pending or
+    // stored.
     for (const { key } of appended)
       if (this.newestByKey.get(key)?.batch === batch) this.newestByKey.delete(key);
     if (result === "kept" && !isStoreFull && !this.checkStored(records)) return;
@@ -154,11 +163,11 @@ function whenAll(batches: ReadonlySet<Batch>, done: (result: PersistResult) => v
 type Send = (response: ReplyMessage | null) => void;
 
 /**
- * Delays a request until the state that its response relies on is durable. To the sender, a slow disk looks like a
- * late message, and a failed write like a lost one. Policies tolerate both.
+ * Delays a request until the state that its response relies on is durable. To the sender, a slow disk looks
+ * like a late message, and a failed write like a lost one. Policies tolerate both.
  *
- * The response is computed after the sync. An earlier one would omit the restarts that the node has learned of
- * meanwhile, from which a quorum detects that a member has lost its data: see `QuorumCall`.
+ * The response is computed after the sync. An earlier one would omit the restarts that the node has learned
+ * of meanwhile, from which a quorum detects that a member has lost its data: see `QuorumCall`.
  */
 class RequestGate {
   private readonly options: WriteAheadOptions;
@@ -187,8 +196,8 @@ class RequestGate {
         });
         return null;
       case "pull":
-        // Sync the epoch and the known incarnations before responding. Even after a crash, this node must report the requester's
-        // incarnation, and must not serve an older epoch.
+        // Sync the epoch and the known incarnations before responding. Even after a crash, this node must
+        // report the requester's incarnation, and must not serve an older epoch.
         log.keepLife((result) => {
           if (result === "kept" && membership.epoch === epoch) send(answer(from, request));
         });
@@ -201,8 +210,8 @@ class RequestGate {
       case "read":
       case "policy":
         if (!membership.isFlushed(request.key, this.durableEpoch)) return answer(from, request);
-        // The key was flushed in an epoch that is not yet on disk. Delay the response until it is, or a crash would restore
-        // values that the response reports as deleted.
+        // The key was flushed in an epoch that is not yet on disk. Delay the response until it is, or a crash
+        // would restore values that the response reports as deleted.
         return this.afterEpochIsDurable(() => answer(from, request), send);
       case "erase":
       case "ping":
@@ -218,8 +227,8 @@ class RequestGate {
   }
 
   /**
-   * Handles a membership request, and syncs the resulting vote to disk. Then handles the request again, to compute an up-to-date
-   * response.
+   * Handles a membership request, and syncs the resulting vote to disk. Then handles the request again, to
+   * compute an up-to-date response.
    */
   private afterVoteIsDurable(respond: () => ReplyMessage | null, send: Send): void {
     const { log, hooks } = this.options;
@@ -228,8 +237,8 @@ class RequestGate {
       if (result !== "kept") return;
       hooks.crashpoint("after-vote");
       const response = respond();
-      // Send the response only if the state behind it is already durable, in which case `keepLife` calls back synchronously. If
-      // the state has changed again, drop the response.
+      // Send the response only if the state behind it is already durable, in which case `keepLife` calls back
+      // synchronously. If the state has changed again, drop the response.
       let isDurable = false;
       log.keepLife((again) => (isDurable = again === "kept"));
       if (isDurable) send(response);

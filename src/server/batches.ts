@@ -1,9 +1,9 @@
 /**
  * Runs the commands of one event loop turn in one synchronous pass, if the policy supports transactions.
  *
- * The commands of one connection, and all commands that share a key, form one batch, which takes effect atomically. A command
- * waits while an earlier batch uses its connection or one of its keys. This keeps pipelines in order, and lets commands on a hot
- * key share a write.
+ * The commands of one connection, and all commands that share a key, form one batch, which takes effect
+ * atomically. A command waits while an earlier batch uses its connection or one of its keys. This keeps
+ * pipelines in order, and lets commands on a hot key share a write.
  */
 import type { Clock } from "@phyxius/clock";
 import { BriefMap } from "../base/brief-map.ts";
@@ -39,7 +39,9 @@ export interface BatchJob<Result = unknown> {
 interface Queued {
   readonly job: BatchJob;
   readonly prefix: string;
-  /** A job whose batch was rejected is retried alone. If it is rejected again, it runs key by key ("apart"). */
+  /**
+   * A job whose batch was rejected is retried alone. If it is rejected again, it runs key by key ("apart").
+   */
   way: "together" | "alone" | "apart";
   result: unknown;
   hasFailed: boolean;
@@ -57,7 +59,9 @@ interface BatchHost {
 
 /** The weight limit of a batch, which is computed without yielding and must fit into one log entry. */
 const WEIGHT_MAX = 256;
-/** No new batch starts while this many keys are in flight, because it would only use up its deadline waiting. */
+/**
+ * No new batch starts while this many keys are in flight, because it would only use up its deadline waiting.
+ */
 const KEYS_IN_FLIGHT = 2048;
 
 export class Batches implements TurnParticipant {
@@ -80,23 +84,26 @@ export class Batches implements TurnParticipant {
     return this.transactions?.areAtomic() === true;
   }
 
-  /** Whether `add` accepts the client's commands. Outside database 0, each command must first look up its namespace's generation. */
+  /**
+   * Whether `add` accepts the client's commands. Outside database 0, each command must first look up its
+   * namespace's generation.
+   */
   takes({ database, tracker }: Client): boolean {
     return database === 0 && tracker === null && this.areAtomic;
   }
 
   /** Queues a job. It takes effect after the jobs that the same client added earlier. */
   add(job: BatchJob, prefix = ""): void {
-    // Do not batch the job with others if its client uses CLIENT TRACKING, because that client's own writes must be
-    // distinguishable from those of other clients.
+    // Do not batch the job with others if its client uses CLIENT TRACKING, because that client's own writes
+    // must be distinguishable from those of other clients.
     const way = job.client.tracker === null ? "together" : "alone";
     this.waiting.push({ job, prefix, way, result: null, hasFailed: false });
     this.host().turns.request(this);
   }
 
   /**
-   * Queues a job and resolves with its result. Unlike `add`, this works for any client. If `takes(client)` is false, the client
-   * must have no other command in flight.
+   * Queues a job and resolves with its result. Unlike `add`, this works for any client. If `takes(client)` is
+   * false, the client must have no other command in flight.
    */
   async run<Result>(
     client: Client,
@@ -114,7 +121,8 @@ export class Batches implements TurnParticipant {
         this.add({ client, plan, weight: weight + plan.uses.length, apart, resolve, reject }, prefix);
       });
     } finally {
-      // It is unknown which versions a client with CLIENT TRACKING saw in the batch, so invalidate its cached copies.
+      // It is unknown which versions a client with CLIENT TRACKING saw in the batch, so invalidate its cached
+      // copies.
       for (const use of client.tracker === null ? [] : plan.uses)
         if (!isChange(use) || use.isSeen === true) host.databaseOf(client).keyed.invalidateKey?.(use.key);
     }
@@ -123,7 +131,10 @@ export class Batches implements TurnParticipant {
   runTurn(): void {
     const { waiting } = this;
     const open = new Set<Batch>();
-    /** The clients and keys of jobs that must keep waiting. Later jobs that use them wait too, to preserve the order. */
+    /**
+     * The clients and keys of jobs that must keep waiting. Later jobs that use them wait too, to preserve the
+     * order.
+     */
     const blocked = new Set<Client | string>();
     this.waiting = [];
     for (const queued of waiting) {
@@ -147,7 +158,10 @@ export class Batches implements TurnParticipant {
     // Do nothing at the end of the event loop turn, because each reply is sent when its batch ends.
   }
 
-  /** Adds the job to the batch that holds its client or keys, merging batches if needed. Returns false if the job must wait. */
+  /**
+   * Adds the job to the batch that holds its client or keys, merging batches if needed. Returns false if the
+   * job must wait.
+   */
   private place(queued: Queued, open: Set<Batch>, blocked: ReadonlySet<Client | string>): boolean {
     const { job, prefix, way } = queued;
     const { client, plan } = job;
@@ -217,7 +231,10 @@ export class Batches implements TurnParticipant {
   }
 }
 
-/** Turns an indeterminate error into an unavailable error for a read-only job, because a read cannot have had an effect. */
+/**
+ * Turns an indeterminate error into an unavailable error for a read-only job, because a read cannot have had
+ * an effect.
+ */
 function errorFor({ plan }: BatchJob, error: unknown): unknown {
   if (!(error instanceof IndeterminateError) || plan.uses.some(isChange)) return error;
   return new UnavailableError("a write in the same batch was not acknowledged; read it again");
@@ -228,7 +245,9 @@ class Batch implements Transaction, Slots {
   jobs: Queued[] = [];
   uses: { readonly key: string; kind: Access["kind"] }[] = [];
   weight = 0;
-  /** How many jobs the last `run` finished within its time limit. The remaining jobs wait for the next batch. */
+  /**
+   * How many jobs the last `run` finished within its time limit. The remaining jobs wait for the next batch.
+   */
   computed = 0;
   readonly onWriter: Transaction["onWriter"];
   isOpen: boolean;
@@ -319,8 +338,8 @@ class Batch implements Transaction, Slots {
 
   end(error: unknown): void {
     this.onEnd(this, error);
-    // Drop the references. A discarded hash table of a `Map` may still point to this batch, and V8 would then move its commands
-    // to the old generation.
+    // Drop the references. A discarded hash table of a `Map` may still point to this batch, and V8 would then
+    // move its commands to the old generation.
     this.jobs = this.uses = this.slots = [];
     this.places = null;
   }

@@ -1,9 +1,14 @@
-/** Writes one client's output to its socket, and queues the rest in the server's `OutputBuffers` while the socket is full. */
+/**
+ * Writes one client's output to its socket, and queues the rest in the server's `OutputBuffers` while the
+ * socket is full.
+ */
 import type { Connection } from "../cluster/sockets.ts";
 import type { BlockedClient, Chunk, OutputBuffers } from "./output-buffers.ts";
 import type { ReplyWriter } from "./protocol/reply-writer.ts";
 
-/** Longer output goes out in slices, so that each drain of the socket shows that the client is still reading. */
+/**
+ * Longer output goes out in slices, so that each drain of the socket shows that the client is still reading.
+ */
 const SLICE_BYTES = 131_072;
 
 export class ClientOutput implements BlockedClient {
@@ -70,8 +75,8 @@ export class ClientOutput implements BlockedClient {
     const length = Math.min(SLICE_BYTES, this.queuedBytes);
     this.queuedBytes -= length;
     if (this.offset + length < first.length) return first.subarray(this.offset, (this.offset += length));
-    // Copy the last slice of a chunk, because a view in the socket's buffer would keep the whole chunk in memory after its
-    // release.
+    // Copy the last slice of a chunk, because a view in the socket's buffer would keep the whole chunk in
+    // memory after its release.
     const slice = Buffer.allocUnsafe(length);
     let finished = 0;
     let filled = 0;

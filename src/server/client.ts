@@ -18,12 +18,18 @@ export interface Watched {
 
 /** The sizes of a client's buffers, in bytes. */
 export interface Buffers {
-  /** The bytes of a partly received command that are not parsed yet. `words` counts the bytes of its parsed arguments. */
+  /**
+   * The bytes of a partly received command that are not parsed yet. `words` counts the bytes of its parsed
+   * arguments.
+   */
   readonly unread: number;
   readonly words: number;
   /** All input: unfinished, waiting and running commands, watched keys and subscriptions. */
   readonly input: number;
-  /** The reply bytes that are about to be written to the socket. `untaken` counts those that the client has not read yet. */
+  /**
+   * The reply bytes that are about to be written to the socket. `untaken` counts those that the client has
+   * not read yet.
+   */
   readonly unwritten: number;
   readonly untaken: number;
   /** The number of replies still pending in the client's pipeline. */
@@ -33,15 +39,22 @@ export interface Buffers {
 export interface Tracker {
   /** The id of the client that receives the invalidations instead (REDIRECT), or 0 for none. */
   readonly redirect: number;
-  /** In BCAST mode, the key prefixes to report, encoded by `byteStringOf`. Null if only the keys that the client reads count. */
+  /**
+   * In BCAST mode, the key prefixes to report, encoded by `byteStringOf`. Null if only the keys that the
+   * client reads count.
+   */
   readonly prefixes: readonly string[] | null;
-  /** Which reads are tracked: `optin` tracks only reads that follow CLIENT CACHING, and `optout` tracks all other reads. */
+  /**
+   * Which reads are tracked: `optin` tracks only reads that follow CLIENT CACHING, and `optout` tracks all
+   * other reads.
+   */
   readonly mode: "all" | "optin" | "optout";
   /** NOLOOP: the client receives no invalidations for its own writes. */
   readonly isNoLoop: boolean;
   /**
-   * The ids of the client's most recent write operations, each with whether it was seen to store a value. Change reports for
-   * these operations are skipped, because the client was already notified or has set NOLOOP.
+   * The ids of the client's most recent write operations, each with whether it was seen to store a value.
+   * Change reports for these operations are skipped, because the client was already notified or has set
+   * NOLOOP.
    */
   readonly own: Map<string, boolean>;
   /** True after CLIENT CACHING: the next command is exempt from the default of the tracking mode. */

@@ -1,6 +1,7 @@
 /**
- * Decides which commands of one connection may be in flight together, so that clients of every node see them take effect in
- * order. These are either commands that `batches.ts` orders, or writes to a single key, which that key's queue orders.
+ * Decides which commands of one connection may be in flight together, so that clients of every node see them
+ * take effect in order. These are either commands that `batches.ts` orders, or writes to a single key, which
+ * that key's queue orders.
  */
 import type { Overlap } from "./pipeline.ts";
 

@@ -1,8 +1,9 @@
 /**
  * A hash or a set as one immutable value of the cache. A set is a hash whose values are empty.
  *
- * The entries are packed into one string, `|field^value|…|`, which is copied and searched much faster than an object for each entry is
- * built. Write-ahead logs hold this format. Commands work on that string as it stands in the value's JSON, with its escapes.
+ * The entries are packed into one string, `|field^value|…|`, which is copied and searched much faster than an
+ * object for each entry is built. Write-ahead logs hold this format. Commands work on that string as it
+ * stands in the value's JSON, with its escapes.
  */
 import {
   COLLECTION,
@@ -17,7 +18,10 @@ import { bufferOf, type Text } from "./text.ts";
 export type { Collection, CollectionType };
 export type Field = readonly [name: Text, value: Text];
 
-/** Collections are limited in size because every write copies the whole collection, and listing one blocks the node. */
+/**
+ * Collections are limited in size because every write copies the whole collection, and listing one blocks the
+ * node.
+ */
 const SIZE_MAX = 65_536;
 const BYTES_MAX = 4_194_304;
 /** For more fields than this, unpacking everything is cheaper than a search for each. */
@@ -165,7 +169,10 @@ function repacked(collection: Collection, changes: Changes): Collection {
   ]);
 }
 
-/** Checks the byte limit, not counting JSON escapes. The shortcut relies on a UTF-16 unit taking at most three bytes in UTF-8. */
+/**
+ * Checks the byte limit, not counting JSON escapes. The shortcut relies on a UTF-16 unit taking at most three
+ * bytes in UTF-8.
+ */
 function isTooLong(collection: Collection): boolean {
   const escaped = escapedIn(collection);
   if (escaped.length * 3 <= BYTES_MAX || Buffer.byteLength(escaped) <= BYTES_MAX) return false;

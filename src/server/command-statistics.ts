@@ -1,4 +1,7 @@
-/** The call counts, durations and errors of each command, for the `commandstats` and `errorstats` sections of INFO. */
+/**
+ * The call counts, durations and errors of each command, for the `commandstats` and `errorstats` sections of
+ * INFO.
+ */
 
 export interface CommandCounts {
   calls: number;

@@ -1,9 +1,9 @@
 /**
  * One client's connection: runs its commands and sends the replies in the order of the commands.
  *
- * `turns.ts` decides when commands run, and `pipeline.ts` how many run at a time. The server stops reading from a client that
- * does not read its replies, so such a client delays only itself. `output-buffers.ts` bounds the memory of those replies, and
- * `input-buffers.ts` the memory of requests.
+ * `turns.ts` decides when commands run, and `pipeline.ts` how many run at a time. The server stops reading
+ * from a client that does not read its replies, so such a client delays only itself. `output-buffers.ts`
+ * bounds the memory of those replies, and `input-buffers.ts` the memory of requests.
  */
 import type { Connection, Endpoint } from "../cluster/sockets.ts";
 import type { Buffers, Client, QueuedTransaction } from "./client.ts";
@@ -28,7 +28,10 @@ const WAITING_MAX = 1024;
 /** A subscriber with more unread output than this is disconnected. */
 const UNREAD_BYTES_MAX = 33_554_432;
 
-/** The estimated memory per character of a subscribed pattern, which is compiled to one function per character. */
+/**
+ * The estimated memory per character of a subscribed pattern, which is compiled to one function per
+ * character.
+ */
 const PATTERN_BYTES_PER_CHARACTER = 128;
 
 export interface ConnectionParts {
@@ -79,7 +82,10 @@ export class ClientConnection implements Client, TurnParticipant, InputClient {
   private isPaused = false;
   private isClosed = false;
   private isFlushing = false;
-  /** Whether the connection ends after the requests already received, or without running any more. Null while it stays open. */
+  /**
+   * Whether the connection ends after the requests already received, or without running any more. Null while
+   * it stays open.
+   */
   private end: "after-all" | "now" | null = null;
   private problem: ProtocolError | null = null;
 
@@ -149,7 +155,10 @@ export class ClientConnection implements Client, TurnParticipant, InputClient {
     return this.reader.bytes > 0 || this.transaction !== null || this.next < this.requests.length;
   }
 
-  /** The memory that this client's input takes. After a disconnect, only the commands that have started still count. */
+  /**
+   * The memory that this client's input takes. After a disconnect, only the commands that have started still
+   * count.
+   */
   private get inputBytes(): number {
     const { pipeline, library, tracker } = this;
     if (this.isDisconnected) return pipeline.bytes;
@@ -215,7 +224,8 @@ export class ClientConnection implements Client, TurnParticipant, InputClient {
       this.problem = error;
     }
     this.advance();
-    // Check the input limit now, because a socket can deliver megabytes before this connection's commands run.
+    // Check the input limit now, because a socket can deliver megabytes before this connection's commands
+    // run.
     if (this.isCounted || bytes.length > UNCOUNTED_BYTES_MAX) this.regulate();
   }
 
@@ -229,7 +239,8 @@ export class ClientConnection implements Client, TurnParticipant, InputClient {
     this.hasRead = false;
     this.pipeline.advance(monoMs);
     this.runWaiting();
-    // Release the requests that have started. The queue of a client that keeps pipelining may never become empty.
+    // Release the requests that have started. The queue of a client that keeps pipelining may never become
+    // empty.
     if (this.next > 0 && this.next >= this.requests.length / 2) {
       this.requests = this.requests.slice(this.next);
       this.next = 0;
@@ -255,13 +266,16 @@ export class ClientConnection implements Client, TurnParticipant, InputClient {
       this.next++;
       const started = this.run(request);
       pipeline.add(started, overlap, host.turns.now().monoMs, this.noteStarted(request));
-      // Yield to other clients when this client's time slice is used up. Do not yield within a batch, because its remaining
-      // commands would have to wait for the round trips of those already started.
+      // Yield to other clients when this client's time slice is used up. Do not yield within a batch, because
+      // its remaining commands would have to wait for the round trips of those already started.
       if (host.turns.isOver && (overlap.isBatched !== true || pipeline.length === 0)) return this.advance();
     }
   }
 
-  /** Returns the bytes that stay in use until the request's reply. A transaction's bytes are charged to its last command. */
+  /**
+   * Returns the bytes that stay in use until the request's reply. A transaction's bytes are charged to its
+   * last command.
+   */
   private noteStarted({ words }: Request): number {
     const bytes = sizeOfWords(words);
     this.waitingBytes -= bytes;
@@ -300,7 +314,8 @@ export class ClientConnection implements Client, TurnParticipant, InputClient {
 
   /** Called when no command is in flight. Flushes the output, and closes the connection if it is ending. */
   private settle(): void {
-    // Clean up again: a command that was running when the socket closed may have subscribed to something since.
+    // Clean up again: a command that was running when the socket closed may have subscribed to something
+    // since.
     if (this.isClosed) this.parts.onClose(this);
     if (this.problem !== null && this.next === this.requests.length && this.end === null) {
       this.write(new Failure(`ERR Protocol error: ${this.problem.message}`));

@@ -4,7 +4,10 @@ export function namespaceOf(database: number): string | undefined {
   return database === 0 ? undefined : `db${database}`;
 }
 
-/** Maps a namespace to its Redis database. Returns null for other namespaces, which belong to an embedding program. */
+/**
+ * Maps a namespace to its Redis database. Returns null for other namespaces, which belong to an embedding
+ * program.
+ */
 export function databaseOf(namespace: string | undefined): number | null {
   if (namespace === undefined) return 0;
   const number = /^db(\d+)$/.exec(namespace)?.[1];

@@ -1,6 +1,7 @@
 /**
- * Tests a text against a Redis glob pattern, byte by byte. `*` matches any bytes, `?` one byte, and `[a-z]` or `[^a]` one byte of
- * a class. A backslash escapes the next character. The running time is at most the product of the two lengths.
+ * Tests a text against a Redis glob pattern, byte by byte. `*` matches any bytes, `?` one byte, and `[a-z]`
+ * or `[^a]` one byte of a class. A backslash escapes the next character. The running time is at most the
+ * product of the two lengths.
  */
 import { bytesOf, type Text } from "./text.ts";
 
@@ -10,7 +11,8 @@ export type Matches = (text: Text) => boolean;
 type PatternElement = ((byte: number) => boolean) | null;
 
 export function createGlob(pattern: Text): Matches {
-  // Compile lazily: a compiled pattern is much larger than its text, and plain channel subscriptions never use it.
+  // Compile lazily: a compiled pattern is much larger than its text, and plain channel subscriptions never
+  // use it.
   let places: readonly PatternElement[] | undefined;
   return (text) => isLike((places ??= placesOf(bytesOf(pattern))), bytesOf(text));
 }
@@ -62,7 +64,9 @@ const CLOSING = 93;
 const BACKSLASH = 92;
 const DASH = 45;
 
-/** Parses a character class such as `[a-z]`. Returns its test function and the offset of its closing bracket. */
+/**
+ * Parses a character class such as `[a-z]`. Returns its test function and the offset of its closing bracket.
+ */
 function classAt(pattern: Buffer, start: number): [takes: (byte: number) => boolean, end: number] {
   const isNegated = pattern[start] === CARET;
   const ranges: [low: number, high: number][] = [];

@@ -37,7 +37,10 @@ export interface ServerCounts {
 
 export interface ProcessInfo {
   readonly id: number;
-  /** Shown by `INFO` as `cache_version`. A simulated server has none, so that a new version number changes no run. */
+  /**
+   * Shown by `INFO` as `cache_version`. A simulated server has none, so that a new version number changes no
+   * run.
+   */
   readonly version?: string;
   readonly usedBytes: number;
   readonly userCpuSeconds: number;
@@ -49,7 +52,9 @@ export interface ServerHost {
   /** The internals of the cache node. Null if `cache` is not a real node, such as a test stub. */
   readonly replica: Replica | null;
   readonly clock: Clock;
-  /** The cache node's clock, from which TTLs are measured. It may stand still during a turn of the event loop. */
+  /**
+   * The cache node's clock, from which TTLs are measured. It may stand still during a turn of the event loop.
+   */
   readonly expiryClock: Pick<Clock, "now">;
   readonly turns: Turns;
   readonly batches: Batches;

@@ -1,10 +1,11 @@
 /**
- * Bounds the memory of the input of all clients together: unfinished requests, pipelines, open transactions, watched keys and
- * subscriptions.
+ * Bounds the memory of the input of all clients together: unfinished requests, pipelines, open transactions,
+ * watched keys and subscriptions.
  *
- * Above the limit, the server stops reading from clients that hold much input. One of them at a time may finish its request, so many
- * large uploads take turns instead of failing. If that client does not advance, waiting would never end, and clients are disconnected.
- * Above a ceiling, they are disconnected without delay.
+ * Above the limit, the server stops reading from clients that hold much input. One of them at a time may
+ * finish its request, so many large uploads take turns instead of failing. If that client does not advance,
+ * waiting would never end, and clients are disconnected. Above a ceiling, they are disconnected without
+ * delay.
  */
 import { type Clock, inBackground, ms, type TimerHandle } from "@phyxius/clock";
 
@@ -16,7 +17,10 @@ export interface InputClient {
   /** Whether the client must send more before its request or transaction can run. */
   readonly isUploading: boolean;
   readonly isDisconnected: boolean;
-  /** The implementation must call `InputBuffers.update`, and then pause or resume the socket according to `isThrottled`. */
+  /**
+   * The implementation must call `InputBuffers.update`, and then pause or resume the socket according to
+   * `isThrottled`.
+   */
   regulate(): void;
   /** The implementation must close the connection and call `InputBuffers.update`. */
   evict(): void;
@@ -24,13 +28,16 @@ export interface InputClient {
 
 export const INPUT_BYTES_MAX = 67_108_864;
 /**
- * A client whose input is no larger than this is neither counted nor delayed, so that ordinary commands need not wait for large
- * uploads.
+ * A client whose input is no larger than this is neither counted nor delayed, so that ordinary commands need
+ * not wait for large uploads.
  */
 export const UNCOUNTED_BYTES_MAX = 8192;
 /** Node.js reads about this much more from a socket after it was paused. */
 const READ_AHEAD_BYTES = 65_536;
-/** Input counts as stalled after four idle ticks. A single long timer would also fire if this node itself had stalled. */
+/**
+ * Input counts as stalled after four idle ticks. A single long timer would also fire if this node itself had
+ * stalled.
+ */
 const TICK_MS = ms(500);
 const IDLE_TICKS_MAX = 4;
 /** An upload that grows by less than this within `IDLE_TICKS_MAX` ticks counts as stalled. */
@@ -45,8 +52,8 @@ export class InputBuffers {
   private readonly ceilingBytes: number;
   private readonly clock: Clock;
   /**
-   * The bytes of input that each client holds, ordered so that the client that has gone longest without finishing a request comes
-   * first.
+   * The bytes of input that each client holds, ordered so that the client that has gone longest without
+   * finishing a request comes first.
    */
   private readonly held = new Map<InputClient, number>();
   /** The throttled clients, in order of arrival. Only the first one may read. */
@@ -58,7 +65,10 @@ export class InputBuffers {
   private isEvicting = false;
   private timer: TimerHandle | null = null;
 
-  /** @param commandBytesMax the size of the longest allowed command. The hard memory limit is at least this much above `bytesMax`. */
+  /**
+   * @param commandBytesMax the size of the longest allowed command. The hard memory limit is at least this
+   * much above `bytesMax`.
+   */
   constructor(clock: Clock, bytesMax: number, commandBytesMax: number) {
     this.clock = clock;
     this.bytesMax = bytesMax;
@@ -67,7 +77,8 @@ export class InputBuffers {
 
   /**
    * Records how much input a client holds now. This may evict or resume any client.
-   * @param hasFinished whether the client has completed a request or transaction since the last call, which ends its turn
+   * @param hasFinished whether the client has completed a request or transaction since the last call, which
+   * ends its turn
    */
   update(client: InputClient, bytes: number, hasFinished: boolean): void {
     const first = this.first;
@@ -125,14 +136,14 @@ export class InputBuffers {
     if (hasAdvanced || first?.isBeingServed === true) return this.noteProgress();
     // If only one client holds input, it delays nobody, so never disconnect it for being slow.
     if (++this.idleTicks < IDLE_TICKS_MAX || this.held.size === 1) return;
-    // It is unknown whether a paused upload has stalled. Disconnect the oldest first, not the largest, because a healthy upload
-    // soon becomes the largest.
+    // It is unknown whether a paused upload has stalled. Disconnect the oldest first, not the largest,
+    // because a healthy upload soon becomes the largest.
     const uploads = [...this.held.keys()].filter((client) => client.isUploading && !client.isDisconnected);
     const suspects = new Set([...(first === undefined ? [] : [first, ...uploads]), ...this.largestFirst()]);
     const victims = [...suspects].filter((client) => !client.isBeingServed).slice(0, this.evictionsMax);
     this.evictionsMax = Math.min(this.held.size, this.evictionsMax * ESCALATION);
-    // Disconnect clients until the input is at half the limit, because stalled uploads that resume would immediately refill a
-    // small gap.
+    // Disconnect clients until the input is at half the limit, because stalled uploads that resume would
+    // immediately refill a small gap.
     this.evict(victims, first === undefined ? this.bytesMax : this.bytesMax / 2);
     this.noteProgress();
   }

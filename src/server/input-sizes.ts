@@ -2,7 +2,10 @@
 import type { Watched } from "./client.ts";
 import type { Text } from "./text.ts";
 
-/** The approximate memory overhead of a request. The next two are for an argument, and for a subscription or watched key. */
+/**
+ * The approximate memory overhead of a request. The next two are for an argument, and for a subscription or
+ * watched key.
+ */
 const REQUEST_OVERHEAD_BYTES = 96;
 export const WORD_OVERHEAD_BYTES = 32;
 const NAME_OVERHEAD_BYTES = 384;

@@ -1,8 +1,10 @@
 /**
- * Runs the commands of one database. Commands on one key run in the order in which the server started them, across all clients,
- * and different keys run concurrently. This server's clients cannot distinguish that from running all commands sequentially.
+ * Runs the commands of one database. Commands on one key run in the order in which the server started them,
+ * across all clients, and different keys run concurrently. This server's clients cannot distinguish that from
+ * running all commands sequentially.
  *
- * Commands that wait for the same key are combined into one cache operation, so they share its round trips and its disk sync.
+ * Commands that wait for the same key are combined into one cache operation, so they share its round trips
+ * and its disk sync.
  */
 import { BriefMap } from "../base/brief-map.ts";
 import type { Clock } from "@phyxius/clock";
@@ -24,7 +26,10 @@ import type { ClientKeys } from "./tracking/client-keys.ts";
 /** The work that a command, script or transaction performs on one key. */
 export interface KeyStep<Result> {
   readonly key: string;
-  /** `read` needs only the value, and `time` only the TTL. `overwrite` needs neither, because it replaces the value. */
+  /**
+   * `read` needs only the value, and `time` only the TTL. `overwrite` needs neither, because it replaces the
+   * value.
+   */
   readonly kind: "read" | "time" | "write" | "overwrite";
   /** Applies only to a `write`. See `KeyCommand.isUnconditional`. */
   readonly isUnconditional?: boolean | undefined;
@@ -44,7 +49,10 @@ interface QueuedStep extends KeyStep<unknown> {
   readonly keyed: ClientKeys;
   readonly resolve: (result: unknown) => void;
   readonly reject: (error: unknown) => void;
-  /** True if the job's batch was rejected, perhaps because of another job, or if the policy cannot run this job in a batch. */
+  /**
+   * True if the job's batch was rejected, perhaps because of another job, or if the policy cannot run this
+   * job in a batch.
+   */
   mustRunAlone: boolean;
 }
 
@@ -57,7 +65,10 @@ interface Applied {
 }
 
 const BATCH_MAX = 64;
-/** A batch runs without yielding to the event loop. After this time, its remaining jobs are left for the next batch. */
+/**
+ * A batch runs without yielding to the event loop. After this time, its remaining jobs are left for the next
+ * batch.
+ */
 export const BATCH_MS_MAX = 20;
 /** After these errors it is certain that nothing was written. */
 const REFUSALS = [InvalidArgumentError, NotSupportedError, StoreFullError, UnreadableValueError];
@@ -77,7 +88,10 @@ export class KeyQueues {
     this.parts = parts;
   }
 
-  /** Runs the step, or enqueues it before returning. The result is synchronous if neither a peer nor the disk is needed. */
+  /**
+   * Runs the step, or enqueues it before returning. The result is synchronous if neither a peer nor the disk
+   * is needed.
+   */
   run<Result>(
     keyed: ClientKeys,
     { key, kind: wanted, isUnconditional, work }: KeyStep<Result>,
@@ -140,7 +154,10 @@ export class KeyQueues {
     return held === undefined ? this.occupy(key, keyed.get(key), answer) : answer(held.value);
   }
 
-  /** The fast path for an idle key, which needs no job or batch. Later commands on the key queue up until the operation ends. */
+  /**
+   * The fast path for an idle key, which needs no job or batch. Later commands on the key queue up until the
+   * operation ends.
+   */
   private occupy<Found, Result>(
     key: string,
     operation: Promise<Found>,
@@ -185,8 +202,8 @@ export class KeyQueues {
       const running = batches.map((batch) =>
         this.runBatch(batch, queue).catch((error: unknown) => {
           if (error instanceof UnavailableError) {
-            // Also fail the jobs that were queued during this attempt, or each batch ahead of them would add another timeout to
-            // their wait.
+            // Also fail the jobs that were queued during this attempt, or each batch ahead of them would add
+            // another timeout to their wait.
             for (const { reject } of queue.splice(0, behind)) reject(error);
             behind = 0;
           }
@@ -218,8 +235,8 @@ export class KeyQueues {
     if (!this.parts.canUpdate && kind === "write" && isUnconditional === true)
       return readThenWrite(keyed, key, (slot) => this.apply(batch, slot));
     if (batch.some((job) => job.kind === "write")) {
-      // The update callback may run several times, and the attempt that commits need not be the last. So each attempt returns its
-      // own job outcomes instead of storing them.
+      // The update callback may run several times, and the attempt that commits need not be the last. So each
+      // attempt returns its own job outcomes instead of storing them.
       return keyed.updateEntry(
         key,
         (entry) => {
@@ -261,7 +278,10 @@ function store(keyed: ClientKeys, key: string, { value, expiry }: Slot): Promise
   return keyed.set(key, storedFormOf(value), expiry.ttlMs, optionsFor(expiry));
 }
 
-/** Takes the next jobs from the queue, as batches of one cache operation each. Only read batches run concurrently. */
+/**
+ * Takes the next jobs from the queue, as batches of one cache operation each. Only read batches run
+ * concurrently.
+ */
 function takeBatches(queue: QueuedStep[]): readonly (readonly QueuedStep[])[] {
   const first = queue[0] as QueuedStep;
   if (first.mustRunAlone || queue.length === 1) return [queue.splice(0, 1)];
@@ -286,7 +306,8 @@ function failBatch(batch: readonly QueuedStep[], error: unknown): readonly Queue
     for (const job of batch) job.mustRunAlone = true;
     return batch;
   }
-  // Reads before the last write are not retried, because they could then see a write that was sent after them.
+  // Reads before the last write are not retried, because they could then see a write that was sent after
+  // them.
   const end = batch.findLastIndex((job) => !isRead(job)) + 1;
   const unread = new UnavailableError("a write of the same key was not acknowledged; read it again");
   for (const job of batch.slice(0, end)) job.reject(isRead(job) ? unread : error);

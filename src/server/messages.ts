@@ -1,4 +1,7 @@
-/** Publish/subscribe across all nodes. As in Redis, a message is delivered at most once, to the clients subscribed at that moment. */
+/**
+ * Publish/subscribe across all nodes. As in Redis, a message is delivered at most once, to the clients
+ * subscribed at that moment.
+ */
 import type { Clock } from "@phyxius/clock";
 import type { Client } from "./client.ts";
 import { createGlob, type Matches } from "./glob.ts";
@@ -7,7 +10,10 @@ import { createOutbox, type Outbox } from "./outbox.ts";
 import { Push } from "./protocol/reply.ts";
 import { clientKeyOf, keyOf, type Text } from "./text.ts";
 
-/** The kinds of subscription. Unlike in Redis Cluster, shard channels reach all nodes, and are just a separate set of names. */
+/**
+ * The kinds of subscription. Unlike in Redis Cluster, shard channels reach all nodes, and are just a separate
+ * set of names.
+ */
 export type Topic = "channels" | "patterns" | "shards";
 
 export interface Messages {
@@ -36,7 +42,9 @@ interface Listeners {
 }
 
 class LocalSubscribers {
-  /** The subscribers of each channel or pattern, indexed by `keyOf(name)` so that equal bytes give equal keys. */
+  /**
+   * The subscribers of each channel or pattern, indexed by `keyOf(name)` so that equal bytes give equal keys.
+   */
   readonly byTopic: Readonly<Record<Topic, Map<string, Listeners>>> = {
     channels: new Map(),
     patterns: new Map(),
@@ -128,7 +136,8 @@ export function createMessages(nodes: Nodes, clock: Clock): Messages {
       for (const peer of outboxes.keys()) if (!peers.includes(peer)) outboxes.delete(peer);
       if (peers.length === 0) return local.deliver(to, channel, message);
       const texts = [encodeText(channel), encodeText(message)] as const;
-      // Deliver locally through a request too, so that a message too large for the peers reaches no subscriber at all.
+      // Deliver locally through a request too, so that a message too large for the peers reaches no
+      // subscriber at all.
       const counts = await Promise.all([
         nodes.ask(nodes.self, TOPICS[to], texts),
         ...peers.map((peer) => outboxOf(peer).send(TOPICS[to], ...texts)),

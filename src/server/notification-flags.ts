@@ -38,7 +38,10 @@ export type KeyEvent = keyof typeof EVENT_FLAGS;
 const ALL = "g$lshzxetd";
 const FLAGS = `${ALL}nKEm`;
 
-/** Normalizes the flags: expands `A`, removes duplicates and sorts them as Redis does. Returns null if a flag is unknown. */
+/**
+ * Normalizes the flags: expands `A`, removes duplicates and sorts them as Redis does. Returns null if a flag
+ * is unknown.
+ */
 export function parseFlags(text: string): string | null {
   const given = text.split("A").join(ALL).split("");
   if (!given.every((flag) => FLAGS.includes(flag))) return null;

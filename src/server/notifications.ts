@@ -1,4 +1,7 @@
-/** Keyspace notifications. The node that runs a command publishes its events, so all nodes must share the same flags. */
+/**
+ * Keyspace notifications. The node that runs a command publishes its events, so all nodes must share the same
+ * flags.
+ */
 import { type Clock, inBackground, type TimerHandle } from "@phyxius/clock";
 import { after } from "../base/timers.ts";
 import type { Cache } from "../node/cache.ts";
@@ -25,7 +28,10 @@ export interface Notifications {
 
 /** The topic of requests between nodes. The body is the new flags, or null to query the current flags. */
 const TOPIC = "notify-keyspace-events";
-/** How often to sweep for expired values while `expired` events are enabled. The node's regular sweep is much less frequent. */
+/**
+ * How often to sweep for expired values while `expired` events are enabled. The node's regular sweep is much
+ * less frequent.
+ */
 const SWEEP_MS = 100;
 
 export function createNotifications(
@@ -54,7 +60,8 @@ export function createNotifications(
   const wants = (event: KeyEvent): boolean => flags !== "" && flags.includes(EVENT_FLAGS[event]);
 
   function send(channel: Text, message: Text): void {
-    // Ignore a failure to publish: notifications are delivered at most once, and the command has succeeded either way.
+    // Ignore a failure to publish: notifications are delivered at most once, and the command has succeeded
+    // either way.
     messages.publish("channels", channel, message).catch(() => {});
   }
 

@@ -1,8 +1,9 @@
 /**
- * The queue of published messages for one peer. They are sent in order, at most once, and one batch at a time.
+ * The queue of published messages for one peer. They are sent in order, at most once, and one batch at a
+ * time.
  *
- * A publisher waits for the peer only to learn how many subscribers it has. Once the peer is late, publishers stop waiting for it
- * until it responds again, but the messages are still sent.
+ * A publisher waits for the peer only to learn how many subscribers it has. Once the peer is late, publishers
+ * stop waiting for it until it responds again, but the messages are still sent.
  */
 import { type Clock, inBackground, ms } from "@phyxius/clock";
 import { InvalidArgumentError } from "../base/errors.ts";
@@ -10,8 +11,8 @@ import type { Json } from "../base/messages.ts";
 
 export interface Outbox {
   /**
-   * Sends a published message to the peer. Resolves with the number of subscribers that the peer delivered it to, or with 0 if
-   * the peer does not respond in time.
+   * Sends a published message to the peer. Resolves with the number of subscribers that the peer delivered it
+   * to, or with 0 if the peer does not respond in time.
    */
   send(topic: string, channel: string, message: string): Promise<number>;
 }
@@ -24,7 +25,10 @@ interface QueuedMessage {
   readonly resolve: (reached: number) => void;
 }
 
-/** A peer counts as late after four ticks. A single long timer would also fire if this node itself had stalled. */
+/**
+ * A peer counts as late after four ticks. A single long timer would also fire if this node itself had
+ * stalled.
+ */
 const TICK_MS = ms(50);
 const TICKS_MAX = 4;
 /** The overhead that is added to each message's size. All sizes here are in characters. */

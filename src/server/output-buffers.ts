@@ -1,9 +1,10 @@
 /**
  * Bounds the memory of the output that all clients together have not read yet.
  *
- * Above the limit, clients that have stopped reading are disconnected. Recognizing them takes a moment, and clients that do read may
- * request many long values at once. So a burst may exceed the limit, up to a ceiling at which clients are disconnected without delay.
- * Equal chunks are kept only once, and the ceiling allows for one copy of every stored value.
+ * Above the limit, clients that have stopped reading are disconnected. Recognizing them takes a moment, and
+ * clients that do read may request many long values at once. So a burst may exceed the limit, up to a ceiling
+ * at which clients are disconnected without delay. Equal chunks are kept only once, and the ceiling allows
+ * for one copy of every stored value.
  */
 import { type Clock, inBackground, ms, type TimerHandle } from "@phyxius/clock";
 
@@ -22,7 +23,10 @@ export interface BlockedClient {
 }
 
 export const OUTPUT_BYTES_MAX = 67_108_864;
-/** A client counts as not reading after four idle ticks. A single long timer would also fire if this node itself had stalled. */
+/**
+ * A client counts as not reading after four idle ticks. A single long timer would also fire if this node
+ * itself had stalled.
+ */
 const TICK_MS = ms(500);
 const IDLE_TICKS_MAX = 4;
 const SHARED_BYTES_MIN = 16_384;
@@ -108,7 +112,10 @@ export class OutputBuffers {
   }
 }
 
-/** Returns a key for finding equal chunks, from samples of the start, the middle and the end. A collision only prevents sharing. */
+/**
+ * Returns a key for finding equal chunks, from samples of the start, the middle and the end. A collision only
+ * prevents sharing.
+ */
 function fingerprintOf(bytes: Buffer): string {
   const { length } = bytes;
   const sample = (start: number): string => bytes.toString("latin1", start, start + SAMPLE_BYTES);

@@ -1,4 +1,7 @@
-/** Tracks one connection's commands in flight. It limits their number, and writes their replies in request order. */
+/**
+ * Tracks one connection's commands in flight. It limits their number, and writes their replies in request
+ * order.
+ */
 import type { CommandWindow } from "./command-window.ts";
 import { failureOf, orFailure } from "./commands/failures.ts";
 import type { Reply } from "./protocol/reply.ts";
@@ -10,8 +13,8 @@ export interface Overlap {
   /** The approximate number of cache operations that the command needs. */
   readonly cost: number;
   /**
-   * The command's key. It is set only if clients of other nodes must also see this client's commands take effect in order. See
-   * `cluster-order.ts`.
+   * The command's key. It is set only if clients of other nodes must also see this client's commands take
+   * effect in order. See `cluster-order.ts`.
    */
   readonly orderedKey?: string;
   readonly isBatched?: boolean;
@@ -25,7 +28,10 @@ export class LateReply {
 
 export type Started = Reply | Promise<Reply> | LateReply | Deferred;
 
-/** A command that must not take effect before the earlier ones have, such as PUBLISH. Later ones do not wait for it. */
+/**
+ * A command that must not take effect before the earlier ones have, such as PUBLISH. Later ones do not wait
+ * for it.
+ */
 type Deferred = () => Reply | Promise<Reply>;
 
 interface PendingReply extends Pick<Overlap, "kind" | "cost"> {
@@ -46,7 +52,9 @@ export class Pipeline {
   private readonly write: (reply: Reply) => void;
   private readonly onReply: () => void;
   private readonly places: PendingReply[] = [];
-  /** The number of commands at the front that have taken effect, or that were deferred and have now started. */
+  /**
+   * The number of commands at the front that have taken effect, or that were deferred and have now started.
+   */
   private passed = 0;
   private cost = 0;
   private reads = 0;
@@ -102,7 +110,10 @@ export class Pipeline {
     else reply.then(settle, (error: unknown) => settle(failureOf(error)));
   }
 
-  /** Writes the completed replies at the front, and starts each deferred command whose predecessors have taken effect. */
+  /**
+   * Writes the completed replies at the front, and starts each deferred command whose predecessors have taken
+   * effect.
+   */
   advance(nowMs: number): void {
     const { places } = this;
     for (;;) {

@@ -1,4 +1,7 @@
-/** The `instantaneous_` figures of INFO. They cover the time since an earlier call, so an idle server needs no timer. */
+/**
+ * The `instantaneous_` figures of INFO. They cover the time since an earlier call, so an idle server needs no
+ * timer.
+ */
 import type { Clock } from "@phyxius/clock";
 
 type Totals = Readonly<Record<"commands" | "readBytes" | "writtenBytes", number>>;

@@ -1,6 +1,7 @@
 /**
- * Runs an unconditional command, such as DEL or EXPIRE, under a policy without atomic read-modify-write. The write does not
- * depend on the value read, so no other client's update is lost. Only the reply may reflect a slightly older state.
+ * Runs an unconditional command, such as DEL or EXPIRE, under a policy without atomic read-modify-write. The
+ * write does not depend on the value read, so no other client's update is lost. Only the reply may reflect a
+ * slightly older state.
  */
 import { WITH_END } from "../operations/exact-end.ts";
 import { expiryIn, optionsFor } from "./commands/expiry.ts";

@@ -1,6 +1,6 @@
 /**
- * Serves a cache to Redis clients over RESP2 and RESP3. Any client can connect to any node, and reach the whole cluster's data.
- * Sockets and the clock are injected, so the server also runs in a simulation.
+ * Serves a cache to Redis clients over RESP2 and RESP3. Any client can connect to any node, and reach the
+ * whole cluster's data. Sockets and the clock are injected, so the server also runs in a simulation.
  */
 import { type Clock, createSystemClock, ms } from "@phyxius/clock";
 import type { Cache } from "../node/cache.ts";
@@ -38,7 +38,10 @@ import { replicaOf } from "../node/replica.ts";
 import { Turns } from "./turns.ts";
 
 export interface ServerOptions {
-  /** A node of the cluster. Read-modify-write commands, such as INCR, need the policy `paxos` or `multi-paxos`. */
+  /**
+   * A node of the cluster. Read-modify-write commands, such as INCR, need the policy `paxos` or
+   * `multi-paxos`.
+   */
   readonly cache: Cache;
   readonly sockets: Sockets;
   /** The clock for the server to use. Defaults to the system clock. */
@@ -52,39 +55,52 @@ export interface ServerOptions {
   /** The number of databases that `SELECT` accepts. Defaults to 16. */
   readonly databases?: number | undefined;
   /**
-   * The most clients that may be connected at once; 10,000 by default. Further clients get an error and are disconnected. Each
-   * client takes a file descriptor.
+   * The most clients that may be connected at once; 10,000 by default. Further clients get an error and are
+   * disconnected. Each client takes a file descriptor.
    */
   readonly clientsMax?: number | undefined;
   /**
-   * When the unread output of all clients takes more memory than this, clients that have stopped reading are disconnected. 64 MiB by
-   * default; 0 for no limit.
+   * When the unread output of all clients takes more memory than this, clients that have stopped reading are
+   * disconnected. 64 MiB by default; 0 for no limit.
    */
   readonly outputBytesMax?: number | undefined;
   /**
-   * When the requests, transactions and subscriptions of all clients take more memory than this, large requests are read one at a time,
-   * and clients whose input has stalled are disconnected. 64 MiB by default; 0 for no limit.
+   * When the requests, transactions and subscriptions of all clients take more memory than this, large
+   * requests are read one at a time, and clients whose input has stalled are disconnected. 64 MiB by default;
+   * 0 for no limit.
    */
   readonly inputBytesMax?: number | undefined;
-  /** The longest argument, in bytes; 64 MiB by default. The cache has limits of its own (`limits.valueBytesMax`). */
+  /**
+   * The longest argument, in bytes; 64 MiB by default. The cache has limits of its own
+   * (`limits.valueBytesMax`).
+   */
   readonly wordBytesMax?: number | undefined;
   /** Supplies the process id, memory use and CPU time that INFO reports. */
   readonly processInfo?: (() => ProcessInfo) | undefined;
   /** The cache settings that CONFIG GET reports: whether it has a write-ahead log, and its memory limit. */
   readonly settings?: { readonly isDurable?: boolean; readonly bytesMax?: number } | undefined;
-  /** The keyspace notifications to publish, as Redis flags such as `KEA`. Defaults to the flags of the other nodes, or none. */
+  /**
+   * The keyspace notifications to publish, as Redis flags such as `KEA`. Defaults to the flags of the other
+   * nodes, or none.
+   */
   readonly notifyKeyspaceEvents?: string | undefined;
   /**
-   * Which clients see the commands of a pipeline take effect in order: the clients of the whole `cluster` (the default), or only
-   * the clients of this `node`, which lets a cluster run the commands concurrently. With `serial`, a cluster runs a pipeline one
-   * command at a time. `batched` is an alias of `cluster`.
+   * Which clients see the commands of a pipeline take effect in order: the clients of the whole `cluster`
+   * (the default), or only the clients of this `node`, which lets a cluster run the commands concurrently.
+   * With `serial`, a cluster runs a pipeline one command at a time. `batched` is an alias of `cluster`.
    */
   readonly pipelineOrder?: "cluster" | "batched" | "node" | "serial" | undefined;
-  /** A `MULTI` transaction that cannot be atomic runs key by key (`warn`, the default), or fails with `CROSSSLOT` (`reject`). */
+  /**
+   * A `MULTI` transaction that cannot be atomic runs key by key (`warn`, the default), or fails with
+   * `CROSSSLOT` (`reject`).
+   */
   readonly splitTransactions?: "warn" | "reject" | undefined;
   /** Receives a warning the first time that a transaction cannot be atomic and is run key by key. */
   readonly onWarning?: ((message: string) => void) | undefined;
-  /** Returns a uniform random number in [0, 1), for commands such as RANDOMKEY and SPOP. Defaults to a fixed sequence. */
+  /**
+   * Returns a uniform random number in [0, 1), for commands such as RANDOMKEY and SPOP. Defaults to a fixed
+   * sequence.
+   */
   readonly random?: (() => number) | undefined;
 }
 
@@ -96,7 +112,10 @@ export interface CacheServer {
   readonly inputBytes: number;
   /** The memory of the output that clients have not read yet. */
   readonly outputBytes: number;
-  /** Stops accepting connections, finishes the requests already received, and disconnects the clients, by force after `withinMs`. */
+  /**
+   * Stops accepting connections, finishes the requests already received, and disconnects the clients, by
+   * force after `withinMs`.
+   */
   stop(withinMs?: number): Promise<void>;
 }
 
@@ -119,8 +138,8 @@ export async function startServer(options: ServerOptions): Promise<CacheServer> 
     accept,
     () => clientsMax + REJECTED_MAX - clients.size,
   );
-  // Create the server's shared state only after `listen` has succeeded, so that a server that cannot listen leaves nothing to
-  // clean up.
+  // Create the server's shared state only after `listen` has succeeded, so that a server that cannot listen
+  // leaves nothing to clean up.
   const host = createHost(options, listener.endpoint, clients);
   const { clock, counts, messages, tracking } = host;
   const parts: ConnectionParts = {
@@ -297,8 +316,8 @@ function createHost(options: ServerOptions, endpoint: Endpoint, clients: ServerH
 }
 
 /**
- * Gives each node its own range of client ids, below 2^53. An id that is passed to the wrong node, for example in CLIENT TRACKING
- * REDIRECT, then causes an error instead of naming an unrelated client.
+ * Gives each node its own range of client ids, below 2^53. An id that is passed to the wrong node, for
+ * example in CLIENT TRACKING REDIRECT, then causes an error instead of naming an unrelated client.
  */
 function lastIdBefore({ self, members }: Pick<Cache, "self" | "members">): number {
   return members().members.length === 1 ? 0 : (hashText(self) >>> 11) * 4_294_967_296;

@@ -4,11 +4,14 @@ interface Part {
   stop(): void;
 }
 
-/** For each node and factory function: the part that the node's servers share, and how many servers use it. */
+/**
+ * For each node and factory function: the part that the node's servers share, and how many servers use it.
+ */
 const inUse = new WeakMap<Nodes, Map<unknown, { readonly part: Part; servers: number }>>();
 
 /**
- * Shares one part among all servers of a node. This is needed because peers send each request once per node, not per server.
+ * Shares one part among all servers of a node. This is needed because peers send each request once per node,
+ * not per server.
  *
  * @param create creates the part for the first server. The part is stopped when the last server stops.
  */

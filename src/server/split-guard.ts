@@ -6,7 +6,8 @@ const REMEDY =
 /** Warns about, or rejects, transactions that cannot run atomically. */
 export interface SplitGuard {
   /**
-   * Call this before running any part of a transaction that cannot run atomically. It logs a warning the first time.
+   * Call this before running any part of a transaction that cannot run atomically. It logs a warning the
+   * first time.
    * @throws Failure if the server is configured to reject non-atomic transactions
    */
   admit(): void;

@@ -1,9 +1,11 @@
 /**
- * A byte string exchanged with clients. Valid UTF-8 is represented as a string, and anything else as a `Uint8Array`. Each text
- * thus has exactly one representation, and a program that embeds the cache reads a client's text as a string.
+ * A byte string exchanged with clients. Valid UTF-8 is represented as a string, and anything else as a
+ * `Uint8Array`. Each text thus has exactly one representation, and a program that embeds the cache reads a
+ * client's text as a string.
  *
- * Cache keys must be strings. In a client's key that is not valid UTF-8, each invalid byte is escaped as a Unicode private-use
- * character, so every client key maps to a distinct cache key and can be restored byte for byte.
+ * Cache keys must be strings. In a client's key that is not valid UTF-8, each invalid byte is escaped as a
+ * Unicode private-use character, so every client key maps to a distinct cache key and can be restored byte
+ * for byte.
  */
 import { isAscii, isUtf8 } from "node:buffer";
 
@@ -13,7 +15,10 @@ export type Text = string | Uint8Array;
 const BYTE_MARK = 0x10_fe_00;
 /** Represents the empty key, which the cache does not allow. */
 const EMPTY = String.fromCodePoint(0x10_fd_00);
-/** Matches what must be escaped: the escape characters themselves, and a leading NUL, which is reserved for namespaces. */
+/**
+ * Matches what must be escaped: the escape characters themselves, and a leading NUL, which is reserved for
+ * namespaces.
+ */
 const MARKED = /^\0|[\u{10fd00}\u{10fe00}-\u{10feff}]/u;
 const MARK = /[\u{10fe00}-\u{10feff}]/u;
 
@@ -32,7 +37,10 @@ export function bufferOf(bytes: Uint8Array): Buffer {
   return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-/** Converts a text to a string for parsing keywords and numbers. Invalid UTF-8 is decoded as Latin-1, and never matches either. */
+/**
+ * Converts a text to a string for parsing keywords and numbers. Invalid UTF-8 is decoded as Latin-1, and
+ * never matches either.
+ */
 export function wordOf(text: Text): string {
   return typeof text === "string" ? text : bufferOf(text).toString("latin1");
 }
@@ -60,7 +68,10 @@ export function clientKeyOf(key: string): Text {
   return textOf(Buffer.concat(parts));
 }
 
-/** A cheap test before `MARKED`: every escape character starts with the high surrogate U+DBFF, and the other case is a leading NUL. */
+/**
+ * A cheap test before `MARKED`: every escape character starts with the high surrogate U+DBFF, and the other
+ * case is a leading NUL.
+ */
 function mayBeMarked(text: string): boolean {
   return text.charCodeAt(0) === 0 || text.includes("\u{dbff}");
 }

@@ -1,7 +1,7 @@
 /**
- * Runs the commands that have arrived in one turn of the event loop together: first all sockets are read, then all commands run, then
- * each socket is written once. So the commands share a deadline, an append and a sync, and no system call between them empties the
- * CPU's caches.
+ * Runs the commands that have arrived in one turn of the event loop together: first all sockets are read,
+ * then all commands run, then each socket is written once. So the commands share a deadline, an append and a
+ * sync, and no system call between them empties the CPU's caches.
  */
 import type { Clock, Instant } from "@phyxius/clock";
 import type { Replica } from "../node/replica.ts";
@@ -35,8 +35,8 @@ export class Turns {
   }
 
   /**
-   * Returns the current time. During a turn, this is the time of the last `tick`, so that each command starts when the previous
-   * one ended.
+   * Returns the current time. During a turn, this is the time of the last `tick`, so that each command starts
+   * when the previous one ended.
    */
   now(): Instant {
     return this.last ?? this.clock.now();
@@ -48,7 +48,10 @@ export class Turns {
     return now;
   }
 
-  /** Schedules a turn for after all ready input has been read. With a clock that has no event loop, the turn runs immediately. */
+  /**
+   * Schedules a turn for after all ready input has been read. With a clock that has no event loop, the turn
+   * runs immediately.
+   */
   request(turner: TurnParticipant): void {
     this.waiting.add(turner);
     this.schedule();
@@ -64,7 +67,10 @@ export class Turns {
     });
   }
 
-  /** Runs this participant's commands immediately, or schedules them if another participant's commands are running. */
+  /**
+   * Runs this participant's commands immediately, or schedules them if another participant's commands are
+   * running.
+   */
   demand(turner: TurnParticipant): void {
     if (this.last === null) this.run([turner]);
     else this.request(turner);

@@ -5,7 +5,10 @@ import type { SnapshotFiles } from "./wal/snapshot-file.ts";
 import type { WireFormat } from "../wire/codec.ts";
 import type { Hooks } from "../base/hooks.ts";
 
-/** The hook points, plus the simulator's overrides and observers for wire formats and files. The package exports this as `Hooks`. */
+/**
+ * The hook points, plus the simulator's overrides and observers for wire formats and files. The package
+ * exports this as `Hooks`.
+ */
 export interface SimulationHooks extends Hooks {
   readonly journal?: JournalWitness | undefined;
   /** Overrides the wire format versions that the node supports, to simulate another release. */
@@ -14,10 +17,14 @@ export interface SimulationHooks extends Hooks {
   readonly files?: SnapshotFiles | undefined;
 }
 
-/** Lets the simulator check that a replayed write-ahead log contains every write that it reported as durable. */
+/**
+ * Lets the simulator check that a replayed write-ahead log contains every write that it reported as durable.
+ */
 export interface JournalWitness {
   /** Called with the result of replaying the log at startup. */
   found(log: FoundLog): void;
-  /** Called when the log has been opened for a new incarnation. Returns a wrapper that the node uses instead. */
+  /**
+   * Called when the log has been opened for a new incarnation. Returns a wrapper that the node uses instead.
+   */
   watch(log: RecordLog, incarnationState: IncarnationState): RecordLog;
 }

@@ -1,7 +1,8 @@
 /**
- * CRC-32C (Castagnoli), computed up to 16 bytes at a time. In frames up to 256 MiB including the checksum, it detects every error
- * of up to three bits and every burst of up to 32 bits. In frames up to 655 bytes, it detects every error of up to five bits.
- * (Koopman, "32-bit cyclic redundancy codes for Internet applications", 2002.)
+ * CRC-32C (Castagnoli), computed up to 16 bytes at a time. In frames up to 256 MiB including the checksum, it
+ * detects every error of up to three bits and every burst of up to 32 bits. In frames up to 655 bytes, it
+ * detects every error of up to five bits. (Koopman, "32-bit cyclic redundancy codes for Internet
+ * applications", 2002.)
  */
 
 const POLYNOMIAL = 0x82f63b78;
@@ -9,7 +10,10 @@ const POLYNOMIAL = 0x82f63b78;
 /** From this length on, reading whole words saves more than creating a `DataView` costs. */
 const LONG_BYTES = 256;
 
-/** The CRC lookup tables. Row n gives the effect of each byte value on the remainder, when n more bytes follow in the same step. */
+/**
+ * The CRC lookup tables. Row n gives the effect of each byte value on the remainder, when n more bytes follow
+ * in the same step.
+ */
 const table = new Int32Array(16 * 256);
 
 for (let byte = 0; byte < 256; byte++) {

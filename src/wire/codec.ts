@@ -1,11 +1,12 @@
 /**
- * The binary message format: `version, epoch, type, sender's incarnation, request number, ...fields, checksum`. The epoch is the
- * sender's membership epoch, which all but membership messages depend on.
+ * The binary message format: `version, epoch, type, sender's incarnation, request number, ...fields,
+ * checksum`. The epoch is the sender's membership epoch, which all but membership messages depend on.
  *
- * A release that changes a message adds a format, and keeps the previous one for older peers. `header.ts` describes the
- * negotiation.
+ * A release that changes a message adds a format, and keeps the previous one for older peers. `header.ts`
+ * describes the negotiation.
  *
- * The codec is hand-written because it runs for every message. For any input, decoding returns a message or throws `WireError`.
+ * The codec is hand-written because it runs for every message. For any input, decoding returns a message or
+ * throws `WireError`.
  */
 import { InvalidArgumentError } from "../base/errors.ts";
 import { createFrameReader, type FrameReader } from "./frame-reader.ts";
@@ -34,7 +35,8 @@ export const WIRE_FORMATS: readonly WireFormat[] = [
 export interface Codec {
   /**
    * @param epoch the sender's membership epoch. Default: 1.
-   * @param version a version that the receiver supports, taken from `spoken`. Default: the oldest, which every receiver supports.
+   * @param version a version that the receiver supports, taken from `spoken`. Default: the oldest, which
+   * every receiver supports.
    */
   encode(message: Message, epoch?: number, version?: number): Uint8Array;
   /** Throws `WireError` if the frame is invalid. The message's strings never share memory with the frame. */

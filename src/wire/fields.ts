@@ -11,8 +11,8 @@ type ReadField<Value> = (reader: FrameReader) => Value;
 /** Written in place of a version's incarnation, which is never 0, to signal that a revision follows. */
 const REVISED = 0;
 /**
- * A reserved revision number. Some earlier releases wrote it to mark a loaded value whose TTL had been changed, which they
- * encoded differently from other revisions.
+ * A reserved revision number. Some earlier releases wrote it to mark a loaded value whose TTL had been
+ * changed, which they encoded differently from other revisions.
  */
 const TOUCHED = 0;
 
@@ -54,7 +54,10 @@ function readRevision(reader: FrameReader): Revision {
   return { number, node: reader.text(), incarnation: reader.varint() };
 }
 
-/** Reads an item count. Each item takes at least one byte, so a count above the remaining bytes is rejected before allocating. */
+/**
+ * Reads an item count. Each item takes at least one byte, so a count above the remaining bytes is rejected
+ * before allocating.
+ */
 export function readCount(reader: FrameReader): number {
   const count = reader.varint();
   if (count > reader.remaining()) throw new WireError("truncated", `${count} items do not fit in the frame`);

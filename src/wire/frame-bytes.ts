@@ -11,8 +11,9 @@ export function frameBytesMax({ keyBytesMax, valueBytesMax }: SizeLimits): numbe
 }
 
 /**
- * Returns the size limit, in bytes, for the body of the cache's own requests and responses between nodes. The body gets a third
- * of the extra room that `frameBytesMax` allows for keys, and the rest of the frame gets the remainder.
+ * Returns the size limit, in bytes, for the body of the cache's own requests and responses between nodes. The
+ * body gets a third of the extra room that `frameBytesMax` allows for keys, and the rest of the frame gets
+ * the remainder.
  */
 export function ownBodyBytesMax({ keyBytesMax, valueBytesMax }: SizeLimits): number {
   return valueBytesMax + (SPARE.keys / 3) * keyBytesMax + SPARE.bytes;

@@ -22,8 +22,12 @@ export interface FrameReader {
 
 const CHECKSUM_BYTES = 4;
 const NO_BYTES = new Uint8Array(0);
-// All readers share the decoder and the scratch buffer, which are costly to create and keep no state between uses.
-/** Invalid UTF-8 is an error and a byte order mark is kept, so that different bytes never decode to the same string. */
+// All readers share the decoder and the scratch buffer, which are costly to create and keep no state between
+// uses.
+/**
+ * Invalid UTF-8 is an error and a byte order mark is kept, so that different bytes never decode to the same
+ * string.
+ */
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const scratch = new DataView(new ArrayBuffer(8));
 
@@ -135,7 +139,9 @@ class CheckedReader implements FrameReader {
   }
 }
 
-/** This is a separate function because V8 would otherwise convert every frame's size to a string in `open`. */
+/**
+ * This is a separate function because V8 would otherwise convert every frame's size to a string in `open`.
+ */
 function wrongSize(bytes: number, bytesMax: number): WireError {
   return bytes > bytesMax
     ? new WireError("too-large", `a frame of ${bytes} bytes; at most ${bytesMax}`)

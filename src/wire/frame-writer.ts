@@ -1,8 +1,9 @@
 import { checksumOf } from "./checksum.ts";
 
 /**
- * Writes frames one after another into slabs, and returns each as a view, which is far cheaper than allocating an array. Returned
- * bytes are never overwritten, so all writers share one slab, like Node's small buffers. Frames must not be interleaved.
+ * Writes frames one after another into slabs, and returns each as a view, which is far cheaper than
+ * allocating an array. Returned bytes are never overwritten, so all writers share one slab, like Node's small
+ * buffers. Frames must not be interleaved.
  */
 export interface FrameWriter {
   begin(): void;
@@ -60,7 +61,10 @@ class SlabWriter implements FrameWriter {
     this.position += 8;
   }
 
-  /** Writes the length times two, plus one if UTF-8 follows. Most strings are Latin-1, and are written with one byte per character. */
+  /**
+   * Writes the length times two, plus one if UTF-8 follows. Most strings are Latin-1, and are written with
+   * one byte per character.
+   */
   text(value: string): void {
     const { length } = value;
     if (length >= LONG_TEXT) return this.longText(value);

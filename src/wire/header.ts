@@ -1,13 +1,16 @@
 /**
- * The header of every frame in any version: `version, epoch`. It also says how many later versions the sender supports, by
- * padding the epoch's varint with that many zero bytes. A release that does not know this reads the same epoch. So two nodes
- * start with the oldest version, learn from the first response whether they share a later one, and pay nothing once they use the
- * latest.
+ * The header of every frame in any version: `version, epoch`. It also says how many later versions the sender
+ * supports, by padding the epoch's varint with that many zero bytes. A release that does not know this reads
+ * the same epoch. So two nodes start with the oldest version, learn from the first response whether they
+ * share a later one, and pay nothing once they use the latest.
  */
 import type { FrameWriter } from "./frame-writer.ts";
 import { WireError } from "./wire-error.ts";
 
-/** The limit on advertised later versions. It is more than will ever exist, and keeps the padded epoch from overflowing. */
+/**
+ * The limit on advertised later versions. It is more than will ever exist, and keeps the padded epoch from
+ * overflowing.
+ */
 const FURTHER_MAX = 64;
 
 /** @param further how many versions above this one the sender speaks */

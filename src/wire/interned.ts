@@ -1,6 +1,6 @@
 /**
- * Interns the strings that recur in frames, such as node names and keys. A recent string is found by its bytes, which avoids an
- * allocation and speeds up map lookups.
+ * Interns the strings that recur in frames, such as node names and keys. A recent string is found by its
+ * bytes, which avoids an allocation and speeds up map lookups.
  *
  * The table is bounded and shared by all readers. It affects no result, since equal bytes give equal strings.
  */

@@ -1,8 +1,9 @@
 /**
- * Encodes the incarnation list that every reply carries. The list rarely changes, so its bytes are cached. A recently read list
- * is returned as the same array, which lets the receiver skip it.
+ * Encodes the incarnation list that every reply carries. The list rarely changes, so its bytes are cached. A
+ * recently read list is returned as the same array, which lets the receiver skip it.
  *
- * All codecs share the caches. They affect no result, since lists are immutable and equal lists have equal bytes.
+ * All codecs share the caches. They affect no result, since lists are immutable and equal lists have equal
+ * bytes.
  */
 import { readList } from "./fields.ts";
 import type { FrameReader } from "./frame-reader.ts";

@@ -27,7 +27,10 @@ export function readConfiguration(reader: FrameReader): Configuration {
   return { epoch, members, previous: readMaybe(reader, readMembers) };
 }
 
-/** Encodes a node's promised ballot and accepted proposal. This takes only one byte in the usual case that it has neither. */
+/**
+ * Encodes a node's promised ballot and accepted proposal. This takes only one byte in the usual case that it
+ * has neither.
+ */
 export function writeVotes(writer: FrameWriter, { promised, accepted }: Votes): void {
   writer.byte((promised === null ? 0 : 1) + (accepted === null ? 0 : 2));
   if (promised !== null) writeVersion(writer, promised);

@@ -84,8 +84,8 @@ function readRequest(
       const key = reader.text();
       const record = readMaybe(reader, readRecord);
       const body = readJson(reader);
-      // An optional batch of records may follow, and it takes more than one byte. If at most one byte remains, there is no batch,
-      // and the caller reads or rejects that byte.
+      // An optional batch of records may follow, and it takes more than one byte. If at most one byte
+      // remains, there is no batch, and the caller reads or rejects that byte.
       if (reader.remaining() <= 1) return { type: "policy", incarnation, request, kind, key, record, body };
       const records = readList(reader, readRecord);
       if (records.length === 0)

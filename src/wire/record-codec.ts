@@ -5,7 +5,9 @@ import type { FrameReader } from "./frame-reader.ts";
 import type { FrameWriter } from "./frame-writer.ts";
 import { WireError } from "./wire-error.ts";
 
-/** Flags for the record's optional fields. They are part of the wire and log formats, so never renumber them. */
+/**
+ * Flags for the record's optional fields. They are part of the wire and log formats, so never renumber them.
+ */
 const HAS_VALUE = 1;
 const HAS_CHANGES = 2;
 const HAS_REFERENCE = 4;

@@ -1,6 +1,7 @@
 /**
- * A stamp precedes each frame when TTLs are relative, and lets the receiver convert expiry times to its own clock. It is separate
- * from the frame, since one frame is sent to several peers and resent later. Its layout is:
+ * A stamp precedes each frame when TTLs are relative, and lets the receiver convert expiry times to its own
+ * clock. It is separate from the frame, since one frame is sent to several peers and resent later. Its layout
+ * is:
  *
  *     mark, sender's time, receiver's incarnation, receiver's clock, checksum
  */
@@ -11,8 +12,8 @@ import { WireError } from "./wire-error.ts";
 export interface PeerClock {
   readonly incarnation: number;
   /**
-   * A bound on the peer's clock offset: its time when it sent a message, minus this node's drift-adjusted time on receipt. See
-   * `src/storage/ttl/peer-clocks.ts`.
+   * A bound on the peer's clock offset: its time when it sent a message, minus this node's drift-adjusted
+   * time on receipt. See `src/storage/ttl/peer-clocks.ts`.
    */
   readonly aheadMs: number;
 }
@@ -24,7 +25,10 @@ export interface Stamp {
   readonly receiver: PeerClock | null;
 }
 
-/** The first byte of a stamp. It differs from every wire version in several bits, so a node with absolute TTLs rejects the frame. */
+/**
+ * The first byte of a stamp. It differs from every wire version in several bits, so a node with absolute TTLs
+ * rejects the frame.
+ */
 export const STAMP_MARK = 0xd3;
 const CHECKED_BYTES = 25;
 export const STAMP_BYTES = CHECKED_BYTES + 4;

@@ -1,4 +1,6 @@
-/** An application of the gate, as data: the simulator and the benchmark's real process get the same requests. */
+/**
+ * An application of the gate, as data: the simulator and the benchmark's real process get the same requests.
+ */
 import { defineSystem, type ServiceProgram } from "cache-sim/node";
 import { PORT, send, type Visit } from "./visit.ts";
 

@@ -1,4 +1,7 @@
-/** `npm run bench -- campaign --against FOLDER`: the CPU time of campaigns, as a share of what another build needs. */
+/**
+ * `npm run bench -- campaign --against FOLDER`: the CPU time of campaigns, as a share of what another build
+ * needs.
+ */
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -20,7 +23,9 @@ interface Report {
   readonly rows: readonly { readonly tally: { readonly virtualUs: number } }[];
 }
 
-/** Both builds get the scenario file of this one, and an empty folder, so that neither replays regressions. */
+/**
+ * Both builds get the scenario file of this one, and an empty folder, so that neither replays regressions.
+ */
 function campaign(build: string, scenario: string): { readonly cpuS: number; readonly report: Report } {
   const cwd = mkdtempSync(join(tmpdir(), "cache-sim-bench-"));
   const read = (file: string): unknown => JSON.parse(readFileSync(join(cwd, file), "utf8"));

@@ -1,4 +1,7 @@
-/** What applications of `test/apps` cost in the simulator, against a real process on loopback that gets the same requests. */
+/**
+ * What applications of `test/apps` cost in the simulator, against a real process on loopback that gets the
+ * same requests.
+ */
 import { execFile, fork } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, existsSync, mkdtempSync, rmSync } from "node:fs";

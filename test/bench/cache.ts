@@ -80,7 +80,9 @@ async function nearReader(): Promise<{ readonly near: Cache; readonly all: reado
   return { near, all };
 }
 
-/** Sets and gets of one node alone: what an operation costs with all that goes with it. Thousands a second. */
+/**
+ * Sets and gets of one node alone: what an operation costs with all that goes with it. Thousands a second.
+ */
 async function operations(cache: Cache, kind: "get" | "set"): Promise<number> {
   const count = 20_000;
   const spentMs = await cpuMs(async () => {
@@ -92,7 +94,10 @@ async function operations(cache: Cache, kind: "get" | "set"): Promise<number> {
   return count / spentMs;
 }
 
-/** How much longer than its loader a `getOrLoad` takes while no other node can be reached. Milliseconds for each. */
+/**
+ * How much longer than its loader a `getOrLoad` takes while no other node can be reached. Milliseconds for
+ * each.
+ */
 async function loadsInAnOutage(): Promise<number[]> {
   const nodes = ["n1", "n2", "n3"];
   const network = createInMemoryNetwork({ nodes });

@@ -35,7 +35,10 @@ export async function campaigns(print: Print): Promise<void> {
   else campaignsAgainst(print, against, Number(rounds));
 }
 
-/** Whole campaigns: what a second worker gives, how long thousands of seeds take, and how long until anything runs. */
+/**
+ * Whole campaigns: what a second worker gives, how long thousands of seeds take, and how long until anything
+ * runs.
+ */
 async function wholeCampaigns(print: Print): Promise<void> {
   print();
   print("Campaigns");
@@ -49,7 +52,8 @@ async function wholeCampaigns(print: Print): Promise<void> {
       const one = timed(1, FULL, SEEDS);
       const two = timed(2, FULL, SEEDS);
       ratios.push(one.elapsedMs / two.elapsedMs);
-      // A thread is slower until its code is compiled, so what is left is taken at the rate of the second half.
+      // A thread is slower until its code is compiled, so what is left is taken at the rate of the second
+      // half.
       const half = timed(2, FULL, SEEDS / 2);
       const laterMs = (two.elapsedMs - half.elapsedMs) / (SEEDS / 2);
       seconds.push((two.elapsedMs + laterMs * (10_000 - SEEDS)) / 1000);

@@ -3,8 +3,9 @@ import type { Plan } from "../../sim/engine/contract/plan.ts";
 import type { System } from "../../sim/engine/contract/system.ts";
 
 /**
- * A system that does next to nothing, so that what a run costs is what the harness costs: each machine asks one of a
- * few neighbours something now and then and is answered at once, and now and then it writes a line to its disk.
+ * A system that does next to nothing, so that what a run costs is what the harness costs: each machine asks
+ * one of a few neighbours something now and then and is answered at once, and now and then it writes a line
+ * to its disk.
  */
 
 const NEIGHBOURS = 8;

@@ -158,7 +158,10 @@ function* texts(count: number, clientCount: number): Generator<string> {
   }
 }
 
-/** Entries that are put in at once and taken out in the opposite order; then two more, taken out in the wrong one. */
+/**
+ * Entries that are put in at once and taken out in the opposite order; then two more, taken out in the wrong
+ * one.
+ */
 function* queue(count: number): Generator<string> {
   const event = (process: number, type: string, f: string, value: number | null): string =>
     `{:process ${process}, :type :${type}, :f :${f}, :value ${value ?? "nil"}}\n`;

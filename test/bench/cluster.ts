@@ -2,8 +2,8 @@ import { type Cache, createCache, createInMemoryNetwork, joinCluster } from "../
 import { cpuMs, repeat, row } from "./measure.ts";
 
 /**
- * What the network costs: the same operations of a cluster of three in one process, over connections on loopback and over a
- * network in memory. The processor time is that of all three nodes together.
+ * What the network costs: the same operations of a cluster of three in one process, over connections on
+ * loopback and over a network in memory. The processor time is that of all three nodes together.
  */
 
 type Print = (line?: string) => void;

@@ -1,6 +1,6 @@
 /**
- * What a command on one field of a large hash or set costs three servers with journals: `npm run bench -- collections [POLICY]...`.
- * Needs Linux.
+ * What a command on one field of a large hash or set costs three servers with journals:
+ * `npm run bench -- collections [POLICY]...`. Needs Linux.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,4 +1,7 @@
-/** Loaded before a command. It writes the CPU time of the process and of its servers, in milliseconds, to the file `CPU_MS_FILE`. */
+/**
+ * Loaded before a command. It writes the CPU time of the process and of its servers, in milliseconds, to the
+ * file `CPU_MS_FILE`.
+ */
 import { writeFileSync } from "node:fs";
 import { isMainThread } from "node:worker_threads";
 import { treeCpuMs } from "./process-cpu.ts";

@@ -1,6 +1,7 @@
 /**
- * `npm run bench -- database-size [sql] [standalone] [replica-set]`: the CPU time of a trial with 1 MB and with 100 MB, servers
- * included. A trial inserts, updates and deletes in the large table, reads the effects after each request, and undoes them.
+ * `npm run bench -- database-size [sql] [standalone] [replica-set]`: the CPU time of a trial with 1 MB and
+ * with 100 MB, servers included. A trial inserts, updates and deletes in the large table, reads the effects
+ * after each request, and undoes them.
  */
 import { existsSync } from "node:fs";
 import type { Data } from "../../sim/engine/contract/history.ts";

@@ -1,7 +1,7 @@
 /**
- * Tries the CI gate on a base that has one bug of `protocols/`. Harmless edits must pass, and a second bug must fail. As in the
- * GitHub job, the base's campaign is the baseline. The paired experiment then has SECONDS, and 0 leaves it out. `--reuse` keeps the
- * campaigns that are in `reports/gate/`. It needs Linux.
+ * Tries the CI gate on a base that has one bug of `protocols/`. Harmless edits must pass, and a second bug
+ * must fail. As in the GitHub job, the base's campaign is the baseline. The paired experiment then has
+ * SECONDS, and 0 leaves it out. `--reuse` keeps the campaigns that are in `reports/gate/`. It needs Linux.
  *
  *     npm run bench -- gate [SECONDS] [--reuse] [BUG | EDIT]...
  */
@@ -12,7 +12,10 @@ import { treeCpuMs } from "./process-cpu.ts";
 import { EDITS, type PlantedBug, plantedBugs } from "./protocol-bugs.ts";
 
 const FOLDER = resolve("reports/gate");
-/** The scenarios with the most weight in the default search. They run with the default seeds, for every bug and edit alike. */
+/**
+ * The scenarios with the most weight in the default search. They run with the default seeds, for every bug
+ * and edit alike.
+ */
 const SCENARIOS = "protocol-terms*";
 
 /** The first bug of a protocol is the known one. When it is the added bug itself, the second is known. */
@@ -32,7 +35,10 @@ function cacheSim(checkout: string, command: string): void {
   if (status !== 0 && status !== 1 && status !== 3) throw new Error(`${command}: ${stderr}`);
 }
 
-/** Writes a project in which the protocol has these bugs and edits, runs its campaign, and returns the name of its folder. */
+/**
+ * Writes a project in which the protocol has these bugs and edits, runs its campaign, and returns the name of
+ * its folder.
+ */
 function checkOut(protocol: string, changes: readonly string[]): string {
   const checkout = changes.toSorted().join("+");
   const folder = join(FOLDER, checkout);

@@ -1,6 +1,7 @@
 /**
- * Installed servers: `npm run bench -- installed SYSTEM [PLANS] [SCENARIO]` runs each plan twice, and measures the reset between
- * runs. A system is a machine file, or the name of one in `test/fixtures/installed`.
+ * Installed servers: `npm run bench -- installed SYSTEM [PLANS] [SCENARIO]` runs each plan twice, and
+ * measures the reset between runs. A system is a machine file, or the name of one in
+ * `test/fixtures/installed`.
  */
 import { existsSync } from "node:fs";
 import { relative } from "node:path";

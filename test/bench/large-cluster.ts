@@ -99,7 +99,10 @@ class Members {
     }
   }
 
-  /** Stops all, and appends copies of one record to their logs, with votes for them. @param counts for each log */
+  /**
+   * Stops all, and appends copies of one record to their logs, with votes for them. @param counts for each
+   * log
+   */
   async preload(prefix: string, counts: readonly number[], change: Partial<CacheRecord> = {}): Promise<void> {
     await this.at(0).client.set("model", VALUE);
     await sleep(1000);
@@ -171,7 +174,10 @@ export async function cluster(bench: Bench, preloaded: number): Promise<void> {
   await expire(bench, members);
 }
 
-/** The server has no command for it, so a program takes the place of the third one, which stays away afterwards. */
+/**
+ * The server has no command for it, so a program takes the place of the third one, which stays away
+ * afterwards.
+ */
 async function snapshot({ keys, folder, say }: Bench, members: Members): Promise<void> {
   await members.leave(2);
   const words = [SNAPSHOT, JSON.stringify(members.settingsOf(2)), join(folder, "snapshot")];

@@ -1,4 +1,7 @@
-/** Starts a member with a server's settings, and exports its values. Prints their number, the CPU time and the longest turn. */
+/**
+ * Starts a member with a server's settings, and exports its values. Prints their number, the CPU time and the
+ * longest turn.
+ */
 import { setTimeout as sleep } from "node:timers/promises";
 import { DEFAULT_TIMING } from "../../src/base/options.ts";
 import type { Settings } from "../../src/command/settings.ts";

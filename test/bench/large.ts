@@ -1,7 +1,9 @@
 /**
- * Servers with many keys of 100 bytes, beside redis-server: `npm run bench -- large [KEYS]... [single|cluster] [preload]`. Needs Linux.
- * With `preload`, the cluster finds most keys in its logs, which saves minutes. `PHYXIUS_POLICY=multi-paxos` measures another policy.
- * Phases are timed by the wall clock. Turns, commands and rates go by the CPU time of a node's main thread, which other work on the machine hardly changes.
+ * Servers with many keys of 100 bytes, beside redis-server:
+ * `npm run bench -- large [KEYS]... [single|cluster] [preload]`. Needs Linux. With `preload`, the cluster
+ * finds most keys in its logs, which saves minutes. `PHYXIUS_POLICY=multi-paxos` measures another policy.
+ * Phases are timed by the wall clock. Turns, commands and rates go by the CPU time of a node's main thread,
+ * which other work on the machine hardly changes.
  */
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";

@@ -1,4 +1,7 @@
-/** Loaded into a server: tells the parent the CPU time of long turns of the event loop, garbage collection included. */
+/**
+ * Loaded into a server: tells the parent the CPU time of long turns of the event loop, garbage collection
+ * included.
+ */
 import { cpuReader } from "./turns.ts";
 
 const EVERY_MS = 5;

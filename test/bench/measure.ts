@@ -21,7 +21,10 @@ export async function repeat(times: number, measure: () => Promise<number>): Pro
 
 export type Work = () => unknown;
 
-/** What a piece of work costs, in milliseconds of CPU time, which a neighbour on the same machine disturbs less. */
+/**
+ * What a piece of work costs, in milliseconds of CPU time, which a neighbour on the same machine disturbs
+ * less.
+ */
 export async function cpuMs(work: Work): Promise<number> {
   const before = process.cpuUsage();
   await work();

@@ -13,8 +13,9 @@ import { scenario } from "./end-to-end.ts";
 import { cpuMs, figures, row } from "./measure.ts";
 
 /**
- * Node programs on simulated machines: two express services, and `ioredis` against the cache's server. Clients order 100 times, and each
- * order is two requests and one command. Rates are per second of processor time, which neighbours on the same machine disturb less.
+ * Node programs on simulated machines: two express services, and `ioredis` against the cache's server.
+ * Clients order 100 times, and each order is two requests and one command. Rates are per second of processor
+ * time, which neighbours on the same machine disturb less.
  */
 
 type Print = (line?: string) => void;

@@ -1,4 +1,7 @@
-/** `npm run bench -- operations [--count N] [--against FOLDER]`: the CPU time of one simulated operation, through the library. */
+/**
+ * `npm run bench -- operations [--count N] [--against FOLDER]`: the CPU time of one simulated operation,
+ * through the library.
+ */
 import { execFileSync } from "node:child_process";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -8,7 +11,10 @@ import { figures, row } from "./measure.ts";
 
 const CLIENTS = 20;
 
-/** Each run has a process of its own. The time includes drawing, validating and checking, but not loading the library. */
+/**
+ * Each run has a process of its own. The time includes drawing, validating and checking, but not loading the
+ * library.
+ */
 const PROGRAM = `
   const [, library, text, monitors] = process.argv;
   const { drawPlan, loadScenario, run } = await import(library);

@@ -26,8 +26,8 @@ const TIMER = `
   });`;
 
 /**
- * Pans through 10,000 events in a browser. What counts is the drawing and not the time between two frames, since a
- * machine without a graphics card shows frames late.
+ * Pans through 10,000 events in a browser. What counts is the drawing and not the time between two frames,
+ * since a machine without a graphics card shows frames late.
  */
 export async function panning(print: (line?: string) => void): Promise<void> {
   const executablePath = [process.env["CHROMIUM"] ?? "", "/usr/bin/chromium"].find((path) =>

@@ -1,7 +1,7 @@
 /**
- * Searches for each bug of the bug bank as `cache-sim hunt --policy POLICY --workers 1` does: with the same scenarios, checks, weights
- * and determinism reruns. `cache-sim bugs` knows the scenario of each.
- * The sample `2/3` has the bugs whose id leaves 2 when divided by 3, and `60..71` has those with these ids.
+ * Searches for each bug of the bug bank as `cache-sim hunt --policy POLICY --workers 1` does: with the same
+ * scenarios, checks, weights and determinism reruns. `cache-sim bugs` knows the scenario of each. The sample
+ * `2/3` has the bugs whose id leaves 2 when divided by 3, and `60..71` has those with these ids.
  *
  *     npm run bench -- planted [SECONDS] [FIRST_SEED] [SAMPLE]
  *     npm run bench -- consensus [SECONDS] [FIRST_SEED] [BUG]...

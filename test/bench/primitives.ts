@@ -8,8 +8,8 @@ import { Journal, type JournalEntry } from "@phyxius/journal";
 import { cpuMs, type Figures, figures, row, type Work } from "./measure.ts";
 
 /**
- * What the primitives cost, each beside the plainest code that does the bare thing. All times are CPU time, which
- * a neighbour on the same machine disturbs less, and the two sides of a ratio take turns.
+ * What the primitives cost, each beside the plainest code that does the bare thing. All times are CPU time,
+ * which a neighbour on the same machine disturbs less, and the two sides of a ratio take turns.
  */
 
 const ROUNDS = 25;

@@ -1,6 +1,7 @@
 /**
- * How many bugs the default search finds in the programs of `programs/`, and whether it accuses the correct ones. Each search is the
- * command that a user would run, in a folder without scenarios. It ends at the first failure, and gets no time to shrink it.
+ * How many bugs the default search finds in the programs of `programs/`, and whether it accuses the correct
+ * ones. Each search is the command that a user would run, in a folder without scenarios. It ends at the first
+ * failure, and gets no time to shrink it.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";

@@ -1,6 +1,7 @@
 /**
- * Searches for each bug of `protocols/` with the command that an author would use, until the first finding or a limit of CPU time.
- * It then shrinks and explains the finding, and keeps the text in `reports/protocols/`. It needs Linux.
+ * Searches for each bug of `protocols/` with the command that an author would use, until the first finding or
+ * a limit of CPU time. It then shrinks and explains the finding, and keeps the text in `reports/protocols/`.
+ * It needs Linux.
  *
  *     npm run bench -- protocols [SECONDS] [curp | vr | raft | lease | curp:BUG | vr:correct]...
  */

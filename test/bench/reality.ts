@@ -1,5 +1,6 @@
 /**
- * Calibrates policies as `cache-sim calibrate --cpu` does, and prints what the simulator then predicts beside real servers.
+ * Calibrates policies as `cache-sim calibrate --cpu` does, and prints what the simulator then predicts beside
+ * real servers.
  *
  *     npm run bench -- reality [POLICY...]
  */

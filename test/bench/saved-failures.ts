@@ -1,6 +1,7 @@
 /**
- * Whether a saved failure outlives an edit. Shrinks the default search's finding for each bug of `protocols/`, and then asks the regression and
- * `verify` about three harmless edits and about the real fix. `--reuse` keeps the regressions that are in `reports/edits/`.
+ * Whether a saved failure outlives an edit. Shrinks the default search's finding for each bug of
+ * `protocols/`, and then asks the regression and `verify` about three harmless edits and about the real fix.
+ * `--reuse` keeps the regressions that are in `reports/edits/`.
  *
  *     npm run bench -- edits [--reuse] [BUG | EDIT | fixed]...
  */

@@ -1,4 +1,7 @@
-/** The CPU time of scripts: ten calls with default options, a seed of a failover beside one of `partition-heal`, and a seed with three programs, and one call of a program. */
+/**
+ * The CPU time of scripts: ten calls with default options, a seed of a failover beside one of
+ * `partition-heal`, and a seed with three programs, and one call of a program.
+ */
 import assert from "node:assert/strict";
 import { resolve } from "node:path";
 import { program, type Sim, simulate, type SystemSim } from "../../sim/cli/entries/index.ts";

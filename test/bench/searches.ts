@@ -1,7 +1,8 @@
 /**
- * `npm run bench -- searches [FOLDER...]`: the CPU time of `run races` and `run partial-failures` on real services, with that of their
- * servers. Each folder has an `app.sim.ts`; by default they are those of `test/bench/services`. Each search is measured as a whole,
- * and then up to its first finding, which is the same command with `--fail-fast`.
+ * `npm run bench -- searches [FOLDER...]`: the CPU time of `run races` and `run partial-failures` on real
+ * services, with that of their servers. Each folder has an `app.sim.ts`; by default they are those of
+ * `test/bench/services`. Each search is measured as a whole, and then up to its first finding, which is the
+ * same command with `--fail-fast`.
  *
  *   --against CHECKOUT  also measures that build, and prints the ratios
  *   --keep FILE         keeps the other build's figures there, and measures only those that it lacks

@@ -1,6 +1,7 @@
 /**
- * The server beside redis-server, with 100,000 keys: a node combines the commands that wait for one key, so a hot key would
- * flatter it. The two take turns, and other work on the machine disturbs both. Needs Debian's redis-server and redis-tools.
+ * The server beside redis-server, with 100,000 keys: a node combines the commands that wait for one key, so a
+ * hot key would flatter it. The two take turns, and other work on the machine disturbs both. Needs Debian's
+ * redis-server and redis-tools.
  */
 import assert from "node:assert/strict";
 import { type ChildProcess, execFile, spawn } from "node:child_process";
@@ -120,7 +121,9 @@ async function compare(
   assert.equal(await sumOfInfo(ours, "stats", ["keyspace_misses"]), 0, "every GET must find its key");
 }
 
-/** Starts a process for each port, fills the store, and ends the processes after the work, also if it fails. */
+/**
+ * Starts a process for each port, fills the store, and ends the processes after the work, also if it fails.
+ */
 async function withServers(
   count: number,
   start: (port: number, index: number) => ChildProcess,
@@ -176,7 +179,10 @@ async function unreplicatedFigures(print: Print): Promise<void> {
   });
 }
 
-/** `--replicated` runs only the comparison with replicated Redis and etcd, and `--against FOLDER` adds another checkout to it. */
+/**
+ * `--replicated` runs only the comparison with replicated Redis and etcd, and `--against FOLDER` adds another
+ * checkout to it.
+ */
 export async function serverFigures(print: Print, args: string[]): Promise<void> {
   const { values } = parseArgs({
     args,

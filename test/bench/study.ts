@@ -44,7 +44,8 @@ export function studies(print: Print): void {
     for (let round = 0; round < 3; round++) {
       const few = seconds(["explore", file, "--seeds", String(SEEDS_FEW)]);
       const more = seconds(["explore", file, "--seeds", String(2 * SEEDS_FEW)]);
-      // A thread is slower until its code is compiled, so what is left is taken at the rate of the second half.
+      // A thread is slower until its code is compiled, so what is left is taken at the rate of the second
+      // half.
       whole.push(more + ((more - few) / SEEDS_FEW) * (SEEDS_ALL - 2 * SEEDS_FEW));
     }
     print(row("  4 policies, 6 networks, 200 seeds, 200 operations (at most 120)", figures(whole), "s"));

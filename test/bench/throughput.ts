@@ -1,7 +1,7 @@
 /**
  * Three servers on this machine beside redis-server, and how long writes stop when a node ends:
- * `npm run bench -- throughput [POLICY]... [journal] [rates]`. With `rates`, it leaves out the other pipeline order and
- * two of the failovers. Needs Linux, redis-server, redis-benchmark and a quiet machine.
+ * `npm run bench -- throughput [POLICY]... [journal] [rates]`. With `rates`, it leaves out the other pipeline
+ * order and two of the failovers. Needs Linux, redis-server, redis-benchmark and a quiet machine.
  *
  * The first node gets the first command, so under `multi-paxos` it is the leader.
  */
@@ -128,7 +128,10 @@ async function compare(print: Print, nodes: readonly LargeNode[], redis: LargeNo
   await failOver(print, nodes, "SIGKILL");
 }
 
-/** As Node.js clients work: all callers share one connection, and each sends its next command when it has its reply. */
+/**
+ * As Node.js clients work: all callers share one connection, and each sends its next command when it has its
+ * reply.
+ */
 async function onOneConnection(print: Print, nodes: readonly LargeNode[], order: string): Promise<void> {
   for (const [index, through] of ["first", "second"].entries()) {
     const { client } = nodes[index] as LargeNode;

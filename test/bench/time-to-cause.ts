@@ -1,6 +1,7 @@
 /**
- * Measures the CPU time of `shrink` and `explain`, with their default options, for each bug of `protocols/`. The failing plans and
- * the figures of the other build are kept in `reports/causes/`, beside the output of each command. Delete that folder to measure them again.
+ * Measures the CPU time of `shrink` and `explain`, with their default options, for each bug of `protocols/`.
+ * The failing plans and the figures of the other build are kept in `reports/causes/`, beside the output of
+ * each command. Delete that folder to measure them again.
  *
  *     npm run bench -- causes [--against FOLDER] [BUG]...
  */

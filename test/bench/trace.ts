@@ -10,8 +10,8 @@ const ROUNDS = 9;
 const TIMES = 35;
 
 /**
- * What it costs to record everything (events, their hash, the states of all machines), against the same run without
- * recording; and how long it takes to open the state of a machine at any event.
+ * What it costs to record everything (events, their hash, the states of all machines), against the same run
+ * without recording; and how long it takes to open the state of a machine at any event.
  */
 export async function tracing(print: (line?: string) => void): Promise<void> {
   print();

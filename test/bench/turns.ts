@@ -19,8 +19,9 @@ interface Turn {
 const LONG_MS = 1;
 
 /**
- * Measures every turn of the event loop until the result is called. Where the system says what this thread was given
- * (Linux), the time in which it waited for a processor does not count, since that depends on the neighbours.
+ * Measures every turn of the event loop until the result is called. Where the system says what this thread
+ * was given (Linux), the time in which it waited for a processor does not count, since that depends on the
+ * neighbours.
  */
 export function watchTurns(): () => Promise<LongestTurns> {
   const readCpuMs = cpuReader();
@@ -63,7 +64,10 @@ export function watchTurns(): () => Promise<LongestTurns> {
   };
 }
 
-/** Milliseconds of processor time that the main thread has had; elsewhere than on Linux the time that has passed. */
+/**
+ * Milliseconds of processor time that the main thread has had; elsewhere than on Linux the time that has
+ * passed.
+ */
 export function cpuReader(): () => number {
   if (process.platform !== "linux") return () => performance.now();
   const file = openSync(`/proc/self/task/${process.pid}/schedstat`, "r");

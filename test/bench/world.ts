@@ -8,8 +8,8 @@ import { cache, planOf, scenario } from "./end-to-end.ts";
 import { cpuMs, type Figures, figures, row } from "./measure.ts";
 
 /**
- * What the simulated world costs: as it grows, with kinds of faults that do nothing, and with all of them at once.
- * All times are CPU time for each event, and those that are compared take turns.
+ * What the simulated world costs: as it grows, with kinds of faults that do nothing, and with all of them at
+ * once. All times are CPU time for each event, and those that are compared take turns.
  */
 
 type Show = (name: string, measured: Figures, digits: number, unit?: string, bound?: string) => void;
@@ -19,7 +19,10 @@ const WARM_UP_ROUNDS = 2;
 
 type Subject = () => Promise<number>;
 
-/** What all subjects cost, round by round: each once in every round, and there and back, so that none is always last. */
+/**
+ * What all subjects cost, round by round: each once in every round, and there and back, so that none is
+ * always last.
+ */
 async function interleaved(subjects: readonly Subject[], roundCount = ROUNDS): Promise<number[][]> {
   const rounds: number[][] = [];
   const order = [...subjects.keys()];

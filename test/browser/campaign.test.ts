@@ -12,7 +12,9 @@ import { colourOf, decodePng } from "./pixels.ts";
 const GOOD = "#22805a";
 const BAD = "#bf2138";
 
-/** A campaign with failures, a clean row and bounds, as a build server keeps it: one folder with all pages. */
+/**
+ * A campaign with failures, a clean row and bounds, as a build server keeps it: one folder with all pages.
+ */
 const folder = mkdtempSync(join(tmpdir(), "campaign-page-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 const reports = join(folder, "reports");

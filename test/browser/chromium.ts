@@ -6,7 +6,10 @@ import axe from "axe-core";
 import { type Browser, chromium, type Page } from "playwright-core";
 import { afterAll, beforeAll, describe, onTestFinished } from "vitest";
 
-/** What the environment says, or where Debian puts it. The shell has the same engine, and builds no toolbars for a window. */
+/**
+ * What the environment says, or where Debian puts it. The shell has the same engine, and builds no toolbars
+ * for a window.
+ */
 const executablePath = [
   process.env["CHROMIUM"] ?? "",
   "/usr/bin/chromium-headless-shell",
@@ -104,7 +107,9 @@ export async function hiddenSideways(page: Page): Promise<string[]> {
     .map((each) => each.tagName + "#" + each.id + "." + each.className)`)) as string[];
 }
 
-/** What keeps a reader out who sees, hears or moves otherwise: serious findings of axe, with where they are. */
+/**
+ * What keeps a reader out who sees, hears or moves otherwise: serious findings of axe, with where they are.
+ */
 export async function barriers(page: Page): Promise<string[]> {
   await page.evaluate(axe.source);
   const { violations } = (await page.evaluate("axe.run()")) as {

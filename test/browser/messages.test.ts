@@ -45,7 +45,9 @@ beforeAll(async () => {
 
 /** The diagram from one moment to another, looked at along its messages. */
 interface Look {
-  /** How much of a colour there is around a place on the way of a message, 0 for its start and 1 for its end. */
+  /**
+   * How much of a colour there is around a place on the way of a message, 0 for its start and 1 for its end.
+   */
   along(arrow: Arrow, share: number, colour: typeof MESSAGE): number;
 }
 

@@ -34,7 +34,10 @@ const plans: readonly (readonly [string, () => Plan])[] = [
   }),
 ];
 
-/** What the page shows of one key: the verdict, the operations in the order found, and those that cannot follow. */
+/**
+ * What the page shows of one key: the verdict, the operations in the order found, and those that cannot
+ * follow.
+ */
 async function shownOrder(page: Page, key: string) {
   await page.selectOption("#order-key", key);
   const rows = await page.locator("#order g.operation").evaluateAll((groups) =>
@@ -53,7 +56,10 @@ async function shownOrder(page: Page, key: string) {
   };
 }
 
-/** Plays operations in an order. Null when some answer is not right then, or one began after a later one had ended. */
+/**
+ * Plays operations in an order. Null when some answer is not right then, or one began after a later one had
+ * ended.
+ */
 function playInOrder(order: readonly Operation[]): { readonly value: string | null } | null {
   let value: string | null = null;
   let expiresUs = Number.POSITIVE_INFINITY;

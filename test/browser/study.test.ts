@@ -7,7 +7,9 @@ import { cli } from "../support/cli.ts";
 import { barriers, describeInBrowser, hiddenSideways, useBrowser } from "./chromium.ts";
 import { sampled } from "../support/depth.ts";
 
-/** Two policies on two networks, one of which breaks what it promises nothing of, with partitions to be seen. */
+/**
+ * Two policies on two networks, one of which breaks what it promises nothing of, with partitions to be seen.
+ */
 const STUDY = `
 name: small
 story: Is <b>one</b> copy enough?

@@ -1,4 +1,5 @@
-// Costs that do not depend on the machine. A change that exceeds a budget raises it, with the reason in its commit.
+// Costs that do not depend on the machine. A change that exceeds a budget raises it, with the reason in its
+// commit.
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -12,7 +13,10 @@ const PLANS = {
   "everything-quorum basic": { events: 2400, allocatedKb: 26_300 },
   "first-start-paxos basic": { events: 5250, allocatedKb: 86_000 },
 };
-/** One plan, in this order in one process. The first run also loads the code, and waits for the system to start. */
+/**
+ * One plan, in this order in one process. The first run also loads the code, and waits for the system to
+ * start.
+ */
 const SERVICE_PLAN = "determinism/service-plans/aimed-faults-shop";
 const SERVICE_RUNS = {
   "run first": { compiledModules: 160, boots: 7 },
@@ -59,7 +63,10 @@ interface Script {
   readonly functions: readonly { functionName: string; ranges: readonly { count: number }[] }[];
 }
 
-/** For each thread of a command, the scripts that it has loaded. V8's coverage names them, and counts the calls of their functions. */
+/**
+ * For each thread of a command, the scripts that it has loaded. V8's coverage names them, and counts the
+ * calls of their functions.
+ */
 async function scriptsOf(args: readonly string[], exitCode: number): Promise<Script[][]> {
   const coverage = emptyFolder();
   const env = { NODE_V8_COVERAGE: coverage, CACHE_SIM_CACHE: "off" };

@@ -1,5 +1,5 @@
-// Prints what golden plans cost, as JSON. `budgets.slow.test.ts` starts it without the optimizing compiler, whose work depends on
-// timing, and with a young generation that holds a whole run.
+// Prints what golden plans cost, as JSON. `budgets.slow.test.ts` starts it without the optimizing compiler,
+// whose work depends on timing, and with a young generation that holds a whole run.
 import { readFileSync } from "node:fs";
 import { getHeapStatistics } from "node:v8";
 import { run } from "../../dist/bundle/sim.js";

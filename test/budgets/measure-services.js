@@ -1,5 +1,6 @@
-// Prints what plans of services cost, one after the other, as JSON. `budgets.slow.test.ts` starts it as it does `measure-plans.js`.
-// V8's coverage counts the calls of functions, so the simulator needs no counters of its own.
+// Prints what plans of services cost, one after the other, as JSON. `budgets.slow.test.ts` starts it as it
+// does `measure-plans.js`. V8's coverage counts the calls of functions, so the simulator needs no counters of
+// its own.
 import { readFileSync } from "node:fs";
 import { Session } from "node:inspector/promises";
 import { getHeapStatistics } from "node:v8";

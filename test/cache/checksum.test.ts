@@ -83,8 +83,8 @@ describe("the checksum", () => {
     const frame = codec.encode(sample);
     const body = frame.length - 4;
     const bits = frame.length * 8;
-    // What one flipped bit does to the checksum and to what is expected there, taken together. The checksum being
-    // linear, several flips do what each of them does, combined: they are missed when that is nothing.
+    // What one flipped bit does to the checksum and to what is expected there, taken together. The checksum
+    // being linear, several flips do what each of them does, combined: they are missed when that is nothing.
     const good = checksumOf(frame, 0, body);
     const effects = Array.from({ length: bits }, (_, bit) => {
       if (bit >= body * 8) return (1 << (bit - body * 8)) >>> 0;

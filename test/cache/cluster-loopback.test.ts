@@ -7,7 +7,9 @@ import { NAMED_IDENTITY, TEST_IDENTITY } from "../support/certificates.ts";
 
 const QUIET = { onProblem() {} };
 
-/** The tests mostly wait for timers, so they run at the same time and each cleans up through its own context. */
+/**
+ * The tests mostly wait for timers, so they run at the same time and each cleans up through its own context.
+ */
 function stopped(context: TestContext, cache: ClusterCache): ClusterCache {
   context.onTestFinished(() => cache.stop());
   return cache;

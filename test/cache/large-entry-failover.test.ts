@@ -10,7 +10,10 @@ const codec = createCodec({ frameBytesMax: 10_000_000 });
 let cluster: Cluster;
 afterEach(() => cluster.stop());
 
-/** Both followers get the entry, but only `appliers` get its records. Returns what they send to each other after the crash. */
+/**
+ * Both followers get the entry, but only `appliers` get its records. Returns what they send to each other
+ * after the crash.
+ */
 async function crashLeader(
   appliers: readonly string[],
   silent = new Set<string>(),

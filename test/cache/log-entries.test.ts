@@ -1,4 +1,7 @@
-/** Which entry a new leader of `multi-paxos` repeats, how long a store keeps one, and how a transaction travels. */
+/**
+ * Which entry a new leader of `multi-paxos` repeats, how long a store keeps one, and how a transaction
+ * travels.
+ */
 import { afterEach, expect, test } from "vitest";
 import { FLUSH_EPOCHS } from "../../src/base/configuration.ts";
 import { LOG_KEY } from "../../src/base/key-names.ts";

@@ -3,7 +3,10 @@ import { NO_HOOKS } from "../../src/base/hooks.ts";
 import { createCluster } from "./cluster.ts";
 
 const KEYS = Array.from({ length: 600 }, (_, number) => `key ${number}`);
-/** The first replicas are done before it is the turn of the second, half a grace later. Repair could hand back what was just dropped. */
+/**
+ * The first replicas are done before it is the turn of the second, half a grace later. Repair could hand back
+ * what was just dropped.
+ */
 const TIMING = { graceMs: 8000, expiryMs: 1000, repairMs: 60_000 };
 
 test("replicas drop all expired records within three cleanup intervals after the grace period", async () => {

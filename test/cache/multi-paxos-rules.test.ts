@@ -1,4 +1,7 @@
-/** One script for each safety rule of multi-paxos. Each must pass, and must fail with a bug that breaks the rule. */
+/**
+ * One script for each safety rule of multi-paxos. Each must pass, and must fail with a bug that breaks the
+ * rule.
+ */
 import assert from "node:assert/strict";
 import { expect, test } from "vitest";
 import { entryUnfinished } from "../../scenarios/bugs/entry-unfinished.ts";
@@ -35,7 +38,10 @@ interface Protocol {
 
 type Script = (sim: Sim, protocol: Protocol) => Promise<void>;
 
-/** Only the Redis server offers transactions, so here a set of this key becomes one that also writes a second key. */
+/**
+ * Only the Redis server offers transactions, so here a set of this key becomes one that also writes a second
+ * key.
+ */
 const PAIR = "pair";
 
 function setPair(node: PolicyNode, operation: Operation, value: string, expireAtMs: number): Promise<void> {

@@ -1,4 +1,6 @@
-/** A policy's assertions stop a node that breaks the protocol, and nothing that a peer sends can trigger them. */
+/**
+ * A policy's assertions stop a node that breaks the protocol, and nothing that a peer sends can trigger them.
+ */
 import { afterEach, expect, test } from "vitest";
 import { withAsking, withKit, withPaxosParts } from "../../scenarios/bugs/plant.ts";
 import {

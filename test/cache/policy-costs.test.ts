@@ -29,7 +29,10 @@ const OPERATIONS: Readonly<Record<string, (cache: Cache) => Promise<unknown>>> =
 };
 const versions = new Map<Cache, string | null>();
 
-/** Round trips until each operation ends, and messages until all is quiet; through a node that owns nothing of the key. */
+/**
+ * Round trips until each operation ends, and messages until all is quiet; through a node that owns nothing of
+ * the key.
+ */
 async function costsOf(policy: Policy): Promise<string[]> {
   const clock = createControlledClock(1_000_000);
   const network = createInMemoryNetwork({ nodes: NODES, latencyMs: LATENCY_MS, clock });

@@ -1,4 +1,7 @@
-/** Whenever a deadline, a lost majority or `stop` cuts a call off, its caller gets an error of the cache and never an internal one. */
+/**
+ * Whenever a deadline, a lost majority or `stop` cuts a call off, its caller gets an error of the cache and
+ * never an internal one.
+ */
 import { afterEach, expect, test } from "vitest";
 import { type Cache, CacheError } from "../../src/index.ts";
 import { type Cluster, createCluster, type ManualOptions } from "./cluster.ts";

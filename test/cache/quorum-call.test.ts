@@ -3,7 +3,8 @@ import { QuorumCall } from "../../src/replication/quorum/quorum-call.ts";
 
 const vote = (from: string) => ({ type: "vote-reply", incarnation: 1, isGranted: true, from });
 
-// A proposer reads the votes of its quorum. Without its own vote, it could overlook a configuration that it has already accepted.
+// A proposer reads the votes of its quorum. Without its own vote, it could overlook a configuration that it
+// has already accepted.
 test("a quorum call counts its own node's vote if that vote becomes durable while the request is being resent", async () => {
   let isDurable = false;
   const host = {

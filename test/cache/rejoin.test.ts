@@ -172,7 +172,8 @@ describe("a response involving an earlier incarnation of a node", () => {
     await network.deliver({ type: "pull-reply" });
     expect(caches.get("r")?.getStateSnapshot().catchUp.isDone).toBe(true);
 
-    // Now the store reaches b, whose confirmation reports r's second incarnation: r's own, from its first, is void.
+    // Now the store reaches b, whose confirmation reports r's second incarnation: r's own, from its first, is
+    // void.
     await network.deliver({ to: "b", type: "store" });
     await network.deliver({ from: "b", type: "store-reply" });
     expect(outcome).toBe("open");

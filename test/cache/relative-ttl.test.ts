@@ -17,7 +17,9 @@ const CLOCKS = {
   monoLeadsMs: { n1: 0, n2: 40 * DAY_MS, n3: 7 },
 };
 const LATENCY_MS = 10;
-/** A record that goes from node to node ends early by the time that it, or an earlier message, was under way. */
+/**
+ * A record that goes from node to node ends early by the time that it, or an earlier message, was under way.
+ */
 const EARLY_MS = 3 * (LATENCY_MS + 1);
 /** Two round trips. */
 const READING_MS = 4 * LATENCY_MS;

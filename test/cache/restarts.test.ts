@@ -9,7 +9,10 @@ import {
 } from "../../src/index.ts";
 import { createCodec } from "../../src/wire/codec.ts";
 
-/** Nodes that are started again and again by the same program, which tells them nothing of earlier incarnations. */
+/**
+ * Nodes that are started again and again by the same program, which tells them nothing of earlier
+ * incarnations.
+ */
 
 let clock: ControlledClock;
 let network: InMemoryNetwork;

@@ -17,7 +17,10 @@ interface PairOptions {
   readonly isDelayed?: (message: Message) => boolean;
 }
 
-/** Creates two nodes that both replicate every key, and records their messages. `setAlone` writes to the first node only. */
+/**
+ * Creates two nodes that both replicate every key, and records their messages. `setAlone` writes to the first
+ * node only.
+ */
 function createPair({ hooks = NO_HOOKS, isDelayed = () => false }: PairOptions = {}) {
   const clock = createControlledClock({ initialTime: 1_000_000 });
   const network = createInMemoryNetwork({ nodes: ["n1", "n2"] });
@@ -80,8 +83,8 @@ test("Merkle tree repair finds one differing key among 2000 with only a few mess
   await pass(1);
   const fetches = sent.flatMap((message) => (message.type === "fetch" ? [message.keys] : []));
   expect(fetches).toEqual([["key-8"]]);
-  // 2000 records, 125 in a range below the root, 8 in one below that. Whoever asks first meets the difference, and the
-  // other one too if the first held the newer record and fetched nothing.
+  // 2000 records, 125 in a range below the root, 8 in one below that. Whoever asks first meets the
+  // difference, and the other one too if the first held the newer record and fetched nothing.
   const trees = sent.filter(({ type }) => type === "tree");
   expect(trees.length).toBeGreaterThanOrEqual(4);
   expect(trees.length).toBeLessThanOrEqual(2 * 3);

@@ -33,7 +33,9 @@ const RELEASES = { first: [two], second: [two, three], third: [three, four] } as
 let cluster: Cluster;
 afterEach(() => cluster.stop());
 
-/** Each node with a release, which a restart may change, and the versions of what it sends to each other one. */
+/**
+ * Each node with a release, which a restart may change, and the versions of what it sends to each other one.
+ */
 function start(releases: Record<string, keyof typeof RELEASES>) {
   const sent = new Map<string, number[]>();
   cluster = createCluster(Object.keys(releases).length, {

@@ -75,7 +75,8 @@ describe("cache-sim check", () => {
     "exits with 3 instead of running out of heap when a search needs too much memory",
     async () => {
       const cwd = emptyFolder();
-      // Fourteen at once, which are taken out in the opposite order; then two that are taken out in the wrong one.
+      // Fourteen at once, which are taken out in the opposite order; then two that are taken out in the wrong
+      // one.
       const entries = Array.from({ length: 14 }, (_, index) => index);
       const text = log(
         ...entries.map((entry) => `${entry} :invoke :enqueue ${entry}`),

@@ -97,7 +97,9 @@ describe("the GitHub job of a recorded system", () => {
   });
 });
 
-/** The keywords that are used of those that https://docs.gitlab.com/ci/yaml/ lists; any other is a mistake. */
+/**
+ * The keywords that are used of those that https://docs.gitlab.com/ci/yaml/ lists; any other is a mistake.
+ */
 const job = z.strictObject({
   extends: z.string().optional(),
   image: z.string().optional(),

@@ -35,7 +35,10 @@ export const policy = { ...naive, name: "mine", promises: ${JSON.stringify(promi
 `;
 }
 
-/** A project with one scenario under one policy, `npx` that finds the tool, and `gh` that writes down what it is asked. */
+/**
+ * A project with one scenario under one policy, `npx` that finds the tool, and `gh` that writes down what it
+ * is asked.
+ */
 async function project(server: string, policy: "sound" | "broken"): Promise<string> {
   const cwd = emptyFolder();
   mkdirSync(join(cwd, "scenarios"));
@@ -226,8 +229,8 @@ test.each([
 );
 
 /**
- * A cluster whose pods are processes, each with a folder for its volume. It keeps no logs. The pod `LOST` never starts, and
- * the first transfer from each pod breaks.
+ * A cluster whose pods are processes, each with a folder for its volume. It keeps no logs. The pod `LOST`
+ * never starts, and the first transfer from each pod breaks.
  */
 const KUBECTL = String.raw`import { spawn, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";

@@ -8,7 +8,10 @@ const SEED = 1;
 const suspect = await drawFromFile("calm", { policy: "naive", seed: SEED }, process as never);
 const lost: Violation = { invariant: "linearizable", key: null, summary: "Lost.", operations: [], notes: [] };
 
-/** Whether a side fails a variation, by its number, or null if the run does not end. The selected seed has the number 0. */
+/**
+ * Whether a side fails a variation, by its number, or null if the run does not end. The selected seed has the
+ * number 0.
+ */
 type Fails = (number: number, plan: Plan) => boolean | null;
 
 /** Examines the suspect with made-up results. By default there is no time for shrinking. */

@@ -3,7 +3,10 @@ import { run } from "@stricli/core";
 import { app } from "../../sim/cli/app.ts";
 import type { CliProcess } from "../../sim/cli/context.ts";
 
-/** Runs the command line in this process, which takes a tenth of the time. @param changed fields of the process, such as `platform` */
+/**
+ * Runs the command line in this process, which takes a tenth of the time. @param changed fields of the
+ * process, such as `platform`
+ */
 export async function cliInProcess(args: readonly string[], changed: object = {}) {
   const [stdout, stderr] = [new PassThrough(), new PassThrough()];
   const own = {

@@ -41,7 +41,8 @@ test.each([
     writeFileSync(join(root, file), text);
     return (latest = hash()) !== before;
   }
-  // Each hash starts git. Manifests differ only in whether modules count, and one file shows that content does.
+  // Each hash starts git. Manifests differ only in whether modules count, and one file shows that content
+  // does.
   const all = isFull || counted === ALWAYS ? [...ALWAYS, ...MODULES, ...NEVER] : MODULES;
   for (const [text, files] of Object.entries({ new: all, old: sampled(all, all.length) })) {
     expect(files.filter((file) => changesHash(file, text))).toEqual(

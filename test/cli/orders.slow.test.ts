@@ -80,7 +80,9 @@ test.runIf(isFull)("two shards of the interleaving search together run every cas
   expect(parts.toSorted()).toEqual((await rowsIn()).toSorted());
 });
 
-/** A system in which a read asks the machine itself and a peer, and is wrong if its own answer comes first. */
+/**
+ * A system in which a read asks the machine itself and a peer, and is wrong if its own answer comes first.
+ */
 function racingSystem(before: string): string {
   const file = join(emptyFolder(), "racing.js");
   writeFileSync(

@@ -11,7 +11,10 @@ import { isFull } from "../support/depth.ts";
 import { recordCommand, type Send } from "../support/record-command.ts";
 import { projectOf } from "../support/user-project.ts";
 
-/** Keeps its data in a file. A token is valid only from the day of its account on, and an order is paid at a provider. */
+/**
+ * Keeps its data in a file. A token is valid only from the day of its account on, and an order is paid at a
+ * provider.
+ */
 const SERVER = `import { execSync } from "node:child_process";
 import { appendFileSync, readFileSync, unlink, writeFileSync } from "node:fs";
 import express from "express";

@@ -1,4 +1,6 @@
-/** The saved plan of a race has requests that the machine file does not declare, and must replay all the same. */
+/**
+ * The saved plan of a race has requests that the machine file does not declare, and must replay all the same.
+ */
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";

@@ -4,7 +4,10 @@ import { expect, test } from "vitest";
 import { cli } from "../support/cli.ts";
 import { writeProject } from "../support/project.ts";
 
-/** One machine holds every key. It always ignores deletes, which is the known bug, and it ignores sets while `dropsSet` is true. */
+/**
+ * One machine holds every key. It always ignores deletes, which is the known bug, and it ignores sets while
+ * `dropsSet` is true.
+ */
 const policy = (dropsSet: string): string => `export const policy = {
   name: "owner",
   summary: "all keys on n1",

@@ -11,7 +11,9 @@ import { isFull } from "../support/depth.ts";
 const scenario = loadedScenario("../test/clients/programs/ledger/brief");
 const CLIENTS = ["a", "b", "c", "d", "e"];
 
-/** More operations at once than a pool has connections: on a cold pool, and on a warm one. Each names itself. */
+/**
+ * More operations at once than a pool has connections: on a cold pool, and on a warm one. Each names itself.
+ */
 function crowded(plan: Plan): Plan {
   const operations = [1, 2].flatMap((round) =>
     CLIENTS.map((client, at) => {

@@ -8,7 +8,10 @@ import { type Files, writeProject } from "../support/project.ts";
 
 const JEST = join(root, "test/clients/node_modules/jest/bin/jest.js");
 
-/** A project with the packed tarball. The dependencies that it does not bundle, and an example's Express, are linked from this checkout. */
+/**
+ * A project with the packed tarball. The dependencies that it does not bundle, and an example's Express, are
+ * linked from this checkout.
+ */
 function projectWith(files: Files): string {
   const cwd = writeProject(files);
   const installed = join(cwd, "node_modules/cache-sim");

@@ -1,4 +1,7 @@
-/** Large tables, and unusual kinds of tables. The effects must equal the difference between two dumps by a real driver. */
+/**
+ * Large tables, and unusual kinds of tables. The effects must equal the difference between two dumps by a
+ * real driver.
+ */
 import { expect, test } from "vitest";
 import type { Data } from "../../sim/engine/contract/history.ts";
 import { type Effect, netOf } from "../../sim/services/stores/effect.ts";

@@ -8,7 +8,9 @@ import { sampled } from "../support/depth.ts";
 const FOLDER = "./test/clients/programs/ledger";
 const scenario = loadedScenario("../test/clients/programs/ledger/brief");
 
-/** A service that is right must come through whatever happens, with each package that reaches such a database. */
+/**
+ * A service that is right must come through whatever happens, with each package that reaches such a database.
+ */
 test.each(sampled(["http", "messages", "mongodb", "mysql", "postgres", "redis"], 3))(
   "a correct service on %s has no violations under faults, and each run is repeatable",
   async (kind) => {

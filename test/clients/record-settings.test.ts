@@ -1,4 +1,7 @@
-/** Compares each kind of real server, with unusual settings, to its copy in the simulator. These tests run only with `FULL=1`. */
+/**
+ * Compares each kind of real server, with unusual settings, to its copy in the simulator. These tests run
+ * only with `FULL=1`.
+ */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, describe, expect, onTestFinished, test, vi } from "vitest";

@@ -69,7 +69,9 @@ test.runIf(isFull)(
   },
 );
 
-/** As a browser does: socket.io begins with polling, and the WebSocket is compressed. @returns what is private */
+/**
+ * As a browser does: socket.io begins with polling, and the WebSocket is compressed. @returns what is private
+ */
 async function visit(send: Send, origin: string): Promise<string[]> {
   const account = { email: "marta@clinic.example", password: "tulip-Harbor-71" };
   await send("POST /signup", account);

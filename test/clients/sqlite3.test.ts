@@ -1,4 +1,7 @@
-/** The package sqlite3 has no binary in the registry. `SQLITE3_PROJECT` names a project that has installed it: see `.ci/full sqlite3`. */
+/**
+ * The package sqlite3 has no binary in the registry. `SQLITE3_PROJECT` names a project that has installed it:
+ * see `.ci/full sqlite3`.
+ */
 import { execFileSync } from "node:child_process";
 import { readFileSync, symlinkSync } from "node:fs";
 import { join, resolve } from "node:path";

@@ -1,4 +1,7 @@
-/** Every documented way to state a check, once with a true check and once with a false one. Jest is in `test/clients/jest.test.ts`. */
+/**
+ * Every documented way to state a check, once with a true check and once with a false one. Jest is in
+ * `test/clients/jest.test.ts`.
+ */
 import { join } from "node:path";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";

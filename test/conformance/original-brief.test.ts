@@ -2,9 +2,11 @@
  * The test and the usage example that came with the original cache, in their own words.
  *
  * What had to differ, and why:
- * - the constructor: a cache needs to know how to reach the other nodes, so it takes a transport (here a cluster of
- *   three within the process) and options by name, where the original left three methods to be written;
- * - `getStats`, `getAuditLog` and `filter` need no `await`: they read what is there. To await them does no harm;
+ * - the constructor: a cache needs to know how to reach the other nodes, so it takes a transport (here a
+ *   cluster of three within the process) and options by name, where the original left three methods to be
+ *   written;
+ * - `getStats`, `getAuditLog` and `filter` need no `await`: they read what is there. To await them does no
+ *   harm;
  * - `since` counts wall time by the cache's own clock, not by `Date.now()`, so that it can be tested;
  * - the cache is stopped at the end, since it has timers.
  */

@@ -14,7 +14,8 @@ test.each([...sampledPairs(33), REPEATED_HITS])(
     const registry = { systems: [cacheSystem], invariants };
     const drawn = planOf(registry, { scenario: loadedScenario(scenario), policy }, 1);
     const choices = await recordedChoices(drawn, cacheSystem);
-    // Most are about messages. A machine that is alone sends none, and a policy without promises refuses much of what sends some.
+    // Most are about messages. A machine that is alone sends none, and a policy without promises refuses much
+    // of what sends some.
     const fewest = policy === "naive" ? 10 : 100;
     if (drawn.cluster.machines.length > 1) expect(choices.size).toBeGreaterThan(fewest);
     for (const { quantile } of choices.values()) {

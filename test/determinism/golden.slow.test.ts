@@ -21,7 +21,8 @@ function replayFile(file: string) {
 }
 
 // A hash that changed means that some run behaves differently. If that was the purpose of a change, write the
-// hashes anew with `npm run golden` and give the reason in the commit. CI compares them on every supported Node.
+// hashes anew with `npm run golden` and give the reason in the commit. CI compares them on every supported
+// Node.
 describe("the saved reference plans for determinism", () => {
   test("each have a recorded trace hash", () => {
     expect(Object.keys(golden)).toEqual(files);

@@ -1,5 +1,5 @@
-// Replays plans with the bundle, and prints their trace hashes as JSON, by the names of the files. Plain JavaScript, so
-// that any Node version can run it as it is.
+// Replays plans with the bundle, and prints their trace hashes as JSON, by the names of the files. Plain
+// JavaScript, so that any Node version can run it as it is.
 import { readFileSync } from "node:fs";
 import { basename } from "node:path";
 import { replay } from "../../dist/bundle/sim.js";

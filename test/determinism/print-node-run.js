@@ -1,4 +1,5 @@
-// Runs two Node programs on simulated machines with the built harness, twice for each of some seeds, and prints what they did.
+// Runs two Node programs on simulated machines with the built harness, twice for each of some seeds, and
+// prints what they did.
 import { fileURLToPath } from "node:url";
 import { createMachines } from "../../dist/sim/services/nodejs/machines.js";
 import { loadProgram } from "../../dist/sim/services/nodejs/program/program.js";

@@ -20,8 +20,8 @@ import { isFull } from "../support/depth.ts";
 import { comparable, type Step, stepsOf } from "../support/doc-page.ts";
 
 /**
- * Whoever goes through a page and pastes what it shows, gets what it shows. Each page is gone through from its beginning to
- * its end, in a project that has the package installed and nothing else.
+ * Whoever goes through a page and pastes what it shows, gets what it shows. Each page is gone through from
+ * its beginning to its end, in a project that has the package installed and nothing else.
  */
 
 /** `npm run docs` writes these from the help and the types. */
@@ -57,7 +57,9 @@ const COSTLY = new Set([
   ].map((name) => `docs/simulator/${name}.md`),
 ]);
 
-/** The reader's release in production; any will do. Other commands run as they stand, so keep examples cheap. */
+/**
+ * The reader's release in production; any will do. Other commands run as they stand, so keep examples cheap.
+ */
 const OLD_RELEASE = [
   "--release old=../old-release",
   "--release old=node_modules/cache-sim --seeds 1..2",
@@ -133,8 +135,9 @@ const isTriedElsewhere = (command: string): boolean =>
   command.includes("examples/shop/bad-night.yaml");
 
 /**
- * No run on real processes is like another, and `test/experiments/real/real-processes.full.test.ts` has some. `test/experiments/real` has tables of
- * latencies, and `test/cache/simulated/calibrate-cpu.full.test.ts` measures CPU costs.
+ * No run on real processes is like another, and `test/experiments/real/real-processes.full.test.ts` has some.
+ * `test/experiments/real` has tables of latencies, and `test/cache/simulated/calibrate-cpu.full.test.ts`
+ * measures CPU costs.
  */
 const isReal = (command: string): boolean => / --(?:real|network|cpu)\b/.test(command);
 
@@ -176,7 +179,10 @@ function expectShown(lines: readonly string[], { stdout }: Ended): void {
   expect.soft(wrong, `the page shows lines that are not in this output:\n${stdout}`).toEqual([]);
 }
 
-/** These pages show the whole output of our commands other than `init`, except for the progress lines and notes on stderr. */
+/**
+ * These pages show the whole output of our commands other than `init`, except for the progress lines and
+ * notes on stderr.
+ */
 const SHOWS_WHOLE_OUTPUT = new Set(["README.md", "docs/cache-tutorial.md", "docs/tutorial.md"]);
 
 function expectWhole(lines: readonly string[], { stdout }: Ended): void {
@@ -205,7 +211,10 @@ function programOf(steps: readonly Step[]): string {
     );
 }
 
-/** A part of a scenario is completed by a name. The settings of the server and of a study have tests of their own. */
+/**
+ * A part of a scenario is completed by a name. The settings of the server and of a study have tests of their
+ * own.
+ */
 function scenariosOf(steps: readonly Step[]): string[] {
   return steps.flatMap((step, index) => {
     if (step.kind !== "yaml" || /^(?:max-memory|tls-cert|settings|nodeFailures|- uses):/m.test(step.text))

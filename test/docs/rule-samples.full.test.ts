@@ -1,4 +1,7 @@
-/** Runs the buggy and the fixed code that the reference shows for each rule, each in a small service of its own. */
+/**
+ * Runs the buggy and the fixed code that the reference shows for each rule, each in a small service of its
+ * own.
+ */
 import { readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";

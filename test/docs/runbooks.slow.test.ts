@@ -1,4 +1,7 @@
-/** Causes each incident on three server processes, and runs the commands of its runbook as the page shows them. */
+/**
+ * Causes each incident on three server processes, and runs the commands of its runbook as the page shows
+ * them.
+ */
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";

@@ -49,7 +49,10 @@ describe("the name of a fuzzer", () => {
 });
 
 describe("the bundle entry of the fuzzers", () => {
-  /** Runs a plan with the built package in a new process. Resolves with all source code that the process has loaded. */
+  /**
+   * Runs a plan with the built package in a new process. Resolves with all source code that the process has
+   * loaded.
+   */
   async function loadedFor(f: string): Promise<string> {
     const script = `
       import { Session } from "node:inspector";

@@ -50,7 +50,8 @@ export const CALLED: readonly string[] = [
 ];
 
 /**
- * Makes code tell the hunter how each of its conditions turned out. Apart from that, the code does what it did.
+ * Makes code tell the hunter how each of its conditions turned out. Apart from that, the code does what it
+ * did.
  *
  * @param firstNumber the number of the first condition
  */

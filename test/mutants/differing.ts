@@ -21,7 +21,8 @@ const nameOf = ({ row, seed }: Pick<HuntStep, "row" | "seed">): string => `${row
 /**
  * Compares runs of changed caches with the same runs of the cache as it is, which are made once.
  *
- * @returns a function that finds the first run that differs. Null if there is none within the time. It takes the runs of
+ * @returns a function that finds the first run that differs. Null if there is none within the time. It takes
+ * the runs of
  *   a changed cache, to which more may be added until they are complete
  */
 export function createComparison(makeUnchanged: MakeRuns) {
@@ -67,7 +68,10 @@ export function createComparison(makeUnchanged: MakeRuns) {
   };
 }
 
-/** Runs that got to the changed code: of other rows than before, if there are. All runs if none did, as a constant is read before. */
+/**
+ * Runs that got to the changed code: of other rows than before, if there are. All runs if none did, as a
+ * constant is read before.
+ */
 export function runsToCompare(
   steps: readonly HuntStep[],
   compared: ReadonlySet<HuntStep>,

@@ -55,8 +55,8 @@ function whole(name: "sample" | "seed" | "seconds" | "workers"): number {
 const print = (text: string): void => void process.stdout.write(`${text}\n`);
 
 /**
- * A run of each row without any mutant: how long it takes, and which mutants it reaches. The file goes with the
- * build, so that the next command need not look again.
+ * A run of each row without any mutant: how long it takes, and which mutants it reaches. The file goes with
+ * the build, so that the next command need not look again.
  */
 async function survey(): Promise<readonly HuntStep[]> {
   if (existsSync(SURVEY)) return JSON.parse(readFileSync(SURVEY, "utf8")) as HuntStep[];

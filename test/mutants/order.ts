@@ -3,7 +3,10 @@ import type { JobTally } from "../../sim/campaign/search/tally.ts";
 import { jobOf } from "./rows.ts";
 import type { HuntRun } from "./steps.ts";
 
-/** Rows have seeds of their own, as in `cache-sim hunt`. These are the same each time, so that runs can be compared. */
+/**
+ * Rows have seeds of their own, as in `cache-sim hunt`. These are the same each time, so that runs can be
+ * compared.
+ */
 const SEEDS_PER_ROW = 10_000;
 
 export interface Turn extends HuntRun {

@@ -1,6 +1,7 @@
 import { isOn } from "./switch.ts";
 
-// The code of `conditions.ts` calls these. Each tells the hunter which way the code went, and returns what the code computed.
+// The code of `conditions.ts` calls these. Each tells the hunter which way the code went, and returns what
+// the code computed.
 
 /** How many numbers a condition takes up: one for each outcome. */
 export const OUTCOMES_MAX = 4;

@@ -3,7 +3,9 @@ import { soundPolicies } from "../../sim/cli/known.ts";
 import { scenarioFiles } from "../../sim/cli/scenario-files.ts";
 import type { Job } from "../../sim/engine/registry/job.ts";
 
-/** All scenarios under the policies that keep their promises, so that whatever breaks was broken by a mutant. */
+/**
+ * All scenarios under the policies that keep their promises, so that whatever breaks was broken by a mutant.
+ */
 export const jobs = campaignJobs(scenarioFiles([], process.cwd()), soundPolicies, process.cwd());
 
 export const jobOf = (row: number): Job => jobs[row] as Job;

@@ -35,7 +35,10 @@ function folderOf({ file }: Pick<Mutant, "file">): string {
   return file.split("/").slice(1, -1).join("/");
 }
 
-/** Whether `--folder` selects a file. `near`, `replication/near` and `replication` all select `src/replication/near/watch.ts`. */
+/**
+ * Whether `--folder` selects a file. `near`, `replication/near` and `replication` all select
+ * `src/replication/near/watch.ts`.
+ */
 export function isInFolder(file: string, folders: readonly string[]): boolean {
   return folders.some((folder) => `/${file}`.includes(`/${folder.replace(/\/$/, "")}/`));
 }
@@ -48,7 +51,10 @@ export function nameOf({ file, line, column, to }: Pick<Mutant, "file" | "line" 
 /** Files of which less is reached are listed. */
 const REACHED_MIN = 0.5;
 
-/** The share of mutants found, by folder, as a Markdown table; files that are hardly reached; and what broke no promise. */
+/**
+ * The share of mutants found, by folder, as a Markdown table; files that are hardly reached; and what broke
+ * no promise.
+ */
 export function scoreText({ files, results }: MutantReport): string {
   const all = Object.entries(files).map(([file, counts]) => ({ file, ...counts }));
   const folders = [...new Set(all.map(folderOf))];

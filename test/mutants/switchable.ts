@@ -1,4 +1,7 @@
-/** Puts the changes of several patches into one file, each behind a switch, so that a process can choose among them for each run. */
+/**
+ * Puts the changes of several patches into one file, each behind a switch, so that a process can choose among
+ * them for each run.
+ */
 import { parseAst } from "rolldown/parseAst";
 import { childrenOf, SWITCH } from "./instrument.ts";
 import type { SyntaxNode } from "./operators.ts";
@@ -16,7 +19,10 @@ export type Switched = Replacement & { readonly number: number };
 
 const FUNCTION = /^(Function(Declaration|Expression)|ArrowFunctionExpression)$/;
 
-/** Returns the smallest parts that differ. Null if no switch can choose between the two: a change outside of all functions. */
+/**
+ * Returns the smallest parts that differ. Null if no switch can choose between the two: a change outside of
+ * all functions.
+ */
 export function replacementsOf(before: string, after: string, file: string): readonly Replacement[] | null {
   function compare(
     old: SyntaxNode,
@@ -60,7 +66,9 @@ export function withSwitches(source: string, all: readonly Switched[]): string {
   );
 }
 
-/** Returns the pairs of patches that cannot be on together, because one replaces code that the other changes. */
+/**
+ * Returns the pairs of patches that cannot be on together, because one replaces code that the other changes.
+ */
 export function rivalsOf(all: readonly Switched[]): (readonly number[])[] {
   return all.flatMap((one, index) =>
     all

@@ -1,6 +1,7 @@
 import { workerData } from "node:worker_threads";
 
-// A thread beside the hunt. It ends the process when a run takes too much processor time, also if its code never yields.
+// A thread beside the hunt. It ends the process when a run takes too much processor time, also if its code
+// never yields.
 
 /** Far more than any run takes. A campaign counts such a run as an error too. */
 const LIMIT_MS = 15_000;

@@ -1,9 +1,10 @@
 /**
- * Hunts many patches in the time of about one: all are on, and a run that fails is repeated with fewer, until one is left. That one
- * is found, and the hunt goes on with the others. This is group testing (Dorfman, 1943).
+ * Hunts many patches in the time of about one: all are on, and a run that fails is repeated with fewer, until
+ * one is left. That one is found, and the hunt goes on with the others. This is group testing (Dorfman,
+ * 1943).
  *
- * A patch counts only for a run that fails with it alone, and passes with none. One patch can hide another, so a hunt of that one
- * alone may find more.
+ * A patch counts only for a run that fails with it alone, and passes with none. One patch can hide another,
+ * so a hunt of that one alone may find more.
  */
 import type { JobTally } from "../../sim/campaign/search/tally.ts";
 import { minimize } from "../../sim/engine/shrink/minimize.ts";

@@ -3,8 +3,8 @@ import { childrenOf, SWITCH } from "./instrument.ts";
 import type { SyntaxNode } from "./operators.ts";
 
 /**
- * Makes code call the switch of `switch.ts` whenever it gets to one of these lines, so that the hunter knows. Apart from that, the
- * code does what it did.
+ * Makes code call the switch of `switch.ts` whenever it gets to one of these lines, so that the hunter knows.
+ * Apart from that, the code does what it did.
  *
  * @param lines their numbers, from 1
  */
@@ -28,7 +28,10 @@ export function watch(source: string, file: string, lines: readonly number[]): s
     .reduce((code, { at, text }) => code.slice(0, at) + text + code.slice(at), source);
 }
 
-/** The innermost code around a position that can have something before it: a statement, or what an arrow function returns. */
+/**
+ * The innermost code around a position that can have something before it: a statement, or what an arrow
+ * function returns.
+ */
 function placeAt(program: SyntaxNode, position: number): SyntaxNode | undefined {
   let place: SyntaxNode | undefined;
   let node: SyntaxNode | undefined = program;

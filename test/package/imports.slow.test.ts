@@ -81,7 +81,10 @@ function layerOf(file: string): string | undefined {
   return Object.keys(MAY_IMPORT).find((layer) => file === layer || file.startsWith(`${layer}/`));
 }
 
-/** Imports of types, re-exports and dynamic imports count. Lint forbids `import()` in a type, which this does not see. */
+/**
+ * Imports of types, re-exports and dynamic imports count. Lint forbids `import()` in a type, which this does
+ * not see.
+ */
 function specifiersIn(file: string): string[] {
   const text = sourceOf(file);
   const { staticImports, staticExports, dynamicImports } = parseSync(file, text).module;

@@ -13,8 +13,8 @@ import { loadedScenario } from "../support/scenario-files.ts";
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
 /**
- * State that outlives a run, with the reason why no run can see it in another. Whatever a run depends on belongs to
- * the run; what is left is written down here.
+ * State that outlives a run, with the reason why no run can see it in another. Whatever a run depends on
+ * belongs to the run; what is left is written down here.
  */
 const KNOWN: Readonly<Record<string, string>> = {
   "packages/effect/src/errors.ts thrownFailures": "weak: an error of one run is met by no other",

@@ -1,4 +1,6 @@
-/** Runs the script `.ci/release` in a small repository, where stand-ins replace the commands that it starts. */
+/**
+ * Runs the script `.ci/release` in a small repository, where stand-ins replace the commands that it starts.
+ */
 import { execFileSync } from "node:child_process";
 import { chmodSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -10,7 +12,10 @@ const PROJECTS = ["together", "apart", "slow", "slow-integration", "full", "clie
 const FILES = PROJECTS.flatMap((project) => [1, 2, 3, 4].map((number) => `${project}/${number}.test.ts`));
 const LISTED = [...FILES, "apps/1.test.ts", "public-bugs/1.test.ts"];
 
-/** Logs the files that it runs. `MISHAP` is a shell command, which runs in the batch that has `full/1.test.ts`. */
+/**
+ * Logs the files that it runs. `MISHAP` is a shell command, which runs in the batch that has
+ * `full/1.test.ts`.
+ */
 const NPX = `#!/bin/bash
 [ "$2" != list ] || exec cat list
 shift 3

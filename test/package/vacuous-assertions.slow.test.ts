@@ -1,4 +1,6 @@
-/** `expect(found?.names).not.toEqual([])` passes when nothing was found. No test may have such an assertion. */
+/**
+ * `expect(found?.names).not.toEqual([])` passes when nothing was found. No test may have such an assertion.
+ */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";

@@ -34,7 +34,10 @@ export function replayCache(plan: Plan): Promise<Replay> {
   return replay(plan, { system: cacheSystem, invariants });
 }
 
-/** Maps each operation's id to the value that it read, to "miss", or to its result if it is not a successful get. */
+/**
+ * Maps each operation's id to the value that it read, to "miss", or to its result if it is not a successful
+ * get.
+ */
 export function endings({ record }: Outcome): Record<string, string> {
   return Object.fromEntries(
     record.history.map(({ id, kind, result, value }) => [

@@ -17,7 +17,10 @@ export type { Ended };
 export interface CliOptions {
   readonly cwd?: string;
   readonly env?: NodeJS.ProcessEnv;
-  /** Keeps the progress lines in `stderr`. They are removed by default, because their number depends on the machine's speed. */
+  /**
+   * Keeps the progress lines in `stderr`. They are removed by default, because their number depends on the
+   * machine's speed.
+   */
   readonly hasProgress?: boolean;
   /** Called each time the command writes to stdout, with all of its output so far. */
   readonly onOutput?: (child: ChildProcess, stdout: string) => void;
@@ -27,8 +30,8 @@ const PROGRESS =
   /^(?:shrinking:|explaining:|.* \(\d+ s\)$|replaying [\d,]+|[\d,]+ of [\d,]+ runs\b|.* failed: npx cache-sim replay|A run failed .*\n).*\n/gm;
 
 /**
- * Runs a command in a process that earlier commands have warmed up. The command gets a new process if it has `onOutput` or its
- * own environment variables, or if the tests run with extra seeds.
+ * Runs a command in a process that earlier commands have warmed up. The command gets a new process if it has
+ * `onOutput` or its own environment variables, or if the tests run with extra seeds.
  */
 export async function cli(args: readonly string[], options: CliOptions = {}): Promise<Ended> {
   const hasOwnEnv = Object.keys(options.env ?? {}).some((name) => !DISPLAY_VARIABLES.includes(name));
@@ -51,7 +54,8 @@ function envOf(options: CliOptions): NodeJS.ProcessEnv {
   const env = { ...process.env, ...options.env };
   // Vitest sets variables for colour and terminal width, which the command must not inherit.
   if (options.env?.["FORCE_COLOR"] === undefined) delete env["FORCE_COLOR"];
-  // Use one width with and without `--full`, so that a test's sentences wrap in the same places. An empty COLUMNS gives the default.
+  // Use one width with and without `--full`, so that a test's sentences wrap in the same places. An empty
+  // COLUMNS gives the default.
   env["COLUMNS"] = options.env?.["COLUMNS"] ?? "120";
   return env;
 }
@@ -89,7 +93,10 @@ export function emptyFolder(context: Pick<TestContext, "onTestFinished"> = { onT
   return folder;
 }
 
-/** Creates a temporary folder with the shipped scenarios. It leaves out the regressions, which are slow to replay. */
+/**
+ * Creates a temporary folder with the shipped scenarios. It leaves out the regressions, which are slow to
+ * replay.
+ */
 export function scenarioFolder(): string {
   const folder = emptyFolder();
   cpSync(join(root, "scenarios"), join(folder, "scenarios"), {

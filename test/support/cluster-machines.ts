@@ -1,4 +1,7 @@
-/** Runs the nodes of a cluster in virtual time, on in-memory machines that a test can kill, partition and restart. */
+/**
+ * Runs the nodes of a cluster in virtual time, on in-memory machines that a test can kill, partition and
+ * restart.
+ */
 import { type Clock, type ControlledClock, createControlledClock, type Millis } from "@phyxius/clock";
 import seedrandom from "seedrandom";
 import {
@@ -33,7 +36,10 @@ export interface Machines {
   readonly all: Map<string, Machine>;
   start(number: number, options?: Partial<ClusterOptions>): Machine;
   pass(durationMs: number): Promise<void>;
-  /** Advances time until `isMet` returns true or `limitMs` has passed, and returns whether the condition was met. */
+  /**
+   * Advances time until `isMet` returns true or `limitMs` has passed, and returns whether the condition was
+   * met.
+   */
   until(isMet: () => boolean, limitMs: number): Promise<boolean>;
 }
 

@@ -1,7 +1,10 @@
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 
-/** Returns V8's `gc` function. The flag is process-wide, so another test thread may turn it off too early, and then this retries. */
+/**
+ * Returns V8's `gc` function. The flag is process-wide, so another test thread may turn it off too early, and
+ * then this retries.
+ */
 function exposeCollector(): () => void {
   setFlagsFromString("--expose-gc");
   const collect = runInNewContext("globalThis.gc") as (() => void) | undefined;

@@ -1,4 +1,7 @@
-/** The servers that must all give the replies of a recorded conversation: ours, and the real Redis if it is installed. */
+/**
+ * The servers that must all give the replies of a recorded conversation: ours, and the real Redis if it is
+ * installed.
+ */
 import { hasRecordedRedis, startRedis } from "./redis-server.ts";
 import { serveCluster } from "./served-cluster.ts";
 

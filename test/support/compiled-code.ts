@@ -1,6 +1,6 @@
 /**
- * Lets tests import the built files in place of the sources. Node.js then loads the product itself. Vitest would
- * transform a thousand files first, and call a getter for each use of an import.
+ * Lets tests import the built files in place of the sources. Node.js then loads the product itself. Vitest
+ * would transform a thousand files first, and call a getter for each use of an import.
  */
 import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";

@@ -1,4 +1,7 @@
-/** Reads the files in `examples/deploy` as Compose, Kubernetes and systemd would, to find the settings that each node gets. */
+/**
+ * Reads the files in `examples/deploy` as Compose, Kubernetes and systemd would, to find the settings that
+ * each node gets.
+ */
 import { readFileSync } from "node:fs";
 import { parse, parseAllDocuments } from "yaml";
 
@@ -91,7 +94,8 @@ export function kubernetesDeployment(): Deployment {
     env,
     folders: container.volumeMounts.map(({ mountPath }: { mountPath: string }) => mountPath),
   }));
-  // A DNS name must list the pods before they are ready, because they need to find each other to become ready.
+  // A DNS name must list the pods before they are ready, because they need to find each other to become
+  // ready.
   const listing = services.filter(
     ({ spec }) =>
       spec.clusterIP === "None" &&

@@ -25,8 +25,8 @@ const COMMAND =
   /^(?:\$ )?((?:npx )?cache-sim .*|npx phyxius-cache\b.*|redis-cli .*|npm .*|node --test(?: \S+\.test\.mjs)?|npx vitest .*)$/;
 const FILE_NAME = /^(?:\/\/|#) ([\w.-]+\.(?:ts|mjs|yaml))$/;
 /**
- * Blocks that are not run here: pictures, settings of other programs, code fragments, the log of an interactive session, and the
- * `bash` blocks of the runbooks, which have their own test.
+ * Blocks that are not run here: pictures, settings of other programs, code fragments, the log of an
+ * interactive session, and the `bash` blocks of the runbooks, which have their own test.
  */
 const NOT_OUTPUT = new Set(["mermaid", "jsonc", "javascript", "log", "bash"]);
 
@@ -56,7 +56,10 @@ function editOf([header = "", ...lines]: readonly string[]): Step {
   return { kind: "edit", name: header.replace("--- ", ""), before: marked("-"), after: marked("+") };
 }
 
-/** Finds the commands inside sentences. Skips a command with a placeholder, such as `--policy NAME`, which cannot be pasted. */
+/**
+ * Finds the commands inside sentences. Skips a command with a placeholder, such as `--policy NAME`, which
+ * cannot be pasted.
+ */
 function commandsIn(text: string): Step[] {
   return [...text.matchAll(/`(npx cache-sim [^`]*)`/g)]
     .map(([, command = ""]) => command.replaceAll(/\s+/g, " "))
@@ -80,7 +83,10 @@ function linesIn(lines: readonly string[]): Step[] {
   return shown.length > 0 ? [...steps, { kind: "output", lines: shown }] : steps;
 }
 
-/** Removes what differs between machines from a line of output: spacing, durations, the package's path and the disk cache's size. */
+/**
+ * Removes what differs between machines from a line of output: spacing, durations, the package's path and the
+ * disk cache's size.
+ */
 export function comparable(line: string): string {
   return line
     .replace(/\S+\/(?=scenarios\/)/, "")

@@ -10,9 +10,9 @@ import type { Replay } from "../../sim/engine/trace/replay.ts";
 import { cachePlan, replayCache } from "./cache-plan.ts";
 
 /**
- * Two clients write one key at the same moment, each to its own machine, and the policy `naive` lets the two writes
- * cross: from then on the key has two values. Later there are a partition, in which messages are lost, and a crash.
- * Messages take 5 ms each, so that everything has its exact place in the picture.
+ * Two clients write one key at the same moment, each to its own machine, and the policy `naive` lets the two
+ * writes cross: from then on the key has two values. Later there are a partition, in which messages are lost,
+ * and a crash. Messages take 5 ms each, so that everything has its exact place in the picture.
  */
 export function splitPlan(changes: Partial<Plan> = {}): Plan {
   return cachePlan({
@@ -54,8 +54,8 @@ export interface ExplainedPage {
 }
 
 /**
- * Builds the page of `splitPlan` with an explanation of its linearizability violation. The plan has no randomness, so the failure
- * probabilities are invented: they jump at the two concurrent writes.
+ * Builds the page of `splitPlan` with an explanation of its linearizability violation. The plan has no
+ * randomness, so the failure probabilities are invented: they jump at the two concurrent writes.
  */
 export async function explainedSplitPage(): Promise<ExplainedPage> {
   const plan = splitPlan({ invariants: ["linearizable"] });

@@ -1,4 +1,7 @@
-/** Takes one kind of failure in one kind of system through all commands, from the campaign that finds it to its regression. */
+/**
+ * Takes one kind of failure in one kind of system through all commands, from the campaign that finds it to
+ * its regression.
+ */
 import {
   cpSync,
   existsSync,
@@ -21,7 +24,10 @@ const SYSTEMS = {
   "machine file": ["--system", "./services.sim.mjs"],
 };
 
-/** The text by which every step must name each kind of failure. Nondeterminism has two forms, `leak` and `mismatch`. */
+/**
+ * The text by which every step must name each kind of failure. Nondeterminism has two forms, `leak` and
+ * `mismatch`.
+ */
 const FAILURES = {
   violation: /planted violation|came back in|(?<!checked +)linearizable/,
   bound: /availability >= 99%/,
@@ -108,7 +114,10 @@ export function projectOf(combination: Combination) {
   const { system, failure } = combination;
   let cwd = join(root, "test/fixtures/failure-path");
 
-  /** Continues in a copy of the project. Editing it in place would make `cli` start a new process, which costs seconds. */
+  /**
+   * Continues in a copy of the project. Editing it in place would make `cli` start a new process, which costs
+   * seconds.
+   */
   function plant(bug: string): void {
     const copy = realpathSync(emptyFolder());
     cpSync(cwd, copy, { recursive: true, filter: (path) => basename(path) !== "node_modules" });
@@ -129,8 +138,8 @@ export function projectOf(combination: Combination) {
 
   plant(failure);
   writeFileSync(join(cwd, "path.yaml"), JSON.stringify(scenarioOf(combination)));
-  // What a policy or system throws is recorded in the run, and does not end it. A built-in policy has no bugs to plant.
-  // So an invariant file has these bugs.
+  // What a policy or system throws is recorded in the run, and does not end it. A built-in policy has no bugs
+  // to plant. So an invariant file has these bugs.
   const hasInvariant =
     (system === "built-in policy" && failure === "violation") ||
     (system !== "machine file" && failure === "error");
@@ -156,7 +165,8 @@ export async function followFailurePath(combination: Combination, hasPages = tru
   const printed = /npx cache-sim (replay .*)$/m.exec(found)?.[1] ?? "replay";
   await step(printed.replaceAll("'", "").split(" "), 1);
 
-  // Shrinking and explaining compare runs, which means nothing if the runs of one plan differ. They must say so.
+  // Shrinking and explaining compare runs, which means nothing if the runs of one plan differ. They must say
+  // so.
   const isRepeatable = failure !== "mismatch";
   const small = isRepeatable ? "small.plan.json" : original;
   await step(["shrink", original, "--candidates", "12", "--out", "small.plan.json"], isRepeatable ? 0 : 1);
@@ -180,7 +190,10 @@ export async function followFailurePath(combination: Combination, hasPages = tru
   await step(["replay", "scenarios/regressions/kept.json"], 1);
 }
 
-/** Takes a failure through `run --shrink` and `--corpus`, and from the corpus and a regression to a bare `verify`. */
+/**
+ * Takes a failure through `run --shrink` and `--corpus`, and from the corpus and a regression to a bare
+ * `verify`.
+ */
 export async function followKeptFailure(combination: Combination): Promise<void> {
   const { plant, step, run, pathOf } = projectOf(combination);
   const night = [...run, "--corpus", "corpus"];

@@ -5,7 +5,10 @@ import { BaseSequencer, type TestSpecification } from "vitest/node";
 const EARLY =
   /^test\/(?:package\/|docs\/|cli\/(?:ci-|install-|platforms|recorded-)|cache\/simulated\/shared-in-run)/;
 
-/** Some tests in these folders load a user's module. On Node.js 20, every later import then goes through the thread of the module hooks. */
+/**
+ * Some tests in these folders load a user's module. On Node.js 20, every later import then goes through the
+ * thread of the module hooks.
+ */
 const LATE = /^test\/(?:cache\/simulated|campaign|cli|engine\/registry|experiments|verdicts)\//;
 
 function stageOf(path: string): number {
@@ -14,8 +17,8 @@ function stageOf(path: string): number {
 }
 
 /**
- * Runs the short test files folder by folder. Neighbours use the same functions, whose optimized code V8 would discard if
- * unrelated files ran in between. The order only saves time, and no test may depend on it.
+ * Runs the short test files folder by folder. Neighbours use the same functions, whose optimized code V8
+ * would discard if unrelated files ran in between. The order only saves time, and no test may depend on it.
  */
 export class FolderSequencer extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {

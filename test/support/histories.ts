@@ -1,4 +1,7 @@
-/** Exposes the two ways in which `checkRecording` reads a history, so that a test can call either one directly. */
+/**
+ * Exposes the two ways in which `checkRecording` reads a history, so that a test can call either one
+ * directly.
+ */
 import type { Bytes } from "@phyxius/text";
 import type { Loaded } from "../../sim/engine/plan/load/load-problem.ts";
 import type { CheckBytesOptions, CheckedHistory } from "../../sim/engine/check/check-bytes.ts";
@@ -14,8 +17,8 @@ import { textChunks } from "../../sim/engine/check/formats/text-chunks.ts";
 import { checkLargeOpened } from "../../sim/engine/check/large-history.ts";
 
 /**
- * Checks a history that is too large for memory. Linearizability is local (Herlihy and Wing 1990), so one pass splits the
- * operations by key, and each part is checked separately.
+ * Checks a history that is too large for memory. Linearizability is local (Herlihy and Wing 1990), so one
+ * pass splits the operations by key, and each part is checked separately.
  *
  * The operations of each process must be in call order, and the operations of any one key must fit in memory.
  *

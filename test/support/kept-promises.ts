@@ -19,8 +19,8 @@ export interface Way {
 }
 
 /**
- * The example policy must pass the same suite. It is imported directly: loaded as a file, it would throw the bundle's error
- * classes, which differ from those that tests import.
+ * The example policy must pass the same suite. It is imported directly: loaded as a file, it would throw the
+ * bundle's error classes, which differ from those that tests import.
  */
 const EXAMPLE = "./examples/read-one-write-all.ts";
 const system = createCacheSystem([...policies, { ...readOneWriteAll, name: EXAMPLE }]);
@@ -30,7 +30,10 @@ export const ways: readonly Way[] = [...presentSubjects(policies), readOneWriteA
 );
 
 const scenarios = scenarioNames.map((name) => ({ name, loaded: loadedScenario(name) }));
-/** The transport does not depend on the content of messages, so scenarios with connections run only with these policies. */
+/**
+ * The transport does not depend on the content of messages, so scenarios with connections run only with these
+ * policies.
+ */
 const ON_CONNECTIONS = new Set(["abd", "paxos", "multi-paxos"]);
 
 /**
@@ -57,7 +60,8 @@ export function testKeptPromises(
     const meant = scenarios.filter(
       ({ loaded }, index) =>
         isMeant(place, index) &&
-        // The example policy has no journal, so campaigns skip the scenarios in which a crashed node must keep its data.
+        // The example policy has no journal, so campaigns skip the scenarios in which a crashed node must
+        // keep its data.
         (policy !== readOneWriteAll ||
           skipReason({ ...loaded, isShipped: true }, policy) !== 'durability lacks "journal"') &&
         (loaded.cluster.transport !== "connections" || ON_CONNECTIONS.has(policy.name)),
@@ -66,7 +70,8 @@ export function testKeptPromises(
       const { cluster } = loaded;
       // Each scenario also runs with a write-ahead log, which supports only absolute (wall-clock) TTLs.
       const onDisk = { ...cluster, durability: "journal" as const, ttlMode: "absolute" as const };
-      // If a majority of owners loses its journals, the others wait for an operator: see "Membership" in `docs/cache/operating.md`.
+      // If a majority of owners loses its journals, the others wait for an operator: see "Membership" in
+      // `docs/cache/operating.md`.
       const forgetting = Math.min(loaded.budget.forgetting, Math.max(1, minorityOf(cluster.replication)));
       // A node with a new name starts without its journal, so the same limit must hold for renamed nodes.
       const mayBeExceeded =

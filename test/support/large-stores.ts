@@ -1,4 +1,7 @@
-/** Generates databases of any size, for the machine files in `test/clients/programs/effects` that execute any query sent to them. */
+/**
+ * Generates databases of any size, for the machine files in `test/clients/programs/effects` that execute any
+ * query sent to them.
+ */
 import type { Data } from "../../sim/engine/contract/history.ts";
 
 export const storeFile = (name: string): string => `./test/clients/programs/effects/${name}.sim.mjs`;

@@ -3,8 +3,8 @@ import type { MachineEnv } from "../../sim/engine/world/machines/machine-env.ts"
 import { toySystem } from "./toy-system.ts";
 
 /**
- * The toy system with a source of nondeterminism that the runtime guards cannot detect. It affects one message: the one that n2
- * sends for the seventh operation of client c2.
+ * The toy system with a source of nondeterminism that the runtime guards cannot detect. It affects one
+ * message: the one that n2 sends for the seventh operation of client c2.
  */
 export const PLANTED = { operation: "c2#7", machine: "n2", value: "c2:7" } as const;
 
@@ -12,7 +12,10 @@ export const PLANTED = { operation: "c2#7", machine: "n2", value: "c2:7" } as co
 const { random } = Math;
 const realNanos = process.hrtime.bigint.bind(process.hrtime);
 
-/** Wraps a random function so that it never returns the same value twice in a row, which keeps the tests from passing by luck. */
+/**
+ * Wraps a random function so that it never returns the same value twice in a row, which keeps the tests from
+ * passing by luck.
+ */
 function changing<T>(draw: () => T): () => T {
   let last = "";
   return () => {

@@ -30,7 +30,8 @@ export async function callTwice(
     clients: [{ id: "c1", machine: drawn.cluster.machines[0] as string }],
     operations: [{ f, input, id: "c1#1", client: "c1", atMs: 100, key: "k1" }],
     faults: faults.map((fault, index) => ({ id: `f${index}`, ...fault })) as unknown as Plan["faults"],
-    // Without `await-startup`, because the long operation has a fixed start time and would be mistaken for a slow startup.
+    // Without `await-startup`, because the long operation has a fixed start time and would be mistaken for a
+    // slow startup.
     rules: drawn.rules?.filter((rule) => rule !== "await-startup" && rule !== without),
     deadlineMs: ms,
     phases: { healMs: ms, settleMs: ms + 200, endMs: ms + 400 },

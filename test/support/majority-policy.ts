@@ -1,6 +1,6 @@
 /**
- * A correct quorum register that uses only the public policy kit. It has its own messages, needs no repair, and so never reads
- * `kit.catchUp`.
+ * A correct quorum register that uses only the public policy kit. It has its own messages, needs no repair,
+ * and so never reads `kit.catchUp`.
  */
 import { compareVersions, formatVersion } from "../../src/index.ts";
 import type { CacheRecord, Operation, Policy, PolicyKit, PolicyNode } from "../../src/index.ts";
@@ -22,7 +22,10 @@ function create(kit: PolicyKit): PolicyNode {
   const { self, incarnation, store, ttl } = kit;
   let counter = 0;
 
-  /** Stores `record` on a majority of the replicas. If it is null, reads a majority and returns the newest record. */
+  /**
+   * Stores `record` on a majority of the replicas. If it is null, reads a majority and returns the newest
+   * record.
+   */
   async function ask(operation: Operation, record: CacheRecord | null) {
     const { key } = operation;
     const kind = record === null ? "peek" : "put";

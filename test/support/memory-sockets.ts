@@ -1,6 +1,6 @@
 /**
- * An in-memory network that runs on any clock, for testing code that uses `Sockets`. Data arrives whole and in order, after a
- * short delay. A partition holds data back until it heals, as TCP retransmission does.
+ * An in-memory network that runs on any clock, for testing code that uses `Sockets`. Data arrives whole and
+ * in order, after a short delay. A partition holds data back until it heals, as TCP retransmission does.
  */
 import { type Clock, ms } from "@phyxius/clock";
 import {

@@ -1,6 +1,6 @@
 /**
- * A service that migrates its database at its first start, and generates a key that it stores both in the database and on its
- * disk.
+ * A service that migrates its database at its first start, and generates a key that it stores both in the
+ * database and on its disk.
  */
 import type { ServiceFiles } from "./service-files.ts";
 

@@ -1,4 +1,7 @@
-/** Copies a fixture, and renames its tables, columns, routes, fields and statuses with meaningless or misleading words. */
+/**
+ * Copies a fixture, and renames its tables, columns, routes, fields and statuses with meaningless or
+ * misleading words.
+ */
 import { createHash } from "node:crypto";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -29,7 +32,10 @@ export interface Words {
   readonly misleading?: Readonly<Record<string, string>>;
 }
 
-/** @returns the copy's folder, which is next to the fixture so that it resolves the same packages, and the replaced names */
+/**
+ * @returns the copy's folder, which is next to the fixture so that it resolves the same packages, and the
+ * replaced names
+ */
 export function withNonsenseNames(folder: string, { also = [], except = [], misleading = {} }: Words = {}) {
   const files = readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), "utf8")] as const);
   const declared = files.flatMap(([, text]) =>

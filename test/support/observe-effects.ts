@@ -20,8 +20,8 @@ export interface StoreUnderTest {
   /** Whether the store's fixture lacks the operations `update` and `remove`. */
   readonly isAppendOnly?: boolean;
   /**
-   * Set if the fixture has the operation `hold`, which leaves a transaction open. The value says whether that transaction holds a
-   * lock.
+   * Set if the fixture has the operation `hold`, which leaves a transaction open. The value says whether that
+   * transaction holds a lock.
    */
   readonly holds?: "lock" | "no lock";
   readonly hasSequence?: boolean;

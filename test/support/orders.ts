@@ -5,8 +5,8 @@ import { Transitions } from "../../sim/experiments/orders/transitions.ts";
 import type { Registry } from "../../sim/engine/registry/registry.ts";
 
 /**
- * Searches all interleavings for one row of the table that `cache-sim orders` prints, or stops when the invariant `until` is
- * violated.
+ * Searches all interleavings for one row of the table that `cache-sim orders` prints, or stops when the
+ * invariant `until` is violated.
  */
 export async function searchRow(registry: Registry, policy: string, name: string, until = ""): Promise<Row> {
   const found = casesOf(registry, policy, name.split(",").length).find((each) => each.name === name);

@@ -2,7 +2,10 @@ import { DefaultReporter, type TestModule, type TestSpecification } from "vitest
 
 const ERROR_CHARACTERS_MAX = 3000;
 
-/** Prints failures and the summary, but no line for a file that passes. A terminal shows Vitest's live progress, and a log gets ten lines of it. */
+/**
+ * Prints failures and the summary, but no line for a file that passes. A terminal shows Vitest's live
+ * progress, and a log gets ten lines of it.
+ */
 export class ProgressReporter extends DefaultReporter {
   #fileCount = 0;
   #doneCount = 0;

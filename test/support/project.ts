@@ -5,7 +5,9 @@ import { onTestFinished } from "vitest";
 import { createMachines } from "../../sim/services/nodejs/machines.ts";
 import type { Program } from "../../sim/services/nodejs/program/program.ts";
 
-/** File contents by path. A content that begins with `->` creates a symbolic link to the path that follows. */
+/**
+ * File contents by path. A content that begins with `->` creates a symbolic link to the path that follows.
+ */
 export type Files = Readonly<Record<string, string>>;
 
 /** @returns a temporary folder with these files, which is removed after the test */

@@ -2,7 +2,10 @@ import { readFileSync } from "node:fs";
 import { Ajv } from "ajv";
 import { expect } from "vitest";
 
-/** Parses a command's `--json` output. Fails the test unless the output is one document that matches its schema in docs/schemas. */
+/**
+ * Parses a command's `--json` output. Fails the test unless the output is one document that matches its
+ * schema in docs/schemas.
+ */
 export function published<Result = unknown>(command: string, stdout: string): Result {
   const file = new URL(`../../docs/schemas/${command}.schema.json`, import.meta.url);
   const validate = new Ajv().compile(JSON.parse(readFileSync(file, "utf8")));

@@ -14,7 +14,10 @@ const CACHES: readonly SimulateOptions["cache"][] = [
   { ttlJitter: 1 },
 ];
 
-/** The lengths of the lists and the moduli below are coprime, so consecutive seeds go through all combinations of options. */
+/**
+ * The lengths of the lists and the moduli below are coprime, so consecutive seeds go through all combinations
+ * of options.
+ */
 export function randomOptions(seed: number): SimulateOptions {
   return {
     seed,

@@ -1,4 +1,7 @@
-/** Starts database servers as a developer would: real processes on loopback, with passwords, TLS and Unix sockets. */
+/**
+ * Starts database servers as a developer would: real processes on loopback, with passwords, TLS and Unix
+ * sockets.
+ */
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { chmodSync, chownSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
@@ -24,8 +27,8 @@ export interface RealStore {
 }
 
 /**
- * Finds a free port at or above `from`. The search starts below the ephemeral range, so that no client takes the port before the
- * server binds it.
+ * Finds a free port at or above `from`. The search starts below the ephemeral range, so that no client takes
+ * the port before the server binds it.
  */
 async function freePort(from: number): Promise<number> {
   const server = createServer().listen(from, "127.0.0.1");
@@ -39,8 +42,8 @@ async function freePort(from: number): Promise<number> {
 }
 
 /**
- * Starts a server. PostgreSQL has the user `postgres`, MariaDB has `app`, and Redis has its default user. MongoDB starts as an
- * uninitiated replica set named `dev`.
+ * Starts a server. PostgreSQL has the user `postgres`, MariaDB has `app`, and Redis has its default user.
+ * MongoDB starts as an uninitiated replica set named `dev`.
  */
 export async function startStore(
   kind: DatabaseKind,

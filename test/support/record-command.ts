@@ -1,4 +1,7 @@
-/** Records a service as a developer does: starts it, uses it once it has printed `port NUMBER`, and interrupts it. */
+/**
+ * Records a service as a developer does: starts it, uses it once it has printed `port NUMBER`, and interrupts
+ * it.
+ */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { expect, onTestFinished } from "vitest";

@@ -23,7 +23,8 @@ export async function recordedChoices(plan: Plan, system: System): Promise<Map<s
     system,
     invariants: [],
     trace: {
-      // The choices about a message are drawn right after its `net.send` event, so they belong to the latest such event.
+      // The choices about a message are drawn right after its `net.send` event, so they belong to the latest
+      // such event.
       event({ kind, machine, timeUs }: TraceEvent) {
         if (kind === "net.send") sent = `by ${machine} at ${timeUs} us`;
       },

@@ -32,5 +32,8 @@ export async function startRedis(): Promise<RedisServer> {
   };
 }
 
-/** The recorded conversations are those of Redis 7.0, which Debian 12 has. Other versions word some replies differently. */
+/**
+ * The recorded conversations are those of Redis 7.0, which Debian 12 has. Other versions word some replies
+ * differently.
+ */
 export const hasRecordedRedis = hasRedis && version.stdout.includes(" v=7.0.");

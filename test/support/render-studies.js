@@ -1,5 +1,5 @@
-// Rewrites the reports of the committed studies from the figures in their JSON files, without running the studies. Use it after
-// a change to the text or the layout of reports.
+// Rewrites the reports of the committed studies from the figures in their JSON files, without running the
+// studies. Use it after a change to the text or the layout of reports.
 import { readdirSync, readFileSync } from "node:fs";
 import { registry } from "../../dist/sim/cli/known.js";
 import { writeStudyReports } from "../../dist/sim/cli/commands/study-reports.js";

@@ -1,4 +1,7 @@
-/** A policy with a bug: it repeats each delete 300 ms later with a new version, which erases any write in between. */
+/**
+ * A policy with a bug: it repeats each delete 300 ms later with a new version, which erases any write in
+ * between.
+ */
 import { createCacheSystem } from "../../sim/cache/cache.ts";
 import { invariants } from "../../sim/cache/invariants/index.ts";
 import { formatVersion, type Policy, type PolicyNode } from "../../src/index.ts";

@@ -46,7 +46,10 @@ const pairsUnder = (count: number): readonly Pair[] =>
     })),
   );
 
-/** A full run gets every scenario with every policy. Other runs get one scenario in `every`, each with a different policy. */
+/**
+ * A full run gets every scenario with every policy. Other runs get one scenario in `every`, each with a
+ * different policy.
+ */
 export function sampledPairs(every: number): readonly Pair[] {
   return sampled(pairsUnder(Math.min(amount(1, policyNames.length), policyNames.length)), every);
 }

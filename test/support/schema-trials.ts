@@ -1,6 +1,7 @@
 /**
- * Generates test documents for a JSON Schema. For each subschema, it tries the values that the schema names (examples, the
- * default, limits), values just beyond each limit, the same values as strings, and values of other types.
+ * Generates test documents for a JSON Schema. For each subschema, it tries the values that the schema names
+ * (examples, the default, limits), values just beyond each limit, the same values as strings, and values of
+ * other types.
  */
 
 export interface JsonSchema {
@@ -74,7 +75,9 @@ export function trials(root: JsonSchema): Generator<Trial> {
   }
 }
 
-/** Keywords that are ignored when subschemas are compared, because they do not affect which values are valid. */
+/**
+ * Keywords that are ignored when subschemas are compared, because they do not affect which values are valid.
+ */
 const NOTES = new Set(["description", "default"]);
 
 const OTHERS = [null, true, -1, 0, 1, 1.5, "", "1", "1.5", "-1", "x", [], ["n1"], {}];

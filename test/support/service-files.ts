@@ -1,4 +1,6 @@
-/** Writes services and their machine files, as a user would, into a folder that is removed after the tests. */
+/**
+ * Writes services and their machine files, as a user would, into a folder that is removed after the tests.
+ */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -56,7 +58,10 @@ export async function runCalls(
   return replay(plan, optionsFor(registry, plan));
 }
 
-/** Draws the plan for a scenario and a seed, and returns it with the registry and the options needed to run it. */
+/**
+ * Draws the plan for a scenario and a seed, and returns it with the registry and the options needed to run
+ * it.
+ */
 export async function drawn(policy: string, scenario: string, seed = 1) {
   const registry = await withSubjectFiles({ systems, invariants, loaders }, [policy]);
   const plan = planOf(registry, { scenario: loadedScenario(scenario), policy }, seed);

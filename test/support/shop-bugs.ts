@@ -18,8 +18,8 @@ export const SHOP_INVARIANTS = Object.keys(FUNCTIONS);
 const linesOf = (name: string): string[] => readFileSync(`examples/shop/${name}.ts`, "utf8").split("\n");
 
 /**
- * Returns a pattern for source locations such as `hasty.ts:18`. It matches the lines that the repair of this invariant's bug
- * changes.
+ * Returns a pattern for source locations such as `hasty.ts:18`. It matches the lines that the repair of this
+ * invariant's bug changes.
  */
 export function repairedLines(invariant: string): RegExp {
   const [hasty, careful] = [linesOf("hasty"), linesOf("careful")];
@@ -32,8 +32,8 @@ export function repairedLines(invariant: string): RegExp {
 }
 
 /**
- * Finds the first run that shows each bug. Saved plans would not do, because their races disappear whenever a backend's timing
- * changes.
+ * Finds the first run that shows each bug. Saved plans would not do, because their races disappear whenever a
+ * backend's timing changes.
  */
 export async function runsWithShopBugs(load: ServiceFiles["load"]) {
   const policy = "./examples/shop/shop.sim.ts#hasty";

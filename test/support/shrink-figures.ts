@@ -26,13 +26,14 @@ export interface ShrinkFigures extends FailingPlan {
 }
 
 /**
- * Finds the first failing seed of each scenario. If a run violates several invariants, the choice among them rotates from
- * scenario to scenario.
+ * Finds the first failing seed of each scenario. If a run violates several invariants, the choice among them
+ * rotates from scenario to scenario.
  */
 export async function firstFailures(scenarios: readonly Scenario[]): Promise<FailingPlan[]> {
   const found: FailingPlan[] = [];
   for (const [place, scenario] of scenarios.entries()) {
-    // The foreign disk comes from a working cluster, which nodes with the policy `naive` cannot form by discovery.
+    // The foreign disk comes from a working cluster, which nodes with the policy `naive` cannot form by
+    // discovery.
     if (scenario.faults.some(({ kind }) => kind === "foreign-disk")) continue;
     const failing = await firstFailure(scenario, place);
     if (failing !== null) found.push(failing);

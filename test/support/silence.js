@@ -1,5 +1,6 @@
-// Runs the shipped scenarios and drawn ones with all monitors, under each policy that gives guarantees. Takes the flags of
-// `cache-sim run`, where `--monitors basic` gives the users' default checks and scenarios, and two more:
+// Runs the shipped scenarios and drawn ones with all monitors, under each policy that gives guarantees. Takes
+// the flags of `cache-sim run`, where `--monitors basic` gives the users' default checks and scenarios, and
+// two more:
 //   --drawn SEEDS  the seeds of the drawn scenarios: 7, 1..500, random:500 or TEXT:500
 //   --only-drawn   leaves out the shipped scenarios
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";

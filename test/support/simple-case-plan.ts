@@ -9,7 +9,9 @@ import { loadedScenario } from "./scenario-files.ts";
 
 const scenario = loadedScenario("protocol-cases");
 
-/** Puts the named case into the plan of seed 1, so that its timing does not depend on its place in the list. */
+/**
+ * Puts the named case into the plan of seed 1, so that its timing does not depend on its place in the list.
+ */
 export function planOfSimpleCase(system: System, policy: string, name: string, invariants: string[]): Plan {
   const listed = listCases(scenario, system, policy).find((each) => caseName(each) === name);
   assert(listed !== undefined, `no case is called "${name}"`);

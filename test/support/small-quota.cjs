@@ -1,5 +1,5 @@
-// Preload for a server process. While the files in its log's folder exceed QUOTA_BYTES, a write that grows a file fails as it does under a
-// disk quota. Unlike a small file system, this needs no privileges.
+// Preload for a server process. While the files in its log's folder exceed QUOTA_BYTES, a write that grows a
+// file fails as it does under a disk quota. Unlike a small file system, this needs no privileges.
 const { fstatSync, promises, readdirSync, statSync } = require("node:fs");
 const { syncBuiltinESMExports } = require("node:module");
 

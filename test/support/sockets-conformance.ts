@@ -1,6 +1,6 @@
 /**
- * Conformance tests for every implementation of `Sockets`. The tests wait only for events and never for a duration, so they run
- * both on real sockets and in virtual time.
+ * Conformance tests for every implementation of `Sockets`. The tests wait only for events and never for a
+ * duration, so they run both on real sockets and in virtual time.
  */
 import { describe, expect, it } from "vitest";
 import {
@@ -22,7 +22,10 @@ export interface SocketsHarness {
 export interface SocketsConformance {
   /** Runs one test to its end, on new or reused machines. Time must advance while the test waits. */
   readonly run: (converse: (registry: SocketsHarness) => Promise<void>) => Promise<void>;
-  /** Whether the peer sees a reset when a connection is destroyed, rather than an orderly end. True by default. */
+  /**
+   * Whether the peer sees a reset when a connection is destroyed, rather than an orderly end. True by
+   * default.
+   */
   readonly tellsResets?: boolean;
 }
 
@@ -35,7 +38,10 @@ class Side {
   private text = "";
   private readonly waiting: { readonly isMet: () => boolean; readonly resolve: () => void }[] = [];
 
-  /** @param endsItself whether this side closes as soon as the peer ends, which is the default without an `onEnd` handler */
+  /**
+   * @param endsItself whether this side closes as soon as the peer ends, which is the default without an
+   * `onEnd` handler
+   */
   constructor(connection: Connection, endsItself = true) {
     this.connection = connection;
     connection.open({
@@ -87,7 +93,8 @@ async function accepting(sockets: Sockets, host: string) {
   const accepted = new Promise<Connection>((resolve) => {
     accept = resolve;
   });
-  // The accept callback must take the connection at once. Incoming data is buffered until the connection is opened.
+  // The accept callback must take the connection at once. Incoming data is buffered until the connection is
+  // opened.
   const listener = await sockets.listen({ host, port: 0 }, (connection) => accept(connection));
   return { listener, accepted };
 }

@@ -26,8 +26,8 @@ function reader(take: (line: Uint8Array) => void): SocketReader {
 }
 
 /**
- * The toy system over connections. Each machine connects to the machines whose names sort before its own, and first sends its
- * name.
+ * The toy system over connections. Each machine connects to the machines whose names sort before its own, and
+ * first sends its name.
  */
 export const connectedToySystem: System = {
   ...toySystem,

@@ -3,8 +3,8 @@ import { cacheWorkload } from "../../sim/cache/workload/index.ts";
 import type { System } from "../../sim/engine/contract/system.ts";
 
 /**
- * A minimal system for testing the simulator. The first machine stores every key, and the others forward their requests to it. It
- * declares no guarantees.
+ * A minimal system for testing the simulator. The first machine stores every key, and the others forward
+ * their requests to it. It declares no guarantees.
  */
 export const toySystem: System = {
   name: "toy",

@@ -1,4 +1,7 @@
-/** Caches with one bug each, at least one for each family of operations, and the traffic that provokes the bug. */
+/**
+ * Caches with one bug each, at least one for each family of operations, and the traffic that provokes the
+ * bug.
+ */
 import type { Sim } from "../../sim/cli/entries/index.ts";
 import { type Policy, policyNamed, type PolicyNode } from "../../src/index.ts";
 import { defined } from "../support/defined.ts";
@@ -7,7 +10,10 @@ type Node = ReturnType<Sim["node"]>;
 
 export interface TestedCache {
   readonly name: string;
-  /** The functions that replace those of a correct node. Its source is copied into a policy file, so it cannot use imports. */
+  /**
+   * The functions that replace those of a correct node. Its source is copied into a policy file, so it cannot
+   * use imports.
+   */
   readonly plant: (node: Required<PolicyNode>) => Partial<PolicyNode>;
   /** Default: those of the correct policy. */
   readonly promises?: Policy["promises"];

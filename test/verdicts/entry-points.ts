@@ -1,4 +1,7 @@
-/** Tests a cache through each entry point. A failure must also render, and reproduce in the way that its output suggests. */
+/**
+ * Tests a cache through each entry point. A failure must also render, and reproduce in the way that its
+ * output suggests.
+ */
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
@@ -21,7 +24,10 @@ export interface Trial {
   readonly cache: TestedCache;
   /** The path of the cache's policy file. */
   readonly policy: string;
-  /** The same policy for this process. The file imports the bundle, whose classes are not those that tests load. */
+  /**
+   * The same policy for this process. The file imports the bundle, whose classes are not those that tests
+   * load.
+   */
   readonly loaded: Policy;
   /** Has the path of a server's settings, unless the defaults apply. */
   readonly settings: { readonly config?: string };
@@ -66,7 +72,10 @@ async function command(...words: string[]): Promise<Result> {
   return { verdict: code === 0 ? "passed" : "failed", output };
 }
 
-/** Runs the first replay command of an output. Missing evidence is no violation, so it has no counterexample to replay. */
+/**
+ * Runs the first replay command of an output. Missing evidence is no violation, so it has no counterexample
+ * to replay.
+ */
 async function expectReplay({ cache }: Trial, output: string): Promise<void> {
   if (cache === NEVER_HITS) return;
   const line = defined(/npx cache-sim (replay .*)/.exec(output)?.[1]);

@@ -67,7 +67,9 @@ test.each([
   },
 );
 
-/** So many writes overlap that the report gives up ordering the whole key, and orders only the counterexample. */
+/**
+ * So many writes overlap that the report gives up ordering the whole key, and orders only the counterexample.
+ */
 function crowded(plan: Plan): Plan {
   const clients = Array.from({ length: 16 }, (_, at) => ({ id: `w${at}`, machine: "n1" }));
   const writes = clients.map(({ id }) => ({

@@ -46,7 +46,10 @@ function isSupported({ entryPoint, cache, deployment }: Cell): boolean {
   return entryPoint !== "orders" || BROKEN_REGISTERS.includes(cache);
 }
 
-/** Locks are a small part of `others`. A study checks the rest, but does not recommend a cache that lacks them. */
+/**
+ * Locks are a small part of `others`. A study checks the rest, but does not recommend a cache that lacks
+ * them.
+ */
 function isExcludedFromStudy({ entryPoint, cache, deployment }: Cell): boolean {
   return entryPoint === "explore" && deployment !== "defaults" && "others" in cache.workload.mix;
 }

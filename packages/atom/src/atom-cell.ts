@@ -5,10 +5,11 @@ import type { AtomOptions, AtomSnapshot, Change, UpdateOptions } from "./atom.ts
 import { AtomReentrancyError, type AtomBusyWith } from "./atom-reentrancy-error.ts";
 
 /**
- * An atom's value, history and watchers. It is a class because fields are faster to access than closure variables.
+ * An atom's value, history and watchers. It is a class because fields are faster to access than closure
+ * variables.
  *
- * The history is a ring of values and times in two arrays, and versions are derived from the newest. So a change allocates
- * nothing, and snapshots are created on demand.
+ * The history is a ring of values and times in two arrays, and versions are derived from the newest. So a
+ * change allocates nothing, and snapshots are created on demand.
  */
 export class AtomCell<T> {
   declare value: T;

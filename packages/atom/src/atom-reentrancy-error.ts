@@ -2,8 +2,9 @@
 export type AtomBusyWith = "watcher" | "update";
 
 /**
- * An atom was updated from inside one of its own watchers or update functions. In a watcher, later watchers would see changes out
- * of order. In an update function, the outer update would overwrite the change. The rejected update has no effect.
+ * An atom was updated from inside one of its own watchers or update functions. In a watcher, later watchers
+ * would see changes out of order. In an update function, the outer update would overwrite the change. The
+ * rejected update has no effect.
  */
 export class AtomReentrancyError extends Error {
   override readonly name = "AtomReentrancyError";

@@ -58,8 +58,8 @@ export interface Atom<T> {
   compareAndSet(expected: T, next: T, options?: UpdateOptions): boolean;
   snapshot(): AtomSnapshot<T>;
   /**
-   * Calls `fn` synchronously after each change, in order of registration. Registering the same function again has no effect.
-   * Returns a function that removes the watcher.
+   * Calls `fn` synchronously after each change, in order of registration. Registering the same function again
+   * has no effect. Returns a function that removes the watcher.
    */
   watch(fn: Watcher<T>): () => void;
   /** The last snapshots, oldest first; the last one is the current. */

@@ -19,7 +19,10 @@ function checkOptions(clock: Clock | undefined, options: AtomOptions<never>): vo
   }
 }
 
-/** Creates an atom. Without a clock it creates its own system clock. Pass one to share monotonic time, or to simulate time. */
+/**
+ * Creates an atom. Without a clock it creates its own system clock. Pass one to share monotonic time, or to
+ * simulate time.
+ */
 export function createAtom<T>(initial: T, clock?: Clock, options: AtomOptions<NoInfer<T>> = {}): Atom<T> {
   checkOptions(clock, options);
   const cell = new AtomCell<T>(initial, clock ?? createSystemClock(), options);

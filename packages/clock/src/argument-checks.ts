@@ -1,6 +1,6 @@
 /**
- * Argument checks shared by all packages. Each throws an `InvalidArgumentError` that names the argument, before anything has
- * changed.
+ * Argument checks shared by all packages. Each throws an `InvalidArgumentError` that names the argument,
+ * before anything has changed.
  */
 import type { Clock } from "./clock.ts";
 import { InvalidArgumentError } from "./invalid-argument.ts";

@@ -1,13 +1,16 @@
 import type { Instant } from "./clock.ts";
 
-/** The events that a clock passes to its `emit` hook. They are types rather than interfaces, to fit `Record<string, unknown>`. */
+/**
+ * The events that a clock passes to its `emit` hook. They are types rather than interfaces, to fit
+ * `Record<string, unknown>`.
+ */
 export type ClockEvent =
   | { type: "time:sleep:start"; durationMs: number; at: Instant }
   | { type: "time:sleep:end"; durationMs: number; actualMs: number; at: Instant }
   | { type: "time:deadline:start"; targetMs: number; delayMs: number; at: Instant }
   /**
-   * Emitted when a deadline is reached. The type is `time:deadline:err` if the wall clock was already past the target, by
-   * `driftMs`.
+   * Emitted when a deadline is reached. The type is `time:deadline:err` if the wall clock was already past
+   * the target, by `driftMs`.
    */
   | {
       type: "time:deadline:ok" | "time:deadline:err";
@@ -23,7 +26,10 @@ export type ClockEvent =
   | { type: "time:interval:cancel"; intervalMs: number; ticks: number; at: Instant }
   /** Emitted by controlled clocks only, before the timers that the advance fires. */
   | { type: "time:advance"; byMs: number; fromMono: number; toMono: number }
-  /** Emitted by controlled clocks only, when the wall time jumps, and before any deadlines that become due through the jump fire. */
+  /**
+   * Emitted by controlled clocks only, when the wall time jumps, and before any deadlines that become due
+   * through the jump fire.
+   */
   | { type: "time:wall_jump"; fromWall: number; toWall: number; monoMs: number };
 
 /** An event hook. It should not throw, because its error propagates to the code that caused the event. */

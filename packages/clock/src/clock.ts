@@ -1,7 +1,10 @@
 /** Milliseconds: a duration, or a wall or monotonic time. */
 export type Millis = number & { readonly __unit: "ms" };
 
-/** One moment as wall time, which is comparable between machines but may jump, and as monotonic time, which never jumps. */
+/**
+ * One moment as wall time, which is comparable between machines but may jump, and as monotonic time, which
+ * never jumps.
+ */
 export interface Instant {
   readonly wallMs: Millis;
   readonly monoMs: Millis;
@@ -20,8 +23,8 @@ export interface TimerHandle {
 /**
  * An injectable source of time and timers.
  *
- * Durations are whole milliseconds. A NaN, infinite or fractional duration causes an `InvalidArgumentError`, which `interval`
- * throws and the other methods reject with.
+ * Durations are whole milliseconds. A NaN, infinite or fractional duration causes an `InvalidArgumentError`,
+ * which `interval` throws and the other methods reject with.
  */
 export interface Clock {
   now(): Instant;
@@ -34,16 +37,18 @@ export interface Clock {
   /** Calls back every `period` until cancelled. Throws when `period` is not positive. */
   interval(period: Millis, callback: () => void | Promise<void>): TimerHandle;
   /**
-   * A view of this clock whose timers do not keep the process alive, for background work. Omitted if none of the clock's timers
-   * keep the process alive.
+   * A view of this clock whose timers do not keep the process alive, for background work. Omitted if none of
+   * the clock's timers keep the process alive.
    */
   readonly background?: Clock | undefined;
   /**
-   * Lets long-running work yield to the event loop. Returns null if the work can continue, and otherwise a promise to await.
-   * Omitted if event loop turns take no time, as in a simulation.
+   * Lets long-running work yield to the event loop. Returns null if the work can continue, and otherwise a
+   * promise to await. Omitted if event loop turns take no time, as in a simulation.
    */
   readonly giveWay?: (() => Promise<void> | null) | undefined;
-  /** Calls back after the event loop has handled the input that is ready now. Omitted whenever `giveWay` is. */
+  /**
+   * Calls back after the event loop has handled the input that is ready now. Omitted whenever `giveWay` is.
+   */
   readonly nextTurn?: ((callback: () => void) => void) | undefined;
 }
 

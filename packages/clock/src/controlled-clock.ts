@@ -15,8 +15,8 @@ export interface ControlledClockOptions {
 /** A clock that stands still until it is told to move. */
 export interface ControlledClock extends Clock {
   /**
-   * Advances wall and monotonic time by `duration`. Timers fire synchronously at their own due times, earliest first, and in
-   * order of registration on a tie.
+   * Advances wall and monotonic time by `duration`. Timers fire synchronously at their own due times,
+   * earliest first, and in order of registration on a tie.
    */
   advanceBy(duration: number): void;
   /** The same as `advanceBy`. */
@@ -26,8 +26,8 @@ export interface ControlledClock extends Clock {
   /** Moves on to the next due time and fires what is due then. Does nothing when no timer is pending. */
   tick(): void;
   /**
-   * Sets the wall time forwards or backwards, without affecting monotonic time or its timers. A forward jump fires the deadlines
-   * that become due, and a backward jump postpones them.
+   * Sets the wall time forwards or backwards, without affecting monotonic time or its timers. A forward jump
+   * fires the deadlines that become due, and a backward jump postpones them.
    */
   jumpWallTime(wallMs: number): void;
   /** Counts the pending sleeps, deadlines and intervals. */
@@ -73,7 +73,8 @@ export function createControlledClock(options: number | ControlledClockOptions =
 
 class ControlledTime implements TimerHost<ControlledTimer> {
   private readonly emit: EmitFn<ClockEvent> | undefined;
-  // Wall and monotonic timers have separate heaps, so that a wall clock jump reorders neither. A shared counter breaks ties.
+  // Wall and monotonic timers have separate heaps, so that a wall clock jump reorders neither. A shared
+  // counter breaks ties.
   private readonly monoTimers = createTimerQueue<ControlledTimer>();
   private readonly wallTimers = createTimerQueue<ControlledTimer>();
   private registrations = 0;
@@ -173,7 +174,9 @@ class ControlledTime implements TimerHost<ControlledTimer> {
     return aheadMs < 0 || (aheadMs === 0 && onWall.tie < onMono.tie) ? onWall : onMono;
   }
 
-  /** Never moves time backwards, since a callback may have advanced the clock past the next timer's due time. */
+  /**
+   * Never moves time backwards, since a callback may have advanced the clock past the next timer's due time.
+   */
   private moveTo(targetMonoMs: number): void {
     if (targetMonoMs <= this.monoMs) return;
     this.monoMs = targetMonoMs;

@@ -7,10 +7,10 @@ import type { TimerHost } from "./timer-host.ts";
 /**
  * How an interval handles a tick that cannot run on time.
  *
- * - `every`: each tick calls back, even if an earlier asynchronous callback is unfinished. The number of ticks then depends only
- *   on the time, which suits tests and simulations.
- * - `skip`: a tick is skipped if the last callback is unfinished or the machine was busy, so ticks never overlap or pile up. This
- *   suits production.
+ * - `every`: each tick calls back, even if an earlier asynchronous callback is unfinished. The number of
+ *   ticks then depends only on the time, which suits tests and simulations.
+ * - `skip`: a tick is skipped if the last callback is unfinished or the machine was busy, so ticks never
+ *   overlap or pile up. This suits production.
  */
 export type LateTicks = "every" | "skip";
 
@@ -23,8 +23,8 @@ export interface CreateClockOptions {
 const DURATION_RULE = "A duration must be whole milliseconds";
 
 /**
- * Builds a `Clock` from a host's time and one-shot timers. It adds the argument checks, events and intervals that the system
- * clock, the controlled clock and custom clocks share.
+ * Builds a `Clock` from a host's time and one-shot timers. It adds the argument checks, events and intervals
+ * that the system clock, the controlled clock and custom clocks share.
  */
 export function createClock<Timer>(host: TimerHost<Timer>, options: CreateClockOptions = {}): Clock {
   const { emit, lateTicks = "every" } = options;

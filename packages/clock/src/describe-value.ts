@@ -6,8 +6,8 @@ function shorten(text: string): string {
 }
 
 /**
- * Describes a value in one short line for an error message. It calls no methods and follows no references, so circular values and
- * throwing `toString` methods are safe.
+ * Describes a value in one short line for an error message. It calls no methods and follows no references, so
+ * circular values and throwing `toString` methods are safe.
  */
 export function describeValue(value: unknown): string {
   switch (typeof value) {

@@ -1,8 +1,9 @@
 import type { ProcessTime } from "./process-time.ts";
 
 /**
- * Creates the system clock's `giveWay`. A chain of promises runs within one turn of the event loop, however long it is, and
- * starves timers and sockets. Returns undefined if the platform cannot wait for the next turn.
+ * Creates the system clock's `giveWay`. A chain of promises runs within one turn of the event loop, however
+ * long it is, and starves timers and sockets. Returns undefined if the platform cannot wait for the next
+ * turn.
  */
 export function createGiveWay(time: ProcessTime): (() => Promise<void> | null) | undefined {
   const { nextTurn, turnMs, atOnce } = time;

@@ -8,7 +8,10 @@ export interface IntervalOptions<Timer> {
   readonly skipsLate: boolean;
 }
 
-/** A repeating timer. It is a class rather than a closure because programs and simulations create millions of them. */
+/**
+ * A repeating timer. It is a class rather than a closure because programs and simulations create millions of
+ * them.
+ */
 export class Interval<Timer> implements TimerHandle {
   /** A bound function, so that it can be passed around on its own. */
   declare readonly cancel: () => void;
@@ -18,8 +21,8 @@ export class Interval<Timer> implements TimerHandle {
   declare private readonly originMs: number;
   declare private readonly timer: Timer;
   /**
-   * The number of the period at whose end the timer fires next. Multiplying it by the period, instead of adding up delays, avoids
-   * drift.
+   * The number of the period at whose end the timer fires next. Multiplying it by the period, instead of
+   * adding up delays, avoids drift.
    */
   declare private beat: number;
   declare private ticks: number;
@@ -37,8 +40,8 @@ export class Interval<Timer> implements TimerHandle {
     this.ticks = 0;
     this.isLive = true;
     this.isUnfinished = false;
-    // Assign through a constant. V8 allocates a function literal that is assigned directly to a property in the old generation,
-    // where it would keep this interval alive long after it ends.
+    // Assign through a constant. V8 allocates a function literal that is assigned directly to a property in
+    // the old generation, where it would keep this interval alive long after it ends.
     const cancel = () => this.end();
     this.cancel = cancel;
     if (emit !== undefined) emit({ type: "time:interval:set", intervalMs: period, at: start });

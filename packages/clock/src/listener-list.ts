@@ -2,8 +2,9 @@
 export type Listener<Event> = (event: Event) => void | Promise<void>;
 
 /**
- * A copy-on-write list of listeners, in order of registration. A listener added during an event first receives the next one, and
- * one removed during an event is not called any more. Adding the same function again has no effect.
+ * A copy-on-write list of listeners, in order of registration. A listener added during an event first
+ * receives the next one, and one removed during an event is not called any more. Adding the same function
+ * again has no effect.
  *
  * `notify` allocates nothing. All operations take O(listeners).
  */

@@ -24,8 +24,8 @@ export interface ProcessTime {
 }
 
 /**
- * The real time of this process, and the package's only access to it. Globals are looked up on each use, so that a simulator or
- * test can replace them.
+ * The real time of this process, and the package's only access to it. Globals are looked up on each use, so
+ * that a simulator or test can replace them.
  */
 export const PROCESS_TIME: ProcessTime = {
   monoMs: () => performance.now(),

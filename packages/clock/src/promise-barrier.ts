@@ -1,4 +1,7 @@
-/** Captured when the module loads, because a simulator may later block `process.nextTick`. It is not a source of time. */
+/**
+ * Captured when the module loads, because a simulator may later block `process.nextTick`. It is not a source
+ * of time.
+ */
 const nextTick =
   typeof process === "object" && typeof process.nextTick === "function"
     ? (process.nextTick.bind(process) as (callback: () => void) => void)
@@ -18,8 +21,9 @@ function afterThisTask(callback: () => void): void {
 /**
  * Resolves when all pending promise callbacks have run, including any that they trigger.
  *
- * Once Node.js is running promise jobs, it drains them all before the `nextTick` queue. The first `await` enters a promise job,
- * so the tick runs exactly when none is left. Scheduled from synchronous code, it would run before the first job.
+ * Once Node.js is running promise jobs, it drains them all before the `nextTick` queue. The first `await`
+ * enters a promise job, so the tick runs exactly when none is left. Scheduled from synchronous code, it would
+ * run before the first job.
  */
 export async function promiseBarrier(): Promise<void> {
   await Promise.resolve();

@@ -8,8 +8,8 @@ import type { Track } from "./timer-host.ts";
 export interface SystemClockOptions {
   readonly emit?: EmitFn<ClockEvent> | undefined;
   /**
-   * If true, `now` returns the same instant until the current task and its promise jobs have run. This suits programs that read
-   * the time very often.
+   * If true, `now` returns the same instant until the current task and its promise jobs have run. This suits
+   * programs that read the time very often.
    */
   readonly standsStill?: boolean | undefined;
   /** Replaces the real time of this process, for simulators. */
@@ -31,8 +31,8 @@ const DELAY_MAX_MS = 2_147_483_647;
 const WALL_RECHECK_MS = 1_000;
 
 /**
- * A forward wall clock jump of at least this size is added to monotonic time. On most systems the monotonic clock stops while the
- * machine sleeps or is paused, and only the wall clock is corrected afterwards.
+ * A forward wall clock jump of at least this size is added to monotonic time. On most systems the monotonic
+ * clock stops while the machine sleeps or is paused, and only the wall clock is corrected afterwards.
  */
 const SLEEP_MS_MIN = 1_000;
 const LOOKS_AGAIN = 4;
@@ -48,7 +48,8 @@ export function createSystemClock(options: SystemClockOptions = {}): Clock {
   function now(): Instant {
     let systemMs = time.monoMs();
     let wallMs = time.wallMs();
-    // A pause between reading the two clocks looks like a machine sleep, so read both again a few times to be sure.
+    // A pause between reading the two clocks looks like a machine sleep, so read both again a few times to be
+    // sure.
     for (let looks = 0; looks < LOOKS_AGAIN && wallMs - systemMs - aheadMs >= SLEEP_MS_MIN; looks++) {
       systemMs = time.monoMs();
       wallMs = time.wallMs();
@@ -71,7 +72,8 @@ export function createSystemClock(options: SystemClockOptions = {}): Clock {
 
   function check(timer: SystemTimer): void {
     timer.handle = undefined;
-    // Rearm if the timer is early: its delay was capped, the wall clock was set back, or `setTimeout` rounded down.
+    // Rearm if the timer is early: its delay was capped, the wall clock was set back, or `setTimeout` rounded
+    // down.
     if (remainingMs(timer) > 0) arm(timer);
     else timer.ring();
   }

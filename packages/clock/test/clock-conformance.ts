@@ -95,8 +95,8 @@ export function describeClock(
           void clock[method](ms(10)).then(() => (wokeAt = clock.now().monoMs));
           expectPending(1);
           await harness.advance(1);
-          // Check that the sleep is still pending only if it is not due yet. A real clock may have advanced by much more than 1
-          // ms.
+          // Check that the sleep is still pending only if it is not due yet. A real clock may have advanced
+          // by much more than 1 ms.
           if (clock.now().monoMs - start < 10) expect(wokeAt).toBeUndefined();
           await harness.advance(9);
           expect(wokeAt).toBeDefined();
@@ -182,7 +182,8 @@ export function describeClock(
         const handle = every(5, () => void ticks.push(clock.now().monoMs - start));
         expectPending(1);
         await harness.advance(30);
-        // On a busy machine, a real clock may skip almost all ticks, so keep waiting until there have been two.
+        // On a busy machine, a real clock may skip almost all ticks, so keep waiting until there have been
+        // two.
         for (let more = 0; ticks.length < 2 && more < 50; more++) await harness.advance(30);
         expect(ticks.length).toBeGreaterThan(1);
         // Ticks may be late but never early: the nth tick comes no sooner than n intervals after the start.

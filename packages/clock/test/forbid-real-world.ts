@@ -1,4 +1,7 @@
-/** The sources of real time, randomness and I/O that `withoutRealWorld` makes throw when they are used, as in a simulated run. */
+/**
+ * The sources of real time, randomness and I/O that `withoutRealWorld` makes throw when they are used, as in
+ * a simulated run.
+ */
 const FORBIDDEN: readonly [owner: object, property: string][] = [
   [globalThis, "Date"],
   [globalThis, "setTimeout"],

@@ -1,7 +1,10 @@
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 
-/** The flag belongs to the whole process, so another test thread can switch it off before the new context exists. */
+/**
+ * The flag belongs to the whole process, so another test thread can switch it off before the new context
+ * exists.
+ */
 function exposeCollector(): () => void {
   setFlagsFromString("--expose-gc");
   const collect = runInNewContext("globalThis.gc") as (() => void) | undefined;

@@ -1,6 +1,7 @@
 /**
- * A deliberately simple reference implementation of the controlled clock. It keeps all timers in a plain list, and scans it for
- * the next one. It emits the same events as the real implementation, so that tests can compare the two event logs.
+ * A deliberately simple reference implementation of the controlled clock. It keeps all timers in a plain
+ * list, and scans it for the next one. It emits the same events as the real implementation, so that tests can
+ * compare the two event logs.
  */
 import type { ClockEvent } from "@phyxius/clock";
 

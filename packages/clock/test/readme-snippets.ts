@@ -4,8 +4,8 @@ import { expect, it } from "vitest";
 const SNIPPET = /^( *)\/\/ README\n([\s\S]*?)\n *\/\/ end$/gm;
 
 /**
- * Checks that the code between `// README` and `// end` in a test also appears in its package's README, apart from indentation.
- * This ensures that the README's examples work.
+ * Checks that the code between `// README` and `// end` in a test also appears in its package's README, apart
+ * from indentation. This ensures that the README's examples work.
  */
 function expectSnippetsInReadme(testFileUrl: string): void {
   const test = readFileSync(new URL(testFileUrl), "utf8");
@@ -18,8 +18,8 @@ function expectSnippetsInReadme(testFileUrl: string): void {
 }
 
 /**
- * Checks that the "Exports" section of a README lists exactly the names that the package exports from `index.ts` and its other
- * entry points.
+ * Checks that the "Exports" section of a README lists exactly the names that the package exports from
+ * `index.ts` and its other entry points.
  */
 function expectExportsInReadme(testFileUrl: string): void {
   const read = (path: string) => readFileSync(new URL(path, testFileUrl), "utf8");

@@ -96,8 +96,8 @@ describe("the timer queue", () => {
     };
     // Every number below SIZE once, in an order that has nothing to do with theirs.
     const entries = Array.from({ length: SIZE }, (_, index) => new Watched((index * 61_803) % SIZE));
-    // Nine levels of four branches hold a hundred thousand; each costs at most five comparisons of two looks each,
-    // which are four when they find a difference.
+    // Nine levels of four branches hold a hundred thousand; each costs at most five comparisons of two looks
+    // each, which are four when they find a difference.
     const most = 9 * 5 * 4;
     const pushes = entries.map((each) => looksFor(() => queue.push(each)));
     const removals = entries.slice(0, SIZE / 2).map((each) => looksFor(() => queue.remove(each)));

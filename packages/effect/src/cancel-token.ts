@@ -1,15 +1,17 @@
 /**
  * A one-way cancellation flag with listeners. A token with a parent is cancelled along with it.
  *
- * `onCancel` and unsubscribing take O(1), and `cancel` takes O(listeners). A child is one listener on its parent until it is
- * cancelled.
+ * `onCancel` and unsubscribing take O(1), and `cancel` takes O(listeners). A child is one listener on its
+ * parent until it is cancelled.
  */
 import { type IdSource, standaloneId } from "./ids.ts";
 
 export interface CancelToken {
   readonly id: string;
   isCanceled(): boolean;
-  /** Calls back once: when cancelled, or at once if that has happened. Errors of the callback are swallowed. */
+  /**
+   * Calls back once: when cancelled, or at once if that has happened. Errors of the callback are swallowed.
+   */
   onCancel(callback: () => void): () => void;
   cancel(reason?: unknown): void;
 }

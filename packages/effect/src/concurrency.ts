@@ -1,4 +1,7 @@
-/** Programs that run other programs as children: `timeout`, `all` and `race`. Each ends only after all its children have. */
+/**
+ * Programs that run other programs as children: `timeout`, `all` and `race`. Each ends only after all its
+ * children have.
+ */
 import type { EmitFn } from "./events.ts";
 import { FiberRuntime } from "./fiber-runtime.ts";
 import { launch } from "./launch.ts";
@@ -12,7 +15,10 @@ export interface Branch {
   readonly emit: EmitFn | undefined;
 }
 
-/** Runs the source as a child with a deadline. The deadline's timer starts first, so it wins a tie with the source's timers. */
+/**
+ * Runs the source as a child with a deadline. The deadline's timer starts first, so it wins a tie with the
+ * source's timers.
+ */
 export function timeoutProgram(source: Program, timeoutMs: number, emit: EmitFn | undefined): Program {
   return wait((_fiber, context, resume) => {
     const child = FiberRuntime.childOf(context);
@@ -69,7 +75,10 @@ export function raceProgram(branches: readonly Branch[]): Program {
   });
 }
 
-/** Starts every branch in order, even if an early one has already decided the result. The rest are interrupted afterwards. */
+/**
+ * Starts every branch in order, even if an early one has already decided the result. The rest are interrupted
+ * afterwards.
+ */
 function startAll(branches: readonly Branch[], context: OperationContext): FiberRuntime[] {
   return branches.map(({ program, emit }) => {
     const child = FiberRuntime.childOf(context);

@@ -10,9 +10,9 @@ import type { EffectEnv } from "./operation-context.ts";
 import type { Effect, EffectOptions, Fiber } from "./types.ts";
 
 /**
- * Creates an effect that calls a function. The function may return a `Result` or a plain value, or a promise of either, and a
- * thrown error becomes an `Err`. An interrupted effect does not wait for the function, which learns of it through `env.cancel`
- * and through nested runs that reject.
+ * Creates an effect that calls a function. The function may return a `Result` or a plain value, or a promise
+ * of either, and a thrown error becomes an `Err`. An interrupted effect does not wait for the function, which
+ * learns of it through `env.cancel` and through nested runs that reject.
  */
 export function effect<E, A>(
   fn: (env: EffectEnv) => Promise<Result<E, A>> | Result<E, A>,
@@ -77,7 +77,10 @@ export function all(
   return new EffectImpl(allProgram(branchesOf(effects)), options?.emit);
 }
 
-/** Runs the effects concurrently. The first to finish wins, with a value or an error, and the others are interrupted. */
+/**
+ * Runs the effects concurrently. The first to finish wins, with a value or an error, and the others are
+ * interrupted.
+ */
 export function race<T extends readonly Effect<unknown, unknown>[]>(
   effects: T,
   options?: EffectOptions,
@@ -86,8 +89,8 @@ export function race<T extends readonly Effect<unknown, unknown>[]>(
 }
 
 /**
- * Acquires a resource, uses it, and releases it exactly once, however the use ends. Acquire and release cannot be interrupted: an
- * interruption during either takes effect right after it.
+ * Acquires a resource, uses it, and releases it exactly once, however the use ends. Acquire and release
+ * cannot be interrupted: an interruption during either takes effect right after it.
  */
 export function acquireUseRelease<E1, R, E2, A>(
   acquire: Effect<E1, R>,

@@ -1,4 +1,6 @@
-/** An immutable bag of values to hand to `run`. `with` copies: O(values). The key `"clock"` sets the clock. */
+/**
+ * An immutable bag of values to hand to `run`. `with` copies: O(values). The key `"clock"` sets the clock.
+ */
 export interface Context {
   readonly values: ReadonlyMap<string, unknown>;
   get<T = unknown>(key: string): T | undefined;

@@ -1,7 +1,8 @@
 /**
  * The operation behind a call of `runEffect`: one function, its context, and the promise of its outcome.
  *
- * Every client operation passes through here, so a plain call allocates only those three objects, and no timer, listener or map.
+ * Every client operation passes through here, so a plain call allocates only those three objects, and no
+ * timer, listener or map.
  */
 import type { Clock } from "@phyxius/clock";
 import type { Context } from "./context.ts";
@@ -23,7 +24,10 @@ export class EffectRun<A> extends Operation {
   declare private resolve: (value: A) => void;
   declare private reject: (error: unknown) => void;
 
-  /** `outer` supplies the inherited values. The parameters are positional to avoid allocating an options object. */
+  /**
+   * `outer` supplies the inherited values. The parameters are positional to avoid allocating an options
+   * object.
+   */
   constructor(
     owner: Operation | undefined,
     clock: Clock | undefined,

@@ -1,7 +1,8 @@
 /**
  * Effects are descriptions of work that can be combined, time-limited, retried, interrupted and cleaned up.
  *
- * An effect consists of a program and an optional event hook. It is immutable, so its combinators return new effects.
+ * An effect consists of a program and an optional event hook. It is immutable, so its combinators return new
+ * effects.
  */
 import { InvalidArgumentError } from "@phyxius/clock";
 import { requireDuration, requireFunction } from "@phyxius/clock/argument-checks";

@@ -54,7 +54,10 @@ export function interruptedFailure(): Interrupted {
   return { _tag: "Interrupted" };
 }
 
-/** The errors that `run` threw for a failure. They do not count as defects when an enclosing effect catches them. */
+/**
+ * The errors that `run` threw for a failure. They do not count as defects when an enclosing effect catches
+ * them.
+ */
 const thrownFailures = new WeakSet<Error>();
 
 export function toThrown(result: Err<unknown>): Error {
@@ -64,8 +67,8 @@ export function toThrown(result: Err<unknown>): Error {
 }
 
 /**
- * Converts a caught error to an `Err`. It is marked as a defect (an unexpected exception), unless a nested `run` threw it to
- * report an ordinary failure.
+ * Converts a caught error to an `Err`. It is marked as a defect (an unexpected exception), unless a nested
+ * `run` threw it to report an ordinary failure.
  */
 export function caught(error: unknown): Result<unknown, never> {
   return error instanceof Error && thrownFailures.has(error) ? err(error) : defect(error);

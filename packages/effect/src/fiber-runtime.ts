@@ -1,11 +1,11 @@
 /**
  * The interpreter, which executes one program as one operation.
  *
- * It runs synchronously until it reaches a promise or a wait. So it adds no promise jobs to the user's own, and recursion of any
- * depth uses no stack.
+ * It runs synchronously until it reaches a promise or a wait. So it adds no promise jobs to the user's own,
+ * and recursion of any depth uses no stack.
  *
- * `interrupt` only requests an interruption. Once no uninterruptible section is running, the loop abandons its wait, cancels the
- * token, ends the children, and unwinds the frames with `INTERRUPTED`.
+ * `interrupt` only requests an interruption. Once no uninterruptible section is running, the loop abandons
+ * its wait, cancels the token, ends the children, and unwinds the frames with `INTERRUPTED`.
  */
 import type { Clock } from "@phyxius/clock";
 import type { Context } from "./context.ts";

@@ -46,7 +46,10 @@ function handleOf(target: FiberRuntime, asEffect: AsEffect): Fiber<unknown, unkn
   return handle;
 }
 
-/** Creates a handle from a result promise and a function that cancels it. `join` reports a rejection as a defect. */
+/**
+ * Creates a handle from a result promise and a function that cancels it. `join` reports a rejection as a
+ * defect.
+ */
 export function standaloneFiber<E, A>(
   promise: Promise<Result<E, A>>,
   cancel: () => void,

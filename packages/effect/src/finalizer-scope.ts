@@ -1,8 +1,8 @@
 /**
  * A stack of finalizers, which run exactly once, in reverse order, with the cause of the end.
  *
- * `push` takes O(1), and `close` O(finalizers). A finalizer's errors are ignored, so that the others still run. A finalizer
- * pushed after the end runs at once, since nothing else would release its resource.
+ * `push` takes O(1), and `close` O(finalizers). A finalizer's errors are ignored, so that the others still
+ * run. A finalizer pushed after the end runs at once, since nothing else would release its resource.
  */
 import { type Cause, isPromiseLike } from "./result.ts";
 
@@ -14,7 +14,8 @@ interface Pushed {
 }
 
 export class FinalizerScope {
-  // The fields use `declare` and assignment for speed, because many client operations have a scope: see `Operation`.
+  // The fields use `declare` and assignment for speed, because many client operations have a scope: see
+  // `Operation`.
   declare private top: Pushed | undefined;
   declare private endedWith: Cause | undefined;
   /** The promise from an explicit call of `close`, if there was one. */
@@ -46,8 +47,9 @@ export class FinalizerScope {
   }
 
   /**
-   * Resolves when every finalizer has run, and returns the same promise if called again. If the scope is already closing with its
-   * operation, it resolves at once, because a finalizer that awaited it would deadlock.
+   * Resolves when every finalizer has run, and returns the same promise if called again. If the scope is
+   * already closing with its operation, it resolves at once, because a finalizer that awaited it would
+   * deadlock.
    */
   close(cause: Cause): Promise<void> {
     if (this.closing !== undefined) return this.closing;
@@ -63,7 +65,8 @@ export class FinalizerScope {
 
   /** Closes the scope. Returns false if a finalizer is asynchronous; then use `whenClosed` to wait. */
   closeNow(cause: Cause): boolean {
-    // The scope has ended already. Return false if `close` was called explicitly, because that call may still be in progress.
+    // The scope has ended already. Return false if `close` was called explicitly, because that call may still
+    // be in progress.
     if (this.endedWith !== undefined) return this.closing === undefined;
     this.endedWith = cause;
     return this.runAll(cause);

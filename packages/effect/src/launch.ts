@@ -11,8 +11,8 @@ import { isDefect } from "./result.ts";
 import type { RunOptions } from "./types.ts";
 
 /**
- * Creates a fiber from run options or from a parent context. Returns undefined if the options' cancel token is already cancelled,
- * or if the parent no longer accepts children.
+ * Creates a fiber from run options or from a parent context. Returns undefined if the options' cancel token
+ * is already cancelled, or if the parent no longer accepts children.
  */
 export function createFiberIn(parent: RunOptions | Context | undefined): FiberRuntime | undefined {
   if (parent instanceof OperationContext)

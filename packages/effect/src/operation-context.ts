@@ -1,8 +1,8 @@
 /**
  * The view that code has of its operation: the clock, cancel token, scope and values.
  *
- * The same object is an effect's `env` and the `context` of `runEffect`. Passing it to a nested run makes that run a child.
- * Values are not copied, but looked up along the chain of contexts in O(depth).
+ * The same object is an effect's `env` and the `context` of `runEffect`. Passing it to a nested run makes
+ * that run a child. Values are not copied, but looked up along the chain of contexts in O(depth).
  */
 import type { Clock } from "@phyxius/clock";
 import { requireDuration, requireFunction } from "@phyxius/clock/argument-checks";
@@ -32,7 +32,10 @@ export interface RunContext extends EffectEnv {
   /** Sets a value that is visible to this operation and its nested runs. */
   set(this: void, key: string, value: unknown): void;
   with<T>(this: void, key: string, value: T): RunContext;
-  /** Registers a finalizer. Finalizers run in reverse order when the operation ends, before the caller gets the result. */
+  /**
+   * Registers a finalizer. Finalizers run in reverse order when the operation ends, before the caller gets
+   * the result.
+   */
   defer(this: void, finalizer: Finalizer): void;
   /** Sets the operation's deadline to `ms` from now, unless it already has an earlier one. */
   timeout(this: void, ms: number): void;
@@ -58,7 +61,8 @@ interface NestingOperation extends Operation {
 }
 
 export class OperationContext implements RunContext {
-  // The fields use `declare` and assignment for speed, because every client operation has a context: see `Operation`.
+  // The fields use `declare` and assignment for speed, because every client operation has a context: see
+  // `Operation`.
   declare readonly operation: NestingOperation;
   declare clock: Clock | undefined;
   declare private readonly outer: Context | undefined;
@@ -87,7 +91,8 @@ export class OperationContext implements RunContext {
     return values;
   }
 
-  // These getters return bound functions, so that `({ get, defer }) => ...` works. They are lazy because most are rarely used.
+  // These getters return bound functions, so that `({ get, defer }) => ...` works. They are lazy because most
+  // are rarely used.
 
   get get() {
     return <T = unknown>(key: string): T | undefined => this.find<T>(key);
@@ -139,7 +144,10 @@ export class OperationContext implements RunContext {
     this.own = setOwn(this.own, key, value);
   }
 
-  /** This method is not `async`, because the wrapper promise would cause an unhandled rejection if the nested run is interrupted. */
+  /**
+   * This method is not `async`, because the wrapper promise would cause an unhandled rejection if the nested
+   * run is interrupted.
+   */
   private runWithin<A>(ms: number, work: Work<A>): Promise<A> {
     try {
       // Avoid an unhandled rejection if the operation ends without having awaited the promise.

@@ -1,8 +1,9 @@
 /**
  * The lifetime of a fiber or a `runEffect` call: its owner, its children, its finalizers and its end.
  *
- * `endWith` enforces structured concurrency: an operation ends only after all its children have ended and its finalizers have
- * run. A new operation has only a few fields. The rest are in `LazyState`, which is allocated on first use.
+ * `endWith` enforces structured concurrency: an operation ends only after all its children have ended and its
+ * finalizers have run. A new operation has only a few fields. The rest are in `LazyState`, which is allocated
+ * on first use.
  */
 import { createSystemClock, type Clock } from "@phyxius/clock";
 import type { Waiter } from "@phyxius/clock/one-shot-timer";
@@ -63,15 +64,16 @@ class Shared {
 }
 
 export abstract class Operation implements Waiter {
-  // The fields use `declare` and assignment, because V8 initializes the class fields of derived classes much more slowly.
+  // The fields use `declare` and assignment, because V8 initializes the class fields of derived classes much
+  // more slowly.
   declare private owner: Operation | undefined;
   declare private lazyState: LazyState | undefined;
   /** The operation's phase or, once it has ended, the cause. */
   declare private phase: "running" | "ending" | Cause;
   /** Once the operation is interrupted, its own code may start no more children. */
   declare private isInterrupted: boolean;
-  // Children form an intrusive linked list. A `Set` in a long-lived parent would keep ended children alive through V8's discarded
-  // hash tables.
+  // Children form an intrusive linked list. A `Set` in a long-lived parent would keep ended children alive
+  // through V8's discarded hash tables.
   declare private olderSibling: Operation | undefined;
   declare private youngerSibling: Operation | undefined;
 
@@ -89,7 +91,10 @@ export abstract class Operation implements Waiter {
   /** Requests that the operation end now. Safe to call at any time, and more than once. */
   abstract interrupt(reason?: Error): void;
 
-  /** Whether the deadline can still end the operation. False if the operation is already ending for another reason. */
+  /**
+   * Whether the deadline can still end the operation. False if the operation is already ending for another
+   * reason.
+   */
   protected get canExpire(): boolean {
     return this.isRunning;
   }
@@ -141,8 +146,8 @@ export abstract class Operation implements Waiter {
   }
 
   /**
-   * Returns the milliseconds until the nearest deadline of this operation or its ancestors. The result is rounded up like a
-   * timer's delay, so it is 0 only when the time is up.
+   * Returns the milliseconds until the nearest deadline of this operation or its ancestors. The result is
+   * rounded up like a timer's delay, so it is 0 only when the time is up.
    */
   remainingMs(): number | undefined {
     let remainingMs: number | undefined;
@@ -157,8 +162,8 @@ export abstract class Operation implements Waiter {
   }
 
   /**
-   * Sets a deadline `timeoutMs` from now, unless there is an earlier one. The deadline does not limit the cleanup of children and
-   * finalizers after the operation's own work has ended.
+   * Sets a deadline `timeoutMs` from now, unless there is an earlier one. The deadline does not limit the
+   * cleanup of children and finalizers after the operation's own work has ended.
    */
   limit(clock: Clock, timeoutMs: number, onExpire?: () => void): void {
     if (!this.isRunning) return;
@@ -173,8 +178,8 @@ export abstract class Operation implements Waiter {
   }
 
   private timerFor(clock: Clock, nowMs: number, timeoutMs: number): SharedTimer {
-    // Do not share timers on a simulated clock, which has no `nextTurn`. The simulator attributes each timer to a single cause,
-    // and saved plans rely on that.
+    // Do not share timers on a simulated clock, which has no `nextTurn`. The simulator attributes each timer
+    // to a single cause, and saved plans rely on that.
     if (clock.nextTurn === undefined) return new SharedTimer(clock, nowMs, timeoutMs);
     const family = (this.owner ?? this).own;
     if (family.childTimer?.fits(clock, nowMs, timeoutMs) !== true)
@@ -208,8 +213,8 @@ export abstract class Operation implements Waiter {
     this.removeChild(child);
     child.owner = successor;
     successor?.addChild(child);
-    // Interrupt the moved child only if its new owner is already interrupting this operation. If this operation started later, it
-    // is part of the owner's cleanup and must finish.
+    // Interrupt the moved child only if its new owner is already interrupting this operation. If this
+    // operation started later, it is part of the owner's cleanup and must finish.
     if (successor?.isInterrupted === true && successor.own.ending?.has(this) === true) child.interrupt();
   }
 
@@ -227,8 +232,8 @@ export abstract class Operation implements Waiter {
   }
 
   /**
-   * Ends the operation now if it has no children or finalizers. If it returns true, the caller must deliver the result and call
-   * `leaveOwner`.
+   * Ends the operation now if it has no children or finalizers. If it returns true, the caller must deliver
+   * the result and call `leaveOwner`.
    */
   protected endAtOnce(cause: Cause): boolean {
     const { lazyState } = this;
@@ -241,8 +246,8 @@ export abstract class Operation implements Waiter {
   }
 
   /**
-   * Removes this operation from its owner. Call it after delivering the result, because an owner that waits for its last child
-   * ends during this call.
+   * Removes this operation from its owner. Call it after delivering the result, because an owner that waits
+   * for its last child ends during this call.
    */
   protected leaveOwner(): void {
     this.owner?.removeChild(this);
@@ -305,7 +310,8 @@ export abstract class Operation implements Waiter {
       children.push(child);
     }
     lazyState.ending = new Set(children);
-    // Interrupt the youngest first, as with finalizers. Iterate over a copy, because a child may leave the list at once.
+    // Interrupt the youngest first, as with finalizers. Iterate over a copy, because a child may leave the
+    // list at once.
     for (const child of children) child.interrupt(reason);
   }
 

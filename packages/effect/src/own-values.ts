@@ -1,6 +1,6 @@
 /**
- * The values set on one context. There are usually one or two, so they form a linked list, newest first, which becomes a map if
- * it grows. Lookups and updates take O(1).
+ * The values set on one context. There are usually one or two, so they form a linked list, newest first,
+ * which becomes a map if it grows. Lookups and updates take O(1).
  */
 export type OwnValues = OwnValue | Map<string, OwnValue>;
 

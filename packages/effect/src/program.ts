@@ -35,11 +35,17 @@ export type Program =
       readonly source: Program;
       readonly derive: (context: OperationContext) => OperationContext;
     }
-  /** Runs a program with its own finalizers. They move to the outer scope on success, and run at once otherwise. */
+  /**
+   * Runs a program with its own finalizers. They move to the outer scope on success, and run at once
+   * otherwise.
+   */
   | { readonly kind: "scoped"; readonly source: Program }
   /** Runs the clean-up if the source is interrupted. */
   | { readonly kind: "onInterrupt"; readonly source: Program; readonly cleanup: () => Program }
-  /** Acquires, uses and releases a resource. Acquire and release cannot be interrupted, and every successful acquire is released. */
+  /**
+   * Acquires, uses and releases a resource. Acquire and release cannot be interrupted, and every successful
+   * acquire is released.
+   */
   | {
       readonly kind: "bracket";
       readonly acquire: Program;
@@ -47,7 +53,10 @@ export type Program =
       readonly release: (resource: unknown, cause: Cause) => Program;
     };
 
-/** Returns the program to run after a result, or `undefined` to keep the result. An exception becomes a defect. */
+/**
+ * Returns the program to run after a result, or `undefined` to keep the result. An exception becomes a
+ * defect.
+ */
 export type Continue = (result: Result<unknown, unknown>, context: OperationContext) => Program | undefined;
 
 export function done(result: Result<unknown, unknown>): Program {

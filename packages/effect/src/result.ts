@@ -1,8 +1,8 @@
 /**
  * The result of an effect: a value or an error.
  *
- * An error is a *failure* if it was returned, as `{ _tag: "Err", error }` or `fail(error)`, and a *defect* if it was thrown. Both
- * are an `Err` and can be caught, and `isDefect` tells them apart.
+ * An error is a *failure* if it was returned, as `{ _tag: "Err", error }` or `fail(error)`, and a *defect* if
+ * it was thrown. Both are an `Err` and can be caught, and `isDefect` tells them apart.
  */
 export type Result<E, A> =
   | { readonly _tag: "Ok"; readonly value: A }
@@ -35,7 +35,10 @@ export function isDefect(result: Result<unknown, unknown>): boolean {
   return DEFECT in result;
 }
 
-/** A function may return a `Result` or a plain value. Only an object with exactly the fields of a `Result` counts as one. */
+/**
+ * A function may return a `Result` or a plain value. Only an object with exactly the fields of a `Result`
+ * counts as one.
+ */
 export function isResult(value: unknown): value is Result<unknown, unknown> {
   if (typeof value !== "object" || value === null || !("_tag" in value)) return false;
   return (value._tag === "Ok" && "value" in value) || (value._tag === "Err" && "error" in value);

@@ -13,8 +13,8 @@ export interface RunEffectOptions {
   readonly context?: Context | undefined;
   readonly emit?: EmitFn | undefined;
   /**
-   * After this long, the finalizers run and the promise rejects with a `TimeoutError`. With 0, the function is never called. A
-   * nested operation is also bound by its parent's deadline.
+   * After this long, the finalizers run and the promise rejects with a `TimeoutError`. With 0, the function
+   * is never called. A nested operation is also bound by its parent's deadline.
    */
   readonly timeoutMs?: number | undefined;
   /** Makes the identifiers of this run and its children. A counter by default. */
@@ -22,8 +22,9 @@ export interface RunEffectOptions {
 }
 
 /**
- * Runs the function as an operation. The promise settles after its children have ended and its finalizers have run. It rejects
- * with the function's error, with a `TimeoutError` at the deadline, or with an `InterruptedError` if the parent operation ends.
+ * Runs the function as an operation. The promise settles after its children have ended and its finalizers
+ * have run. It rejects with the function's error, with a `TimeoutError` at the deadline, or with an
+ * `InterruptedError` if the parent operation ends.
  */
 export function runEffect<A>(
   fn: (context: RunContext) => Promise<A> | A,

@@ -1,6 +1,6 @@
 /**
- * One timer for all operations that get the same deadline at the same instant, such as requests that arrive in one event loop
- * turn.
+ * One timer for all operations that get the same deadline at the same instant, such as requests that arrive
+ * in one event loop turn.
  */
 import type { Clock, TimerHandle } from "@phyxius/clock";
 import { startTimer, type Waiter } from "@phyxius/clock/one-shot-timer";

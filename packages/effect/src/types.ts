@@ -6,7 +6,10 @@ import type { EmitFn } from "./events.ts";
 import type { IdGenerator } from "./ids.ts";
 import type { Result } from "./result.ts";
 
-/** The options of a run. Passing an `env`, or a context derived from one, makes the run a child of that operation. */
+/**
+ * The options of a run. Passing an `env`, or a context derived from one, makes the run a child of that
+ * operation.
+ */
 export interface RunOptions {
   readonly clock?: Clock | undefined;
   /** Interrupts the run when it is cancelled. */

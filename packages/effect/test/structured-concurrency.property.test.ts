@@ -1,7 +1,7 @@
 /**
- * Random trees of effects, interrupted at random times on a controlled clock. Whatever the tree and the moment:
- * every finalizer runs exactly once, with the right cause and in reverse order; nothing runs after the end; and
- * no timer and no listener is left.
+ * Random trees of effects, interrupted at random times on a controlled clock. Whatever the tree and the
+ * moment: every finalizer runs exactly once, with the right cause and in reverse order; nothing runs after
+ * the end; and no timer and no listener is left.
  */
 import assert from "node:assert/strict";
 import { createControlledClock, type ControlledClock } from "@phyxius/clock";

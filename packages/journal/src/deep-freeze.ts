@@ -1,6 +1,6 @@
 /**
- * Freezes a value recursively, handling cycles and any depth. JavaScript cannot freeze the contents of a `Map` or `Set`, so their
- * mutating methods are overridden instead.
+ * Freezes a value recursively, handling cycles and any depth. JavaScript cannot freeze the contents of a
+ * `Map` or `Set`, so their mutating methods are overridden instead.
  */
 export function deepFreeze<T>(root: T): T {
   const pending: unknown[] = [root];

@@ -1,7 +1,8 @@
 /**
  * Generates the default entry ids: `entry-0`, `entry-1`, and so on.
  *
- * Formatting the number is the costliest part of an append, so the last three digits come from a table and the prefix is cached.
+ * Formatting the number is the costliest part of an append, so the last three digits come from a table and
+ * the prefix is cached.
  */
 const BLOCK = 1_000;
 const LAST_DIGITS = Array.from({ length: BLOCK }, (_, number) => String(number).padStart(3, "0"));

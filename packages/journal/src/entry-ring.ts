@@ -1,8 +1,8 @@
 import type { JournalEntry } from "./journal-types.ts";
 
 /**
- * Stores a journal's consecutive entries in one array. Once the oldest entry has been replaced, the array keeps its length and
- * acts as a ring that starts at `oldestPlace`. All operations take amortized O(1).
+ * Stores a journal's consecutive entries in one array. Once the oldest entry has been replaced, the array
+ * keeps its length and acts as a ring that starts at `oldestPlace`. All operations take amortized O(1).
  */
 export class EntryRing<T> {
   /** The sequence number of the oldest entry, or of the next entry if the ring is empty. */
@@ -24,7 +24,10 @@ export class EntryRing<T> {
     return this.firstSequence + this.entries.length;
   }
 
-  /** Appends the entry whose sequence number is `nextSequence`. Must not be called after the first `replaceOldest`. */
+  /**
+   * Appends the entry whose sequence number is `nextSequence`. Must not be called after the first
+   * `replaceOldest`.
+   */
   push(entry: JournalEntry<T>): void {
     this.entries.push(entry);
   }

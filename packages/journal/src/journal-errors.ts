@@ -1,6 +1,8 @@
 import { InvalidArgumentError } from "@phyxius/clock";
 
-/** `append` was called from inside a subscriber or an `emit` hook of the same journal. Nothing was appended. */
+/**
+ * `append` was called from inside a subscriber or an `emit` hook of the same journal. Nothing was appended.
+ */
 export class JournalReentrancyError extends Error {
   override readonly name = "JournalReentrancyError";
 
@@ -27,8 +29,8 @@ export class JournalOverflowError extends Error {
 }
 
 /**
- * An entry's data could not be cloned or converted to or from JSON. It is circular or has no JSON form, or the serializer threw
- * the error in `cause`. The journal is unchanged.
+ * An entry's data could not be cloned or converted to or from JSON. It is circular or has no JSON form, or
+ * the serializer threw the error in `cause`. The journal is unchanged.
  */
 export class JournalSerializationError extends InvalidArgumentError {
   override readonly name: string = "JournalSerializationError";

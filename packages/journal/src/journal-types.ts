@@ -24,8 +24,8 @@ export type JournalEvent =
   | { type: "journal:subscriber:error"; seq: number; id: string; error: unknown; at: Instant }
   | { type: "journal:clear"; previousSize: number; at: Instant }
   /**
-   * An append found the journal full. `droppedCount` is present if old entries were dropped, and absent if the append was
-   * rejected.
+   * An append found the journal full. `droppedCount` is present if old entries were dropped, and absent if
+   * the append was rejected.
    */
   | {
       type: "journal:overflow";
@@ -49,8 +49,8 @@ export interface Serializer<T> {
 export interface JournalOptions<T> {
   readonly clock: Clock;
   /**
-   * Generates the id of each entry, and the journal's own id for its `journal:create` event. By default, entry ids follow the
-   * sequence number: `entry-0`, `entry-1`.
+   * Generates the id of each entry, and the journal's own id for its `journal:create` event. By default,
+   * entry ids follow the sequence number: `entry-0`, `entry-1`.
    */
   readonly idGenerator?: IdGenerator | undefined;
   readonly emit?: ((event: JournalEvent) => void) | undefined;

@@ -20,7 +20,10 @@ import type {
 } from "./journal-types.ts";
 import { readSerializedJournal } from "./serialized-journal.ts";
 
-/** An append-only log in memory. Each method validates before it changes anything, so an error leaves the journal unchanged. */
+/**
+ * An append-only log in memory. Each method validates before it changes anything, so an error leaves the
+ * journal unchanged.
+ */
 export class Journal<T = unknown> implements Iterable<JournalEntry<T>> {
   readonly #clock: Clock;
   readonly #idGenerator: IdGenerator | undefined;
@@ -107,15 +110,18 @@ export class Journal<T = unknown> implements Iterable<JournalEntry<T>> {
   }
 
   /**
-   * Calls `fn` with each new entry, in order of subscription. Subscribing the same function again has no effect. Returns a
-   * function that unsubscribes.
+   * Calls `fn` with each new entry, in order of subscription. Subscribing the same function again has no
+   * effect. Returns a function that unsubscribes.
    */
   subscribe(fn: Subscriber<T>): Unsubscribe {
     requireFunction("fn", fn);
     return this.#subscribers.add(fn);
   }
 
-  /** Yields the entries that existed when iteration began, oldest first, skipping any that have been removed since. */
+  /**
+   * Yields the entries that existed when iteration began, oldest first, skipping any that have been removed
+   * since.
+   */
   *[Symbol.iterator](): IterableIterator<JournalEntry<T>> {
     const endSequence = this.#ring.nextSequence;
     let sequence = this.#ring.firstSequence;
@@ -155,10 +161,11 @@ export class Journal<T = unknown> implements Iterable<JournalEntry<T>> {
   }
 
   /**
-   * Returns the journal as plain data, for `JSON.stringify` and `Journal.fromJSON`. Without a serializer, entry data is passed
-   * through unchanged, so only JSON-compatible data survives a round trip.
+   * Returns the journal as plain data, for `JSON.stringify` and `Journal.fromJSON`. Without a serializer,
+   * entry data is passed through unchanged, so only JSON-compatible data survives a round trip.
    *
-   * @throws JournalSerializationError if an entry's data is circular or otherwise not JSON-compatible, or the serializer throws.
+   * @throws JournalSerializationError if an entry's data is circular or otherwise not JSON-compatible, or the
+   * serializer throws.
    */
   toJSON(): SerializedJournal {
     return {
@@ -174,7 +181,8 @@ export class Journal<T = unknown> implements Iterable<JournalEntry<T>> {
   }
 
   /**
-   * Restores a journal from the result of `toJSON`, or from its JSON text, with new options. A smaller bound applies at once.
+   * Restores a journal from the result of `toJSON`, or from its JSON text, with new options. A smaller bound
+   * applies at once.
    *
    * @throws InvalidArgumentError if `json` is malformed. The message names the field.
    * @throws JournalSerializationError if the serializer throws.
@@ -276,7 +284,10 @@ function toInstant({ wallMs, monoMs }: { wallMs: number; monoMs: number }): Inst
   return { wallMs, monoMs } as Instant;
 }
 
-/** Clones all entries together to preserve shared references. Clones them one by one only to find the one that fails. */
+/**
+ * Clones all entries together to preserve shared references. Clones them one by one only to find the one that
+ * fails.
+ */
 function cloneEntries<T>(entries: readonly JournalEntry<T>[]): readonly JournalEntry<T>[] {
   try {
     return structuredClone(entries);

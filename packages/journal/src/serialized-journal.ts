@@ -25,8 +25,8 @@ function requireInstant(value: unknown, argument: string): void {
 }
 
 /**
- * Validates a serialized journal, given as data or as JSON text. Its entries must be consecutive and end just before
- * `nextSequence`.
+ * Validates a serialized journal, given as data or as JSON text. Its entries must be consecutive and end just
+ * before `nextSequence`.
  */
 export function readSerializedJournal(json: unknown): SerializedJournal {
   let parsed = json;

@@ -1,4 +1,7 @@
-/** Calls a function that may return a value, return a promise, or fail either way; exactly one callback follows. */
+/**
+ * Calls a function that may return a value, return a promise, or fail either way; exactly one callback
+ * follows.
+ */
 export function attempt<T>(
   work: () => T | PromiseLike<T>,
   onDone: (value: T) => void,

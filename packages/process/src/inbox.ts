@@ -5,8 +5,8 @@ export interface Numbered<Item> extends Queued<Item> {
 }
 
 /**
- * A process's queue of messages, in arrival order. Messages that the process scheduled for itself are never rejected or dropped,
- * because losing one tick would end a periodic task.
+ * A process's queue of messages, in arrival order. Messages that the process scheduled for itself are never
+ * rejected or dropped, because losing one tick would end a periodic task.
  */
 export class Inbox<Item extends Numbered<Item>> extends Mailbox<Item> {
   /** The queue of self-scheduled messages, created on first use. */

@@ -32,8 +32,8 @@ interface Owner<TMsg, TCtx> {
 }
 
 export class Incarnation<TMsg, TState, TCtx> {
-  // The fields use `declare` and assignment, which V8 runs faster than class fields. Starting processes is most of a short
-  // simulation's work.
+  // The fields use `declare` and assignment, which V8 runs faster than class fields. Starting processes is
+  // most of a short simulation's work.
   declare readonly tools: Tools<TMsg, TCtx>;
   /** Set when `init` has succeeded. */
   declare state: { value: TState } | undefined;
@@ -66,8 +66,8 @@ export class Incarnation<TMsg, TState, TCtx> {
   schedule(after: number, msg: TMsg): () => void {
     requireDuration("after", after);
     if (this.isOver) return ignore;
-    // When `init` first schedules a message, drop the scheduled messages of the previous incarnation. `init` restarts its
-    // periodic messages, so each would otherwise arrive twice.
+    // When `init` first schedules a message, drop the scheduled messages of the previous incarnation. `init`
+    // restarts its periodic messages, so each would otherwise arrive twice.
     if (!this.hasScheduled && this.state === undefined) this.process.dropScheduled();
     this.hasScheduled = true;
     if (after === 0) {
@@ -100,8 +100,8 @@ export class Incarnation<TMsg, TState, TCtx> {
   }
 
   /**
-   * Ends the incarnation's timers, requests and children, then calls `onStop` if `init` had succeeded, and finally `done`. Errors
-   * from `onStop` are only reported.
+   * Ends the incarnation's timers, requests and children, then calls `onStop` if `init` had succeeded, and
+   * finally `done`. Errors from `onStop` are only reported.
    */
   end(onStop: (state: TState) => unknown, onError: (error: unknown) => void, done: () => void): void {
     const { id } = this.process;
@@ -172,8 +172,8 @@ class ScheduledMessage<TMsg> implements Linked<ScheduledMessage<TMsg>>, Waiter {
 }
 
 /**
- * Builds the helpers that a process's handlers receive, such as `spawn` and `ask`. They do not use `this`, so callers can
- * destructure them.
+ * Builds the helpers that a process's handlers receive, such as `spawn` and `ask`. They do not use `this`, so
+ * callers can destructure them.
  */
 function createTools<TMsg, TCtx>(
   incarnation: Incarnation<TMsg, unknown, TCtx>,

@@ -1,5 +1,6 @@
 /**
- * An intrusive linked list, whose items can be removed at any time. An item is in at most one list. All but `items` take O(1).
+ * An intrusive linked list, whose items can be removed at any time. An item is in at most one list. All but
+ * `items` take O(1).
  *
  * A `Set` with heavy churn would leave old tables behind that keep removed items alive.
  */

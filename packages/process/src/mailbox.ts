@@ -1,4 +1,7 @@
-/** A bounded queue, implemented as an intrusive linked list. Every operation takes O(1), and an empty mailbox needs no storage. */
+/**
+ * A bounded queue, implemented as an intrusive linked list. Every operation takes O(1), and an empty mailbox
+ * needs no storage.
+ */
 import type { MailboxPolicy } from "./types.ts";
 
 export interface Queued<Item> {

@@ -55,7 +55,9 @@ export class PendingAsks {
     this.open = undefined;
   }
 
-  /** Opens a request, calls `start` to send it, and returns the promise of its reply. The timeout starts now. */
+  /**
+   * Opens a request, calls `start` to send it, and returns the promise of its reply. The timeout starts now.
+   */
   ask<R>(options: AskOptions, start: (resolve: (answer: R) => void, ask: PendingAsk) => void): Promise<R> {
     const open = (this.open ??= new LinkedList());
     return new Promise((resolve, reject) => {

@@ -1,4 +1,7 @@
-/** Process identifiers. They are deterministic: each supervisor has a counter, and unsupervised processes share one per clock. */
+/**
+ * Process identifiers. They are deterministic: each supervisor has a counter, and unsupervised processes
+ * share one per clock.
+ */
 import type { Clock } from "@phyxius/clock";
 
 export type ProcessId = string & { readonly __brand: "ProcessId" };

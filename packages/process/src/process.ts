@@ -1,10 +1,11 @@
 /**
  * A process has a mailbox and a state, and handles one message at a time.
  *
- * Each incarnation begins with `init`, and ends when it fails or is stopped. Its scheduled messages, children and outgoing
- * requests end with it. The reference, the mailbox and incoming requests survive restarts.
+ * Each incarnation begins with `init`, and ends when it fails or is stopped. Its scheduled messages, children
+ * and outgoing requests end with it. The reference, the mailbox and incoming requests survive restarts.
  *
- * Each message is handled in its own promise job, so processes take turns. An idle process holds no timer or job.
+ * Each message is handled in its own promise job, so processes take turns. An idle process holds no timer or
+ * job.
  */
 import type { TimerHandle } from "@phyxius/clock";
 import { requireDuration, requireFunction } from "@phyxius/clock/argument-checks";
@@ -47,14 +48,18 @@ interface Stopping {
 }
 
 export class Process<TMsg, TState, TCtx> implements Child {
-  // These fields use `declare` and are assigned in the constructor, because V8 runs that faster than class field initializers.
+  // These fields use `declare` and are assigned in the constructor, because V8 runs that faster than class
+  // field initializers.
   declare older: Child | undefined;
   declare newer: Child | undefined;
   declare isListed: boolean;
   declare readonly id: ProcessId;
   declare readonly behavior: Behavior<TMsg, TState, TCtx>;
   declare readonly environment: ProcessEnvironment;
-  /** The processes that are stopped together with this one. This process leaves the list when it has ended permanently. */
+  /**
+   * The processes that are stopped together with this one. This process leaves the list when it has ended
+   * permanently.
+   */
   declare private readonly siblings: LinkedList<Child> | undefined;
   declare private readonly mailbox: Inbox<Item<TMsg>>;
   declare private readonly asks: PendingAsks;
@@ -64,8 +69,8 @@ export class Process<TMsg, TState, TCtx> implements Child {
   declare private incarnation: Incarnation<TMsg, TState, TCtx> | undefined;
   declare private sequence: number;
   /**
-   * True while `init`, `handle` or the cleanup of an incarnation runs. This includes emitting their events, since a listener may
-   * stop the process.
+   * True while `init`, `handle` or the cleanup of an incarnation runs. This includes emitting their events,
+   * since a listener may stop the process.
    */
   declare private isBusy: boolean;
   declare private isTurnQueued: boolean;
@@ -202,7 +207,8 @@ export class Process<TMsg, TState, TCtx> implements Child {
   }
 
   private createTurnJob(): () => void {
-    // Assign through a constant, so that V8 does not allocate the function in the old generation (see the clock's `Interval`).
+    // Assign through a constant, so that V8 does not allocate the function in the old generation (see the
+    // clock's `Interval`).
     const turnJob = () => this.takeTurn();
     this.turnJob = turnJob;
     return turnJob;
@@ -307,7 +313,9 @@ export class Process<TMsg, TState, TCtx> implements Child {
     );
   }
 
-  /** Drops the queued messages and rejects their requests. The message being handled may still get a reply. */
+  /**
+   * Drops the queued messages and rejects their requests. The message being handled may still get a reply.
+   */
   private dropQueued(makeError: () => ProcessError): void {
     for (const item of this.mailbox.drain()) item.ask?.rejectWith(makeError);
   }

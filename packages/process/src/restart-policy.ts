@@ -1,4 +1,7 @@
-/** Decides whether and when a failed process is restarted. All times are monotonic, so wall clock jumps have no effect. */
+/**
+ * Decides whether and when a failed process is restarted. All times are monotonic, so wall clock jumps have
+ * no effect.
+ */
 import type { SupervisionStrategy } from "./types.ts";
 
 export type RestartDecision =
@@ -8,13 +11,19 @@ export type RestartDecision =
 
 export interface RestartPolicy {
   decide(nowMs: number): RestartDecision;
-  /** Records when the next incarnation really starts, which may be later than planned if the last one was slow to end. */
+  /**
+   * Records when the next incarnation really starts, which may be later than planned if the last one was slow
+   * to end.
+   */
   begin(nowMs: number): void;
 }
 
 export function createRestartPolicy(strategy: SupervisionStrategy, random?: () => number): RestartPolicy {
   const { backoff, maxRestarts } = strategy;
-  /** The times of the restart decisions in the current window, oldest first. There are at most `maxRestarts.count`. */
+  /**
+   * The times of the restart decisions in the current window, oldest first. There are at most
+   * `maxRestarts.count`.
+   */
   const restartTimesMs: number[] = [];
   let attempt = 0;
   /** When the latest incarnation started or was due to start. Undefined for the first one. */
@@ -29,7 +38,8 @@ export function createRestartPolicy(strategy: SupervisionStrategy, random?: () =
       if (backoff.jitter !== undefined && random !== undefined)
         delayMs *= 1 + ((random() * 2 - 1) * backoff.jitter) / 100;
     }
-    // Wait at least 1 ms if the process failed within 1 ms of starting, or it could restart forever without time passing.
+    // Wait at least 1 ms if the process failed within 1 ms of starting, or it could restart forever without
+    // time passing.
     const leastMs = startedMs !== undefined && nowMs - startedMs < 1 ? 1 : 0;
     return Math.max(Math.round(delayMs), leastMs);
   }

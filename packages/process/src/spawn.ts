@@ -20,21 +20,30 @@ import { requireSpec } from "./spec-checks.ts";
 
 export interface RootSupervisor {
   spawn<TMsg, TState, TCtx = undefined>(spec: ProcessSpec<TMsg, TState, TCtx>, ctx: TCtx): ProcessRef<TMsg>;
-  /** Stops all its processes, youngest first, and resolves when they have stopped. The supervisor cannot spawn afterwards. */
+  /**
+   * Stops all its processes, youngest first, and resolves when they have stopped. The supervisor cannot spawn
+   * afterwards.
+   */
   stop(reason?: StopReason): Promise<void>;
 }
 
 export interface HandlerSupervisor {
-  /** Starts a handler. Unless the specification sets `supervision`, it is restarted with backoff when it fails. */
+  /**
+   * Starts a handler. Unless the specification sets `supervision`, it is restarted with backoff when it
+   * fails.
+   */
   // oxlint-disable-next-line no-explicit-any -- a handler need not say what its messages are
   spawn<TSpec extends HandlerSpec<any>>(spec: TSpec & ThisType<TSpec>): ProcessRef<MessageOf<TSpec>>;
   spawn<TMsg>(spec: HandlerSpec<TMsg>): ProcessRef<TMsg>;
   /**
-   * Starts a process with a state. Such a specification is recognized by having `init` and a `handle` with at least two
-   * parameters.
+   * Starts a process with a state. Such a specification is recognized by having `init` and a `handle` with at
+   * least two parameters.
    */
   spawn<TMsg, TState, TCtx = undefined>(spec: ProcessSpec<TMsg, TState, TCtx>, ctx: TCtx): ProcessRef<TMsg>;
-  /** Stops all its processes, youngest first, and resolves when they have stopped. The supervisor cannot spawn afterwards. */
+  /**
+   * Stops all its processes, youngest first, and resolves when they have stopped. The supervisor cannot spawn
+   * afterwards.
+   */
   stop(reason?: StopReason): Promise<void>;
 }
 
@@ -90,8 +99,8 @@ export function createSupervisor(options: SupervisorOptions = {}): HandlerSuperv
 function createNursery(environment: ProcessEnvironment) {
   const children = new LinkedList<Child>();
   /**
-   * A separate flag that is set before any process is stopped, because a process's `onStop` may try to spawn before `stopped` is
-   * assigned.
+   * A separate flag that is set before any process is stopped, because a process's `onStop` may try to spawn
+   * before `stopped` is assigned.
    */
   let isClosed = false;
   let stopped: Promise<void> | undefined;

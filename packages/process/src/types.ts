@@ -24,16 +24,24 @@ export interface Backoff {
   readonly max: number;
   /** The factor by which each delay grows. */
   readonly factor: number;
-  /** The jitter in percent: 10 spreads a delay evenly over 90 to 110 %. It applies only if a `random` function is given. */
+  /**
+   * The jitter in percent: 10 spreads a delay evenly over 90 to 110 %. It applies only if a `random` function
+   * is given.
+   */
   readonly jitter?: number | undefined;
 }
 
 export interface SupervisionStrategy {
   /** `one-for-one` restarts the failed process and no other. */
   readonly type: "none" | "one-for-one";
-  /** The delay before a restart. By default a process restarts at once, but never twice in one millisecond. */
+  /**
+   * The delay before a restart. By default a process restarts at once, but never twice in one millisecond.
+   */
   readonly backoff?: Backoff | undefined;
-  /** The supervisor gives up on a failure that follows `count` restarts within `within` ms. By default it never does. */
+  /**
+   * The supervisor gives up on a failure that follows `count` restarts within `within` ms. By default it
+   * never does.
+   */
   readonly maxRestarts?: { readonly count: number; readonly within: number } | undefined;
 }
 
@@ -42,23 +50,36 @@ export interface ProcessOptions {
   readonly name?: string | undefined;
   /** The mailbox's capacity, not counting self-scheduled messages. Default: 1024. */
   readonly maxInbox?: number | undefined;
-  /** What a full mailbox does with a new message: `reject` it (the default), or `drop-oldest` to make space. */
+  /**
+   * What a full mailbox does with a new message: `reject` it (the default), or `drop-oldest` to make space.
+   */
   readonly mailboxPolicy?: MailboxPolicy | undefined;
   readonly supervision?: SupervisionStrategy | undefined;
 }
 
-/** The specification of a process that keeps state between messages. Its functions are called with the specification as `this`. */
+/**
+ * The specification of a process that keeps state between messages. Its functions are called with the
+ * specification as `this`.
+ */
 export interface ProcessSpec<TMsg, TState, TCtx = unknown> extends ProcessOptions {
   readonly name: string;
-  /** Returns the initial state, on the first start and on each restart. Work started with `tools` ends with that incarnation. */
+  /**
+   * Returns the initial state, on the first start and on each restart. Work started with `tools` ends with
+   * that incarnation.
+   */
   init(ctx: TCtx, tools: Tools<TMsg, TCtx>): TState | Promise<TState>;
-  /** Handles one message and returns the next state, or nothing to keep the state. Throwing fails the process. */
+  /**
+   * Handles one message and returns the next state, or nothing to keep the state. Throwing fails the process.
+   */
   handle(state: TState, msg: TMsg, tools: Tools<TMsg, TCtx>): TState | void | Promise<TState | void>;
   /** Called when an incarnation stops or fails, once for each `init` that succeeded. */
   onStop?(state: TState, reason: StopReason, ctx: TCtx): void | Promise<void>;
 }
 
-/** A process that keeps its state in a closure or in `this`. Its functions are called as methods of the specification. */
+/**
+ * A process that keeps its state in a closure or in `this`. Its functions are called as methods of the
+ * specification.
+ */
 export interface HandlerSpec<TMsg> extends ProcessOptions {
   init?(ctx: undefined, tools: Tools<TMsg, undefined>): unknown;
   handle(message: TMsg, tools: Tools<TMsg, undefined>): unknown;
@@ -81,7 +102,10 @@ export interface Tools<TMsg, TCtx> {
     start: (resolve: (answer: R) => void, reject: (error: unknown) => void) => void,
     timeout?: number,
   ): Promise<R>;
-  /** Sends this process a message after a delay; 0 means as soon as possible. Returns a function that cancels it. */
+  /**
+   * Sends this process a message after a delay; 0 means as soon as possible. Returns a function that cancels
+   * it.
+   */
   schedule(after: Millis | number, msg: TMsg): () => void;
 }
 
@@ -89,11 +113,20 @@ export interface Tools<TMsg, TCtx> {
 export interface ProcessRef<TMsg> {
   readonly id: ProcessId;
   readonly name: string;
-  /** Puts a message into the mailbox. Returns false if the mailbox is full, or the process has stopped or failed for good. */
+  /**
+   * Puts a message into the mailbox. Returns false if the mailbox is full, or the process has stopped or
+   * failed for good.
+   */
   send(msg: TMsg): boolean;
-  /** Sends a request and waits for `reply` to be called. Rejects with a `TimeoutError` after `timeout` ms, 5000 by default. */
+  /**
+   * Sends a request and waits for `reply` to be called. Rejects with a `TimeoutError` after `timeout` ms,
+   * 5000 by default.
+   */
   ask<R>(build: (reply: (answer: R) => void) => TMsg, timeout?: number): Promise<R>;
-  /** Finishes the current message, drops the queued ones, stops the children, and resolves when the process has stopped. */
+  /**
+   * Finishes the current message, drops the queued ones, stops the children, and resolves when the process
+   * has stopped.
+   */
   stop(reason?: StopReason): Promise<void>;
   status(): ProcessStatus;
 }

@@ -16,7 +16,10 @@ export function createHarness(options: Omit<SupervisorOptions, "clock"> = {}) {
     types: () => events.map((event) => event.type),
     ofType: <T extends ProcessEvent["type"]>(type: T) =>
       events.filter((event): event is Extract<ProcessEvent, { type: T }> => event.type === type),
-    /** Advances the clock one millisecond at a time, so that the work triggered in each millisecond finishes before the next. */
+    /**
+     * Advances the clock one millisecond at a time, so that the work triggered in each millisecond finishes
+     * before the next.
+     */
     advance: async (ms: number): Promise<void> => {
       await clock.flush();
       for (let step = 0; step < ms; step++) {

@@ -1,7 +1,7 @@
 /**
- * Random traffic against random processes: messages, crashes, questions, restarts, stops, at random times. Whatever
- * happens: messages are handled one at a time and in order, each life that began ends once, every question is
- * settled once, and in the end no timer is left.
+ * Random traffic against random processes: messages, crashes, questions, restarts, stops, at random times.
+ * Whatever happens: messages are handled one at a time and in order, each life that began ends once, every
+ * question is settled once, and in the end no timer is left.
  */
 import assert from "node:assert/strict";
 import { ms } from "@phyxius/clock";

@@ -2,7 +2,10 @@ import { createControlledClock, ms } from "@phyxius/clock";
 import { expect, it } from "vitest";
 import { createRootSupervisor, type ProcessEvent, type ProcessRef } from "../src/index.ts";
 
-/** What happens to a process that is stopped when the first event of that type is heard after its first life began. */
+/**
+ * What happens to a process that is stopped when the first event of that type is heard after its first life
+ * began.
+ */
 async function stopAt(type: ProcessEvent["type"]): Promise<readonly string[]> {
   const clock = createControlledClock(0);
   const steps: string[] = [];

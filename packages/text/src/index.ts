@@ -25,8 +25,8 @@ export class TextError extends Error {
   }
 
   /**
-   * Formats the error with its position, as in `settings.yaml:2:5: not UTF-8 text`. Unlike `message`, this shows no byte of the
-   * file, which may hold secrets.
+   * Formats the error with its position, as in `settings.yaml:2:5: not UTF-8 text`. Unlike `message`, this
+   * shows no byte of the file, which may hold secrets.
    */
   describe(file: string): string {
     const place = this.position === null ? "" : `:${this.position.line}:${this.position.column}`;
@@ -171,7 +171,8 @@ function encodingOf(beginning: Uint8Array): Encoding {
 /** Returns the part that is valid UTF-8, and a message about the first invalid byte. */
 function notUtf8(bytes: Uint8Array): { readonly sound: string; readonly message: string } {
   const lossy = new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes);
-  // The text may contain a real U+FFFD before the invalid byte, so find that byte by re-encoding and comparing.
+  // The text may contain a real U+FFFD before the invalid byte, so find that byte by re-encoding and
+  // comparing.
   const again = Buffer.from(lossy);
   let end = again.findIndex((byte, at) => byte !== bytes[at]);
   while (((again[end] ?? 0) & 0xc0) === 0x80) end--;

@@ -3,9 +3,9 @@ import type { Operation } from "../../../sim/engine/contract/history.ts";
 import type { Invariant } from "../../../sim/engine/contract/invariant.ts";
 
 /**
- * What a get finds was right at some moment within the last `staleMsMax`: its history is regular if every get is taken
- * to have been called that much earlier. (Δ-atomicity, of W. Golab, X. Li and M. Shah, "Analyzing consistency
- * properties for fun and profit", PODC 2011, with regular instead of atomic.)
+ * What a get finds was right at some moment within the last `staleMsMax`: its history is regular if every get
+ * is taken to have been called that much earlier. (Δ-atomicity, of W. Golab, X. Li and M. Shah, "Analyzing
+ * consistency properties for fun and profit", PODC 2011, with regular instead of atomic.)
  */
 export function createBoundedStaleness(staleMsMax: number): Invariant {
   const staleUs = Math.round(staleMsMax * 1000);

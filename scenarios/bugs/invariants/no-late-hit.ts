@@ -7,8 +7,8 @@ import type { Invariant } from "../../../sim/engine/contract/invariant.ts";
 
 /**
  * No get returns a value that has certainly expired by the time at which it returns it. Stricter than
- * `no-expired-hit`, which asks when the get was called: the last thing that a node does to a value is to see whether
- * its time is over. It can be asked only where machines are not paused and clocks are right.
+ * `no-expired-hit`, which asks when the get was called: the last thing that a node does to a value is to see
+ * whether its time is over. It can be asked only where machines are not paused and clocks are right.
  */
 export const noLateHit: Invariant = {
   name: "no-late-hit",

@@ -90,8 +90,8 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
     listen?.(cache);
     return performerFor(cache);
   };
-  // A node without a write-ahead log loses its data when it restarts, which ends some of the policy's guarantees. Report that
-  // here, since the node itself may never detect it.
+  // A node without a write-ahead log loses its data when it restarts, which ends some of the policy's
+  // guarantees. Report that here, since the node itself may never detect it.
   if (!incarnation.isKept && machine.incarnation > 1 && policy.promisesUntil?.["memory-lost"] !== undefined) {
     machine.hooks.sometimes("memory-lost");
   }
@@ -101,19 +101,20 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
       (joined = await join(machine, options, plan, journal ? metered(journal.disk) : undefined));
     return {
       ...lateNode(machine, plan, contents, performerOf, { start, hasPolicyThrown }),
-      // Give the handover as much time as the whole run, so that a leaving node whose keys nobody takes over is still up when the
-      // run ends.
+      // Give the handover as much time as the whole run, so that a leaving node whose keys nobody takes over
+      // is still up when the run ends.
       leave: () => joined?.leave({ limitMs: Math.ceil(plan.phases.endMs) }) ?? null,
     };
   }
   if (journal !== null) {
     const requireAll = requireKept(machine, plan, incarnation.graceMs);
-    // A single node whose disk was replaced or damaged has no peer to copy its records from, so it may start without them.
+    // A single node whose disk was replaced or damaged has no peer to copy its records from, so it may start
+    // without them.
     const hasLostOnlyDisk =
       plan.cluster.machines.length === 1 && (machine.disk.number > 1 || hasRotted(plan, machine));
     const performerAfter = (cache: Cache) => {
-      // The promise is deliberately not awaited. If `requireAll` finds a record missing, the node keeps running, and the
-      // rejection fails the run through the invariant `no-unhandled-rejection`.
+      // The promise is deliberately not awaited. If `requireAll` finds a record missing, the node keeps
+      // running, and the rejection fails the run through the invariant `no-unhandled-rejection`.
       if (!hasLostOnlyDisk) void unmetered((nowMs: number) => requireAll(cache, nowMs))(incarnation.nowMs());
       void journal.folder?.requireOwn();
       return performerOf(cache);
@@ -227,7 +228,10 @@ function openFromDisk(disk: Disk, number: number, options: CacheOptions, starts:
 const BEFORE = 3;
 const BEHIND = 5;
 const OTHER_BYTE = 0xa5;
-/** Small frames share a buffer of this size, because allocating one per frame would cost more than decoding it. */
+/**
+ * Small frames share a buffer of this size, because allocating one per frame would cost more than decoding
+ * it.
+ */
 const CHUNK_BYTES = 4096;
 
 /** Delivers each frame as a slice of a larger buffer with other bytes around it, as happens with TCP. */

@@ -21,8 +21,8 @@ const isSuccess = ({ result }: Operation): boolean => result === "ok";
 const isFailure = ({ result, error }: Operation): boolean => result !== "ok" && !UNCOUNTED.has(error ?? null);
 
 /**
- * The operations that may count as reads. `compareAndSet` is among them, because a client that knows no version only looks the
- * key up.
+ * The operations that may count as reads. `compareAndSet` is among them, because a client that knows no
+ * version only looks the key up.
  */
 const READS = ["get", "compareAndSet", "getOrLoad"] as const;
 const WRITES = ["set", "delete", "touch", "compareAndSet"] as const;
@@ -47,8 +47,8 @@ function isRead(operation: Operation): boolean {
 }
 
 /**
- * Whether a read was a hit. For a load this can be unknown, since the value may come from the cache or from another client's
- * loader.
+ * Whether a read was a hit. For a load this can be unknown, since the value may come from the cache or from
+ * another client's loader.
  */
 function foundSomething(read: Operation): boolean | "perhaps" {
   const { kind, value, effect, found = null } = read;
@@ -119,14 +119,15 @@ export function talliesOf(cache: Cache): Tally[] {
   }
   for (const kind of ERROR_KINDS) {
     if (failuresByKind === undefined) break;
-    // A failed load may or may not be counted, because its error does not show whether one of its reads or writes failed.
+    // A failed load may or may not be counted, because its error does not show whether one of its reads or
+    // writes failed.
     const counts = ({ kind: asked, error }: Operation): boolean | "perhaps" =>
       asked === "getOrLoad" ? "perhaps" : error === kind;
     const count = failuresByKind[kind] ?? 0;
     tallies.push({ name: `failures that are "${kind}"`, count, answers: { kinds: ASKED, counts } });
   }
-  // Each row pairs a counter with the audit log event that it counts. An absent counter is treated as 0, so its event must then
-  // not appear in the log.
+  // Each row pairs a counter with the audit log event that it counts. An absent counter is treated as 0, so
+  // its event must then not appear in the log.
   const counts: readonly [string, number | undefined, string][] = [
     ["loads", loading?.loads, "cache.load.completed"],
     ["shed loads", loading?.shed, "cache.load.shed"],
@@ -140,14 +141,17 @@ export function talliesOf(cache: Cache): Tally[] {
 }
 
 /**
- * Returns the node's counters without the rules that compare them with client responses. Use this if clients make extra calls
- * that the history does not record.
+ * Returns the node's counters without the rules that compare them with client responses. Use this if clients
+ * make extra calls that the history does not record.
  */
 export function talliesWithoutAnswers(cache: Cache): Tally[] {
   return talliesOf(cache).map(({ answers: _answers, ...tally }) => tally);
 }
 
-/** The server merges commands that wait for the same key into one operation, so only its own counters match the clients' responses. */
+/**
+ * The server merges commands that wait for the same key into one operation, so only its own counters match
+ * the clients' responses.
+ */
 export function talliesOfServer({ hits, misses }: Pick<ServerCounts, "hits" | "misses">): Tally[] {
   return [
     { name: "hits of GET", count: hits, answers: { kinds: ["get"], counts: foundSomething } },
@@ -156,13 +160,14 @@ export function talliesOfServer({ hits, misses }: Pick<ServerCounts, "hits" | "m
 }
 
 /**
- * How many background requests a node may have open: a fixed number, plus a number for each node in the cluster. The second part
- * is for the change feed, in which nodes poll each other.
+ * How many background requests a node may have open: a fixed number, plus a number for each node in the
+ * cluster. The second part is for the change feed, in which nodes poll each other.
  */
 const REQUESTS = { ofAll: 3, ofEach: 1 };
 /**
- * How many timers an idle node may have: a fixed number, plus two for each node, since a change feed poll has a timer at both
- * ends. The fixed number covers five background tasks, near copy renewal, and a cluster's pings, DNS lookups and maintenance.
+ * How many timers an idle node may have: a fixed number, plus two for each node, since a change feed poll has
+ * a timer at both ends. The fixed number covers five background tasks, near copy renewal, and a cluster's
+ * pings, DNS lookups and maintenance.
  */
 const TIMERS = { ofAll: 9, ofEach: 2 };
 
@@ -217,8 +222,8 @@ export function leftoversOf(
 const HELD_PER_MACHINE_MAX = 3;
 
 /**
- * The leak check for a policy whose background work is unknown. When idle, its timers and open requests may grow with the cluster
- * size and the stored records, but not with the number of finished operations.
+ * The leak check for a policy whose background work is unknown. When idle, its timers and open requests may
+ * grow with the cluster size and the stored records, but not with the number of finished operations.
  */
 export function growthOf(
   cache: Cache,
@@ -237,7 +242,10 @@ function isBehind(cache: Cache): boolean {
   return !cache.getStateSnapshot().catchUp.isDone;
 }
 
-/** Counts the matching values. Immutable.js's own `count` builds a lazy sequence first, which is several times slower. */
+/**
+ * Counts the matching values. Immutable.js's own `count` builds a lazy sequence first, which is several times
+ * slower.
+ */
 export function countIn<Value>(
   map: { forEach(visit: (value: Value) => void): unknown },
   counts: (value: Value) => boolean,
@@ -253,8 +261,8 @@ export function countIn<Value>(
 const EARLIEST_MS = 1e12;
 
 /**
- * Counts peers whose health timestamps are so small that they must come from the monotonic clock. Operators must be shown
- * wall-clock times, not the time since boot.
+ * Counts peers whose health timestamps are so small that they must come from the monotonic clock. Operators
+ * must be shown wall-clock times, not the time since boot.
  */
 function heardAtNoTime(cache: Cache): number {
   return countIn(
@@ -263,13 +271,18 @@ function heardAtNoTime(cache: Cache): number {
   );
 }
 
-/** Counts the node's tombstones, except the permanent ones that record a cleared namespace or a deleted tag. */
+/**
+ * Counts the node's tombstones, except the permanent ones that record a cleared namespace or a deleted tag.
+ */
 function deletedIn(cache: Cache): number {
   const records = [...cache.getStateSnapshot().records.values()];
   return records.filter(({ key, value }) => value === null && namedKeyOf(key) !== null).length;
 }
 
-/** Counts records of keys that the node does not own, which no peer would ever purge. They are allowed during a membership change. */
+/**
+ * Counts records of keys that the node does not own, which no peer would ever purge. They are allowed during
+ * a membership change.
+ */
 function othersIn(cache: Cache, replication: number): number {
   const { records, membership } = cache.getStateSnapshot();
   const { members, previous } = membership.configuration;
@@ -295,34 +308,43 @@ function unreadIn({ rejectedFrames }: Stats, plan: Pick<Plan, "faults" | "networ
   return count > 0 && plan.releases === undefined && !corrupts(plan) ? count : 0;
 }
 
-/** Counts disk failures that no injected sync failure explains. A full or slow disk, or a power loss, does not count as a failure. */
+/**
+ * Counts disk failures that no injected sync failure explains. A full or slow disk, or a power loss, does not
+ * count as a failure.
+ */
 function diskFailuresIn({ disk }: Stats, { faults }: Pick<Plan, "faults">): number {
   const count = disk?.failures ?? 0;
   return count === 0 || hasFault({ faults }, "sync-failure") ? 0 : count;
 }
 
 /**
- * Whether the node is too full for the write with which the simulator checks progress. That write is a delete if full nodes
- * reject new values, and otherwise a set.
+ * Whether the node is too full for the write with which the simulator checks progress. That write is a delete
+ * if full nodes reject new values, and otherwise a set.
  */
 export function isFull(cache: Cache, plan: Pick<Plan, "thresholds" | "protocol">): boolean {
   const { recordsMax, stubsMax = 0 } = plan.thresholds ?? {};
   if (recordsMax === undefined) return false;
-  // A full node has spare capacity for tombstones. The "groups" protocol cannot use that capacity, because it deletes by writing
-  // a value.
+  // A full node has spare capacity for tombstones. The "groups" protocol cannot use that capacity, because it
+  // deletes by writing a value.
   const share = refuses(plan) && plan.protocol !== "groups" ? RESERVE : 1;
-  // The checks allow operations to fail on a full node, so count the records here instead of trusting the count and limit that
-  // the node reports.
+  // The checks allow operations to fail on a full node, so count the records here instead of trusting the
+  // count and limit that the node reports.
   return [...cache.getStateSnapshot().records.values()].length >= (recordsMax + stubsMax) * share;
 }
 
-/** Whether the node may have copied its peers' records, which it does after a restart, a membership change or a flush. */
+/**
+ * Whether the node may have copied its peers' records, which it does after a restart, a membership change or
+ * a flush.
+ */
 export function hasTakenOverIn(cache: Cache, plan: Plan, incarnation: number): boolean {
   if (incarnation > 1) return true;
   return mayChangeEpoch(plan) && cache.getStateSnapshot().membership.configuration.epoch > 1;
 }
 
-/** Returns the node's usage of each limit. A limit set by the plan applies even if the node reports a higher one. */
+/**
+ * Returns the node's usage of each limit. A limit set by the plan applies even if the node reports a higher
+ * one.
+ */
 export function usageOf(
   cache: Cache,
   plan: Pick<Plan, "thresholds" | "cluster">,
@@ -344,7 +366,9 @@ export function usageOf(
   });
 }
 
-/** @param stats the cache's current statistics. Pass them if available, because they are expensive to compute. */
+/**
+ * @param stats the cache's current statistics. Pass them if available, because they are expensive to compute.
+ */
 export function gaugesOf(cache: Cache, plan: Plan, hasTakenOver = false, stats = cache.getStats()): Gauge[] {
   const { failover } = stats;
   const usage = usageOf(cache, plan, hasTakenOver);
@@ -358,8 +382,8 @@ export function gaugesOf(cache: Cache, plan: Plan, hasTakenOver = false, stats =
   };
   const broken = { name: "failures of a disk that works", level: diskFailuresIn(stats, plan), max: 0 };
   const gauges = [...usage, unread, unexpected, longest, broken];
-  // Skip the check of lost writes if there are no failover statistics, or if an application makes the writes. The plan does not
-  // list those, so their number has no known bound.
+  // Skip the check of lost writes if there are no failover statistics, or if an application makes the writes.
+  // The plan does not list those, so their number has no known bound.
   if (failover === undefined || plan.application !== undefined) return gauges;
   // A node cannot lose more writes than clients have made.
   const max = planOperationCount(plan) * WRITES_PER_OPERATION_MAX;
@@ -376,14 +400,21 @@ function longestIn({ latencies = {} }: Stats): number {
   return longestMs;
 }
 
-/** The factor by which a full node may exceed its limit, to store deletions and records that its peers already hold. */
+/**
+ * The factor by which a full node may exceed its limit, to store deletions and records that its peers already
+ * hold.
+ */
 const RESERVE = 1.5;
-/** The most by which a node's last accepted record can exceed the byte limit: a key plus the longest value that clients write. */
+/**
+ * The most by which a node's last accepted record can exceed the byte limit: a key plus the longest value
+ * that clients write.
+ */
 const LAST_BYTES = 20;
 
 function boundWhereFull(what: keyof typeof NAMES, max: number, holderCount: number): number {
   if (what === "bytes") return max * RESERVE * holderCount + LAST_BYTES;
-  // Round up, because a node accepts another record as long as it is below `max * RESERVE`, which may be a fraction.
+  // Round up, because a node accepts another record as long as it is below `max * RESERVE`, which may be a
+  // fraction.
   return what === "records" ? Math.ceil(max * RESERVE) * holderCount : max;
 }
 

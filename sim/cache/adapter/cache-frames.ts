@@ -16,7 +16,10 @@ import { tryOr } from "../../engine/kernel/try-or.ts";
 
 const [USUAL] = WIRE_FORMATS as readonly [WireFormat];
 const VERSION = WIRE_VERSION + 1;
-/** The one message type that the simulated future wire format leaves unchanged, because it already ends with an optional field. */
+/**
+ * The one message type that the simulated future wire format leaves unchanged, because it already ends with
+ * an optional field.
+ */
 const UNCHANGED = "pull-reply";
 
 /** A simulated future wire format, which appends one byte to almost every message. */
@@ -36,8 +39,8 @@ const LATER: WireFormat = {
 export const ALL_FORMATS: readonly WireFormat[] = [...WIRE_FORMATS, LATER];
 
 /**
- * Returns the wire formats of a machine that simulates a future release, or undefined for the current release. Two nodes use the
- * latest version that both support. A machine keeps its release across restarts.
+ * Returns the wire formats of a machine that simulates a future release, or undefined for the current
+ * release. Two nodes use the latest version that both support. A machine keeps its release across restarts.
  */
 export function wireFormatsOf(
   { cluster, thresholds }: Pick<Plan, "cluster" | "thresholds">,

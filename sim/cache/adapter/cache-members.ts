@@ -22,8 +22,8 @@ export function membersOf(plan: Plan, ids: readonly string[]): Member[] {
 }
 
 /**
- * Returns the node's view of the membership. A change that it has voted for counts as in progress, even if it may not be decided
- * yet.
+ * Returns the node's view of the membership. A change that it has voted for counts as in progress, even if it
+ * may not be decided yet.
  */
 export function knownMembers(cache: Cache, watch: Pick<ChangeWatch, "standbysBeside">): KnownMembers {
   const { configuration, votes } = cache.getStateSnapshot().membership;
@@ -40,7 +40,10 @@ export function knownMembers(cache: Cache, watch: Pick<ChangeWatch, "standbysBes
   };
 }
 
-/** Applies a membership change idempotently, by requesting only the parts that are not yet done. Returns a problem, or null. */
+/**
+ * Applies a membership change idempotently, by requesting only the parts that are not yet done. Returns a
+ * problem, or null.
+ */
 export async function administer(
   cache: Cache,
   plan: Plan,

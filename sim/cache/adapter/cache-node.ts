@@ -38,7 +38,10 @@ export interface Contents {
   readonly policyNode: () => PolicyNode | undefined;
 }
 
-/** Starts a cache. `hasPolicyThrown` says whether a failure came from the policy's `create`, which is a bug whatever it throws. */
+/**
+ * Starts a cache. `hasPolicyThrown` says whether a failure came from the policy's `create`, which is a bug
+ * whatever it throws.
+ */
 interface LateStart {
   readonly start: () => Promise<Cache>;
   readonly hasPolicyThrown: () => boolean;
@@ -63,7 +66,8 @@ export function lateNode(
         // The node stays down until its operator replaces the disk.
         if (rejectsForeignDisk(error, machine, plan)) return;
         if (hasPolicyThrown() || MISTAKES.some((kind) => error instanceof kind)) throw error;
-        // Simulate a process that exits because it cannot write to its disk, and is restarted by its supervisor.
+        // Simulate a process that exits because it cannot write to its disk, and is restarted by its
+        // supervisor.
         await machine.clock.sleep(ms(RESTART_MS));
       }
     }
@@ -108,15 +112,18 @@ function firstIncarnationOf(cache: Cache): number {
   return memoized(firstIncarnations, cache, () => incarnationOf(cache));
 }
 
-/** Whether the node was declared dead by its peers, and is now catching up in a new incarnation with empty memory. */
+/**
+ * Whether the node was declared dead by its peers, and is now catching up in a new incarnation with empty
+ * memory.
+ */
 function isStartingOver(cache: Cache): boolean {
   return incarnationOf(cache) !== firstIncarnationOf(cache) && !cache.getStateSnapshot().catchUp.isDone;
 }
 
 function talliesIn(cache: Cache, plan: Plan): Tally[] {
   const own = countsOthers(plan) ? talliesWithoutAnswers(cache) : talliesOf(cache);
-  // Do not check the server's counters if the plan has pipelines or transactions, because their hit counts cannot be matched to
-  // single operations.
+  // Do not check the server's counters if the plan has pipelines or transactions, because their hit counts
+  // cannot be matched to single operations.
   const server = sendsSeveralCommands(plan) ? undefined : serverCountsOf(cache);
   return [
     ...own.filter(({ name }) => name !== "hits" || !mayPeekAlone(plan)),

@@ -15,8 +15,8 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import { storedKeyOf } from "./protocols.ts";
 
 /**
- * The cache tolerates message delays of up to this fraction of the grace period for which it keeps tombstones. The times at which
- * replicas purge a record may therefore differ by as much.
+ * The cache tolerates message delays of up to this fraction of the grace period for which it keeps
+ * tombstones. The times at which replicas purge a record may therefore differ by as much.
  */
 const ENDING_SHARE = 1 / 8;
 
@@ -24,7 +24,10 @@ interface Ends {
   readonly graceMs: number;
   readonly clockSkewMs: number;
   readonly ttlMode: TtlMode;
-  /** Whether replicas purge tombstones before the grace period ends. See `forgetsEarly` in `cache-settings.ts`. */
+  /**
+   * Whether replicas purge tombstones before the grace period ends. See `forgetsEarly` in
+   * `cache-settings.ts`.
+   */
   readonly forgetsEarly: boolean;
 }
 
@@ -45,8 +48,8 @@ export function replicasOf(
     // The cache treats a record as absent once its grace period is over, even before it is removed.
     if (isForgotten(record, nowMs, graceMs)) continue;
     const named = namedKeyOf(record.key);
-    // Skip records that do not belong to the plan's keys. Other test operations may store keys with the same names elsewhere, and
-    // the "groups" protocol stores the plan's keys under other names.
+    // Skip records that do not belong to the plan's keys. Other test operations may store keys with the same
+    // names elsewhere, and the "groups" protocol stores the plan's keys under other names.
     if (named === null || plan.protocol === "groups" || storedKeyOf(plan, named.key) !== record.key) continue;
     const json = record.value === null ? null : decodeStored(record.value).json;
     const value = json === null ? null : decode<string>(json);
@@ -65,7 +68,10 @@ export function replicasOf(
   return entries.sort((a, b) => (a.key < b.key ? -1 : 1));
 }
 
-/** Returns a record's text for comparing replicas. With relative TTLs it omits the expiry, which differs on each machine. */
+/**
+ * Returns a record's text for comparing replicas. With relative TTLs it omits the expiry, which differs on
+ * each machine.
+ */
 export function fingerprint({ version, value, expireAtMs }: CacheRecord, ttlMode: TtlMode): string {
   const content = `${formatVersion(version)} ${value ?? "deleted"}`;
   return ttlMode === "relative" ? content : `${content} until ${expireAtMs}`;

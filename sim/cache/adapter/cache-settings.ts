@@ -1,6 +1,6 @@
 /**
- * The cache settings that a plan can set (intervals, thresholds and sizes), and the ranges of their random values in "small
- * worlds", which are runs with tiny limits.
+ * The cache settings that a plan can set (intervals, thresholds and sizes), and the ranges of their random
+ * values in "small worlds", which are runs with tiny limits.
  */
 import type {
   DEFAULT_TIMING,
@@ -130,7 +130,10 @@ const LARGE_STORE = {
     "Bytes of keys, frames and log entries that a node may hash at one instant. More break the invariant bounds.",
 };
 
-/** Policy parameters. Parameters written in the plan's policy name take precedence, and policies ignore those that they lack. */
+/**
+ * Policy parameters. Parameters written in the plan's policy name take precedence, and policies ignore those
+ * that they lack.
+ */
 const PARAMETERS = {
   [HEDGE.name]: "Percentile of answer times after which a read asks more owners than it needs.",
   read: "The read quorum R. With N replicas, a write then needs N - R + 1 of them, and at least a majority.",
@@ -146,11 +149,14 @@ export const THRESHOLDS: Readonly<Record<string, string>> = {
 };
 
 const {
-  /** Never randomized: a replica that remembers too few Paxos promises would reject ballots even when no other proposer competes. */
+  /**
+   * Never randomized: a replica that remembers too few Paxos promises would reject ballots even when no other
+   * proposer competes.
+   */
   promisedKeys: _promisedKeys,
   /**
-   * This limit is never randomized, because a small value makes a restarted node catch up by comparing Merkle trees, which takes
-   * longer than most scenarios allow.
+   * This limit is never randomized, because a small value makes a restarted node catch up by comparing Merkle
+   * trees, which takes longer than most scenarios allow.
    */
   recordsPerStep: _recordsPerStep,
   ...DRAWN_SIZES
@@ -160,8 +166,8 @@ const {
 const BYTES_OF_NO_RUN = 10_000_000;
 
 /**
- * Awkward machine names and keys, for runs that test edge cases. The machine names sort differently by code unit and by locale.
- * Some keys look alike but differ, and some collide with properties of `Object`.
+ * Awkward machine names and keys, for runs that test edge cases. The machine names sort differently by code
+ * unit and by locale. Some keys look alike but differ, and some collide with properties of `Object`.
  */
 const NAMES = {
   machines: [
@@ -205,7 +211,9 @@ export const SMALL_SIZES: SmallWorld["thresholds"] = {
   strangerMs: { min: 300, max: 3000 },
 };
 
-/** Ranges for a "small world": tiny size limits and short periods, so that short runs reach the edge cases. */
+/**
+ * Ranges for a "small world": tiny size limits and short periods, so that short runs reach the edge cases.
+ */
 export const SMALL_WORLD: SmallWorld = {
   timing: {
     retryMs: { min: 20, max: 200 },
@@ -218,9 +226,11 @@ export const SMALL_WORLD: SmallWorld = {
     suspectedAfter: { min: 1, max: 3 },
     healthyAfter: { min: 1, max: 3 },
     ...SMALL_SIZES,
-    // Set a byte limit that no run reaches, because a node tracks its size in bytes only if it has such a limit.
+    // Set a byte limit that no run reaches, because a node tracks its size in bytes only if it has such a
+    // limit.
     bytesMax: { min: BYTES_OF_NO_RUN, max: 2 * BYTES_OF_NO_RUN },
-    // Requests that find the queue full retry after `retryMs`. With one slot, some readers of a key would miss their deadline.
+    // Requests that find the queue full retry after `retryMs`. With one slot, some readers of a key would
+    // miss their deadline.
     requestsWaiting: { min: 2, max: 3 },
     hintsMax: { min: 1, max: 3 },
     logSlackBytes: { min: 1, max: 300 },
@@ -236,8 +246,8 @@ export const SMALL_WORLD: SmallWorld = {
 };
 
 /**
- * Whether replicas are under memory pressure from the start. Each then purges a tombstone at its own time, once all replicas have
- * it.
+ * Whether replicas are under memory pressure from the start. Each then purges a tombstone at its own time,
+ * once all replicas have it.
  */
 export function forgetsEarly(
   { thresholds }: Plan,
@@ -257,28 +267,37 @@ const SOON_MS = 50;
 
 /** Settings that determine what an idle cluster's nodes may still hold, for the leak checks. */
 export interface IdleAllowance {
-  /** Whether all replicas are always under memory pressure and scan very often, so that no tombstone lasts more than a few seconds. */
+  /**
+   * Whether all replicas are always under memory pressure and scan very often, so that no tombstone lasts
+   * more than a few seconds.
+   */
   readonly forgetsSoon: boolean;
   /** The replication factor, or null if keys have no fixed replicas. */
   readonly replication: number | null;
   readonly fillsDisks: boolean;
   /**
-   * The seed addresses, if nodes use peer discovery. A node keeps dialing each address that is not a member's, which takes one
-   * timer per address.
+   * The seed addresses, if nodes use peer discovery. A node keeps dialing each address that is not a
+   * member's, which takes one timer per address.
    */
   readonly addresses?: readonly string[];
-  /** Whether timers and open requests are compared with the numbers that the built-in background tasks need. Default: true. */
+  /**
+   * Whether timers and open requests are compared with the numbers that the built-in background tasks need.
+   * Default: true.
+   */
   readonly countsBackgroundWork?: boolean;
   /** Whether every node must have caught up. Default: true. */
   readonly awaitsCatchUp?: boolean;
   /**
-   * The number of nodes in the plan. The leak checks allow more resources the more nodes a node knows, so they also check that it
-   * knows no more than this.
+   * The number of nodes in the plan. The leak checks allow more resources the more nodes a node knows, so
+   * they also check that it knows no more than this.
    */
   readonly nodeCountMax?: number;
 }
 
-/** Only the `repair` process refills a restarted node, so the simulator waits for a node to catch up only if the policy runs it. */
+/**
+ * Only the `repair` process refills a restarted node, so the simulator waits for a node to catch up only if
+ * the policy runs it.
+ */
 export function awaitsCatchUp(background: Policy["background"]): boolean {
   return background.includes("repair");
 }
@@ -307,16 +326,16 @@ export function evicts({ thresholds }: Pick<Plan, "thresholds">): boolean {
 }
 
 /**
- * Whether nodes use LRU eviction, even if they never become full. Such nodes report their cache hits to the other replicas, and
- * reconfigure the cluster to exclude unreachable members.
+ * Whether nodes use LRU eviction, even if they never become full. Such nodes report their cache hits to the
+ * other replicas, and reconfigure the cluster to exclude unreachable members.
  */
 export function usesLru(plan: Pick<Plan, "thresholds" | "nodeOptions">): boolean {
   return evicts(plan) || plan.nodeOptions?.eviction === "lru";
 }
 
 /**
- * Whether the simulator subscribes to the nodes' announcements of expired and evicted values. It does not with the Redis server,
- * which has its own subscription.
+ * Whether the simulator subscribes to the nodes' announcements of expired and evicted values. It does not
+ * with the Redis server, which has its own subscription.
  */
 export function announces({ thresholds, protocol }: Pick<Plan, "thresholds" | "protocol">): boolean {
   return thresholds?.["announces"] !== undefined && protocol !== "redis";
@@ -328,14 +347,17 @@ export function pipelineOrderOf({ thresholds }: Pick<Plan, "thresholds">): "batc
 }
 
 /**
- * Whether the plan sets a record limit without eviction, so that full nodes reject new keys. Some replicas may then never get a
- * key.
+ * Whether the plan sets a record limit without eviction, so that full nodes reject new keys. Some replicas
+ * may then never get a key.
  */
 export function refuses({ thresholds }: Pick<Plan, "thresholds">): boolean {
   return thresholds?.["recordsMax"] !== undefined && thresholds["stubsMax"] === undefined;
 }
 
-/** Whether the plan sets a reachable byte limit, so that a full node rejects overwriting a value with a longer one. */
+/**
+ * Whether the plan sets a reachable byte limit, so that a full node rejects overwriting a value with a longer
+ * one.
+ */
 export function refusesLonger({ thresholds }: Pick<Plan, "thresholds">): boolean {
   return refuses({ thresholds }) && (thresholds?.["bytesMax"] ?? BYTES_OF_NO_RUN) < BYTES_OF_NO_RUN;
 }
@@ -343,25 +365,34 @@ export function refusesLonger({ thresholds }: Pick<Plan, "thresholds">): boolean
 /** How long a near copy may be served after its value has been replaced. */
 export const NEAR_STALE_MS = 200;
 
-/** Returns the near copy options. A plan that sets a small initial capacity also gets a small maximum, so that copies are evicted. */
+/**
+ * Returns the near copy options. A plan that sets a small initial capacity also gets a small maximum, so that
+ * copies are evicted.
+ */
 export function nearCopiesOf({ thresholds = {} }: Pick<Plan, "thresholds">): NearCopiesOptions {
   const { nearSlots } = thresholds;
   return { staleMsMax: NEAR_STALE_MS, ...(nearSlots !== undefined && { recordsMax: 4 * nearSlots }) };
 }
 
 /**
- * How long a change feed subscriber may keep a replaced value. It notices an unreachable node 3 s after polling it, and is told
- * that everything may have changed every 10 s.
+ * How long a change feed subscriber may keep a replaced value. It notices an unreachable node 3 s after
+ * polling it, and is told that everything may have changed every 10 s.
  */
 export const OUTSIDE_STALE_MS = 14_000;
 
-/** How long a subscriber to the change feed may keep its copy of a value after that value was overwritten, in a run without faults. */
+/**
+ * How long a subscriber to the change feed may keep its copy of a value after that value was overwritten, in
+ * a run without faults.
+ */
 export const OUTSIDE_STALE_CALM_MS = 1000;
 
 /** The longest time that a reply takes from the server to a client on the same machine. */
 const SERVING_MS = 10;
 
-/** Returns the server's deadline, which is short enough for its response to reach the client within the plan's deadline. */
+/**
+ * Returns the server's deadline, which is short enough for its response to reach the client within the plan's
+ * deadline.
+ */
 export function servingTiming({ deadlineMs }: Plan): { readonly deadlineMs: number } {
   return { deadlineMs: Math.max(1, Math.floor(deadlineMs - SERVING_MS)) };
 }

@@ -10,8 +10,8 @@ import { tryJson } from "../../engine/text/try-json.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
 
 /**
- * Creates snapshots of the cache's state. The state is one immutable value, so a snapshot is just a reference to it, and recorded
- * states share their common parts.
+ * Creates snapshots of the cache's state. The state is one immutable value, so a snapshot is just a reference
+ * to it, and recorded states share their common parts.
  *
  * @param read returns the current state, or null before the node has started
  * @param policyNode returns the running policy, whose variables are mutable and therefore copied
@@ -22,7 +22,8 @@ export function createSnapshots(
   policyNode: () => PolicyNode | undefined,
   plan: Plan,
 ): () => Snapshot | null {
-  // Describe each shared part of the state only once, so that the descriptions share structure as the states do.
+  // Describe each shared part of the state only once, so that the descriptions share structure as the states
+  // do.
   const described = new WeakMap<object, unknown>();
   let last: { readonly state: CacheState; readonly json: string | null; readonly snapshot: Snapshot } | null =
     null;
@@ -58,15 +59,18 @@ export function createSnapshots(
 }
 
 /**
- * The most keys for which snapshots record each node's copy. The limit is needed because `copyOf` runs for every key after every
- * event: which key fails is known only after the run.
+ * The most keys for which snapshots record each node's copy. The limit is needed because `copyOf` runs for
+ * every key after every event: which key fails is known only after the run.
  */
 const COPIED_KEYS_MAX = 100;
 
 /** The results of a policy's `variables` and `copyOf`. */
 type Exposed = Partial<Record<"variables" | "copies", Readonly<Record<string, unknown>>>>;
 
-/** Serializes the policy's variables and copies. Errors are recorded instead of thrown, so that recording cannot change the run. */
+/**
+ * Serializes the policy's variables and copies. Errors are recorded instead of thrown, so that recording
+ * cannot change the run.
+ */
 function exposedJson(node: PolicyNode | undefined, keys: readonly string[]): string | null {
   if (node?.variables === undefined && node?.copyOf === undefined) return null;
   try {
@@ -128,7 +132,9 @@ function valueIn(text: string): unknown {
   return value === undefined ? text : value;
 }
 
-/** Builds an object from entries. `Object.fromEntries` is required because a client's key may be `__proto__`. */
+/**
+ * Builds an object from entries. `Object.fromEntries` is required because a client's key may be `__proto__`.
+ */
 function fields(
   entries: readonly (readonly [unknown, unknown])[],
   described: WeakMap<object, unknown>,

@@ -5,7 +5,10 @@ import { isDiskFull } from "../../../src/storage/wal/disk.ts";
 import type { NodeStatus } from "../../engine/contract/node-status.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 
-/** Whether the plan checks node status. Only such plans start the readiness probe, because it sends its own messages. */
+/**
+ * Whether the plan checks node status. Only such plans start the readiness probe, because it sends its own
+ * messages.
+ */
 export function reportsStatus({ invariants }: Plan): boolean {
   return invariants.includes("honest-readiness") || invariants.includes("no-silent-failure");
 }
@@ -16,8 +19,9 @@ export class StatusWatch {
   private isWriteAlarmOn = false;
   private rejectedWrites = 0;
   /**
-   * The appends that hit a full disk, in the current and the previous polling interval. An append counts as a rejected write only
-   * when both intervals are over. It never counts if the node has compacted its log by then, since the node can then write again.
+   * The appends that hit a full disk, in the current and the previous polling interval. An append counts as a
+   * rejected write only when both intervals are over. It never counts if the node has compacted its log by
+   * then, since the node can then write again.
    */
   private withoutSpace = { latest: 0, earlier: 0 };
 
@@ -63,7 +67,8 @@ export class StatusWatch {
   }
 
   private count(writing: Promise<void>): Promise<void> {
-    // Count failed disk writes only once the node is running. A failure during startup makes the node exit with that error.
+    // Count failed disk writes only once the node is running. A failure during startup makes the node exit
+    // with that error.
     if (this.running !== null)
       writing.catch((error) => (isDiskFull(error) ? this.withoutSpace.latest++ : this.rejectedWrites++));
     return writing;

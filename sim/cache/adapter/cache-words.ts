@@ -4,13 +4,16 @@ import { briefData } from "../../campaign/explain/brief-data.ts";
 import { counted } from "../../engine/check/wording.ts";
 
 /**
- * Describes the cache's messages and events in plain words, for failure explanations. A policy's own messages are described by
- * their kind.
+ * Describes the cache's messages and events in plain words, for failure explanations. A policy's own messages
+ * are described by their kind.
  */
 
 type Data = Readonly<Record<string, unknown>>;
 
-/** Returns the rest of a sentence that starts with "n2 receives from n1" or "n2", or null for an event that is not worth showing. */
+/**
+ * Returns the rest of a sentence that starts with "n2 receives from n1" or "n2", or null for an event that is
+ * not worth showing.
+ */
 export function describeCacheEvent(event: SystemEvent): string | null {
   const data = fieldsOf(event.data);
   if (data["garbage"] !== undefined) return "a message that is too damaged to read";

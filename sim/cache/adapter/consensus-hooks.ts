@@ -8,7 +8,10 @@ const USAGE = {
   leader: "kit.hooks.elected({ group, term }) needs a number as term",
 };
 
-/** Forwards a policy's commit and election reports to the run. A malformed report throws, so that it can never count as agreement. */
+/**
+ * Forwards a policy's commit and election reports to the run. A malformed report throws, so that it can never
+ * count as agreement.
+ */
 export function consensusHooks({ id, incarnation, hooks }: MachineEnv): Pick<Hooks, "committed" | "elected"> {
   function claim(kind: ClaimKind, group: string, position: number, value: unknown): void {
     if (!Number.isFinite(position) || typeof group !== "string")

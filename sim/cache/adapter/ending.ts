@@ -5,7 +5,10 @@ import type { MachineEnv, NetworkPort } from "../../engine/world/machines/machin
 import { mistakeNote } from "../../engine/contract/system-note.ts";
 import { tapSent } from "./tapped-network.ts";
 
-/** How long the program runs after stopping its cache. A write that the cache acknowledged in this time would be lost. */
+/**
+ * How long the program runs after stopping its cache. A write that the cache acknowledged in this time would
+ * be lost.
+ */
 const OTHER_THINGS_MS = 200;
 
 export interface Ending {
@@ -14,7 +17,10 @@ export interface Ending {
   end(cache: Cache): Promise<void>;
 }
 
-/** @param hasConnections whether the program has its own connections, whose timers would be mistaken for the cache's */
+/**
+ * @param hasConnections whether the program has its own connections, whose timers would be mistaken for the
+ * cache's
+ */
 export function createEnding(machine: MachineEnv, hasConnections: boolean): Ending {
   const { network, clock, timers } = machine;
   let isStopped = false;

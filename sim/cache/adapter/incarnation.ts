@@ -15,11 +15,14 @@ import { servingTiming, settingsOf } from "./cache-settings.ts";
 import { usesNearCopies } from "./uses.ts";
 
 /**
- * Keeps the audit log short. The simulator receives each entry as it is written, and retained entries would survive V8's young
- * generation, which makes them expensive to collect.
+ * Keeps the audit log short. The simulator receives each entry as it is written, and retained entries would
+ * survive V8's young generation, which makes them expensive to collect.
  */
 export const JOURNAL_ENTRIES_MAX = 100;
-/** How far the write-ahead log may exceed its live data. This is small, so that most runs rewrite the log a few times. */
+/**
+ * How far the write-ahead log may exceed its live data. This is small, so that most runs rewrite the log a
+ * few times.
+ */
 export const LOG_SLACK_BYTES = 1000;
 
 export interface Incarnation {
@@ -38,7 +41,10 @@ export interface Incarnation {
   readonly isKept: boolean;
 }
 
-/** The clock errors that the policy tolerates in this plan. Undefined if it does not support clock faults at all. */
+/**
+ * The clock errors that the policy tolerates in this plan. Undefined if it does not support clock faults at
+ * all.
+ */
 export function clockBoundsOf(plan: Plan, policy: Policy): ClockBounds | undefined {
   if (policy.supports?.clockFaults === false) return undefined;
   const { health, parameters } = settingsOf(plan, policy);
@@ -75,7 +81,9 @@ export function incarnationOf(machine: MachineEnv, plan: Plan, policy: Policy): 
   };
 }
 
-/** Whether nodes discover and join their cluster, which requires a policy that supports membership changes. */
+/**
+ * Whether nodes discover and join their cluster, which requires a policy that supports membership changes.
+ */
 export function isJoining({ cluster }: Plan, { hasFixedOwners }: Policy): boolean {
   return cluster.discovery === true && hasFixedOwners;
 }

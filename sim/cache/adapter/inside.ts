@@ -1,4 +1,7 @@
-/** The settings that a plan applies inside a real server process, and how the simulator decodes that process's messages. */
+/**
+ * The settings that a plan applies inside a real server process, and how the simulator decodes that process's
+ * messages.
+ */
 import { FRAME, FrameParser } from "../../../src/cluster/frames.ts";
 import type { FurtherOptions } from "../../../src/command/start-node.ts";
 import { messageTypeOf, policyNamed } from "../../../src/index.ts";
@@ -16,11 +19,14 @@ export interface InsideSettings {
   readonly sizes: Plan["thresholds"];
   /** The probability of taking each detour, which is a rare but legal code path. */
   readonly detours: Readonly<Record<string, number>>;
-  /** The names of the instrumentation points (probes, crash points and reported states) at which a fault is waiting to start. */
+  /**
+   * The names of the instrumentation points (probes, crash points and reported states) at which a fault is
+   * waiting to start.
+   */
   readonly awaited: readonly string[];
   /**
-   * Whether API operations that must read the latest acknowledged write are rejected, because this run does not guarantee such
-   * reads. Null if the plan has no API operations.
+   * Whether API operations that must read the latest acknowledged write are rejected, because this run does
+   * not guarantee such reads. Null if the plan has no API operations.
    */
   readonly refusesApiOperations: boolean | null;
   readonly needsFuzzEntry: boolean;

@@ -1,6 +1,6 @@
 /**
- * Detects that a node is isolated by watching its incoming messages. Checks use this instead of the node's own failure detector,
- * which could wrongly suspect nobody.
+ * Detects that a node is isolated by watching its incoming messages. Checks use this instead of the node's
+ * own failure detector, which could wrongly suspect nobody.
  */
 import { DEFAULT_HEALTH } from "../../../src/base/observe/node-health.ts";
 import type { NetworkPort } from "../../engine/world/machines/machine-env.ts";
@@ -23,8 +23,8 @@ export function watchIsolation({ machine, plan, policy }: Incarnation, network: 
   if (!hasApiOperations(plan) || !pingsOnTime || mayChangeEpoch(plan))
     return { network, mustSuspectAll: () => false };
   const { suspectedAfter = DEFAULT_HEALTH.suspectedAfter } = plan.thresholds ?? {};
-  // How long a node may hear nothing before it must suspect its peers. Allow two extra ping intervals: one until the first
-  // unanswered ping is sent, and one for the last ping to time out.
+  // How long a node may hear nothing before it must suspect its peers. Allow two extra ping intervals: one
+  // until the first unanswered ping is sent, and one for the last ping to time out.
   const limitUs = 1000 * (suspectedAfter + 2) * healthMsOf(plan);
   let silentSinceUs = Infinity;
   return {

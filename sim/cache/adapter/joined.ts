@@ -1,4 +1,6 @@
-/** Starts nodes as a program that calls `joinCluster` would: they know seed addresses, but not the members. */
+/**
+ * Starts nodes as a program that calls `joinCluster` would: they know seed addresses, but not the members.
+ */
 import { readClusterOptions } from "../../../src/cluster/cluster-options.ts";
 import { type ClusterCache, startMember } from "../../../src/cluster/member.ts";
 import type { Problem } from "../../../src/cluster/problems.ts";
@@ -15,7 +17,10 @@ import { corrupts, hasFault } from "./uses.ts";
 
 const PORT = 7400;
 
-/** How soon a departed member is removed in plans where machines come and go. In production this takes minutes. */
+/**
+ * How soon a departed member is removed in plans where machines come and go. In production this takes
+ * minutes.
+ */
 export const REMOVE_AFTER_MS = 2000;
 const STRANGER_MS = 1000;
 
@@ -38,7 +43,10 @@ export function createRelay({ network: { self, peers } }: MachineEnv): Relay {
   };
 }
 
-/** Problems that must never occur between nodes with equal options, unique names and reasonably accurate clocks. */
+/**
+ * Problems that must never occur between nodes with equal options, unique names and reasonably accurate
+ * clocks.
+ */
 const NEVER: ReadonlySet<string> = new Set<Problem["code"]>([
   "wrong-secret",
   "other-cluster",

@@ -1,6 +1,6 @@
 /**
- * Computes when a cluster may first lose a tombstone. It uses only the plan, so that a wrong counter in a node cannot excuse
- * anything.
+ * Computes when a cluster may first lose a tombstone. It uses only the plan, so that a wrong counter in a
+ * node cannot excuse anything.
  */
 import { DEFAULT_TIMING } from "../../../src/index.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -16,12 +16,12 @@ const RESTARTS: ReadonlySet<FaultKind> = new Set(["crash", "crash-at", "crash-lo
 /** Returns the simulated time until which the cluster must remember every delete. */
 export function tombstonesKeptUntilMs(plan: Plan): number {
   const { cluster, faults, releases, timing } = plan;
-  // No delete is guaranteed to be remembered if the plan may flush (which deletes keys without tombstones) or run out of
-  // capacity. The same holds with nodes of an earlier release, which cannot tell their peers that they have kept all their
-  // tombstones.
+  // No delete is guaranteed to be remembered if the plan may flush (which deletes keys without tombstones) or
+  // run out of capacity. The same holds with nodes of an earlier release, which cannot tell their peers that
+  // they have kept all their tombstones.
   if (mayFlush(plan) || releases !== undefined || mayLackCapacity(plan)) return 0;
-  // Without a write-ahead log, message loss can make a node forget deletes: it discards its records if its peers restarted empty
-  // while they could not reach it.
+  // Without a write-ahead log, message loss can make a node forget deletes: it discards its records if its
+  // peers restarted empty while they could not reach it.
   const hasLog = cluster.durability === "journal";
   if (!hasLog && steadyLoss(plan) > 0) return 0;
   const harmful = faults.filter(

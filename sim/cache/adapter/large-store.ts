@@ -1,7 +1,7 @@
 /**
- * Detects work that grows with the store. Virtual time does not advance during computation, so a step that would block a real
- * process for seconds causes no delay here. Instead, a run can start with many keys, and limit what a node touches and hashes in
- * one event.
+ * Detects work that grows with the store. Virtual time does not advance during computation, so a step that
+ * would block a real process for seconds causes no delay here. Instead, a run can start with many keys, and
+ * limit what a node touches and hashes in one event.
  */
 import { prefixOf } from "../../../src/base/key-names.ts";
 import type { CacheOptions, Disk, Policy, PolicyKit } from "../../../src/index.ts";
@@ -21,7 +21,9 @@ interface LargeStore {
   readonly metered: (disk: Disk) => Disk;
 }
 
-/** Adds preloading and work metering, if the plan sets `keysAtStart`, `recordsPerEvent` or `bytesPerEvent`. */
+/**
+ * Adds preloading and work metering, if the plan sets `keysAtStart`, `recordsPerEvent` or `bytesPerEvent`.
+ */
 export function withLargeStore(
   { machine, plan }: Incarnation,
   options: CacheOptions,
@@ -48,8 +50,8 @@ export function withLargeStore(
 
   const policy = options.policy as Policy;
   const create = unmetered((kit: PolicyKit) => {
-    // With a write-ahead log, the preloaded keys are stored only after a sync. Reset the work counters then, to exclude
-    // preloading.
+    // With a write-ahead log, the preloaded keys are stored only after a sync. Reset the work counters then,
+    // to exclude preloading.
     fill(kit, keysAtStart, plan.phases.healMs / 2, () => {
       work.records = work.peak = work.bytes = work.peakBytes = 0;
     });
@@ -80,8 +82,8 @@ export function withLargeStore(
 }
 
 /**
- * Meters each chunk of a log read or rewrite as a separate event. A real disk yields between chunks, but the simulated one may
- * not.
+ * Meters each chunk of a log read or rewrite as a separate event. A real disk yields between chunks, but the
+ * simulated one may not.
  */
 function partByPart(disk: Disk, onPart: () => void): Disk {
   const compact = disk.compact?.bind(disk);

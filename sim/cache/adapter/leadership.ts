@@ -3,8 +3,8 @@ import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
 import type { SystemNode } from "../../engine/contract/system-node.ts";
 
 /**
- * Boots a node that can report which keys it leads. If the policy has no `termLed` method, the node reports the term of its last
- * election that was not for a specific group of keys.
+ * Boots a node that can report which keys it leads. If the policy has no `termLed` method, the node reports
+ * the term of its last election that was not for a specific group of keys.
  * @param storedKey converts a key of the plan to the key that the policy sees
  */
 export function withLeadership(

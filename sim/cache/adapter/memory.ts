@@ -1,14 +1,16 @@
 /**
- * Summarizes a cache node's state for `cache-sim orders`. The node has no single value for this, since operations keep their
- * progress in local variables. The summary therefore consists of:
+ * Summarizes a cache node's state for `cache-sim orders`. The node has no single value for this, since
+ * operations keep their progress in local variables. The summary therefore consists of:
  *
- * - its records, the incarnations that it knows, and the policy-specific requests that it has served, which may leave Paxos
+ * - its records, the incarnations that it knows, and the policy-specific requests that it has served, which
+ *   may leave Paxos
  * promises;
  * - the requests that it has sent, which reveal its counters and its operations' decisions;
  * - the replies received so far for each pending request;
  * - the peers that are down, and its view of each peer's health.
  *
- * The search notices if two nodes with the same summary act differently within its runs, but not if they diverge only later.
+ * The search notices if two nodes with the same summary act differently within its runs, but not if they
+ * diverge only later.
  */
 import { type Message, type Policy, type PolicyKit, type PolicyNode, WireError } from "../../../src/index.ts";
 import type { QuorumCall } from "../../../src/replication/quorum/quorum-call.ts";
@@ -52,7 +54,10 @@ export function watchMemory(machine: MachineEnv, policy: Policy): MemoryWatch {
   const sent = new Set<string>();
   const gone = new Set<string>();
   const asked = new Map<number, Asked>();
-  /** Messages that have not been decoded yet. They are decoded on demand, because most arrive after the last state summary. */
+  /**
+   * Messages that have not been decoded yet. They are decoded on demand, because most arrive after the last
+   * state summary.
+   */
   const unread: Traffic[] = [];
   let present: PolicyKit | null = null;
 
@@ -112,8 +117,8 @@ export function watchMemory(machine: MachineEnv, policy: Policy): MemoryWatch {
     return {
       kept: JSON.stringify([records, present?.incarnations.restarted, sorted(served)]),
       own: JSON.stringify([present?.rpc.lastRequest, sorted(sent), answers, sorted(gone), health]),
-      // If the policy runs no health checks, count finished requests as awaited too. A late reply to one still changes the node's
-      // state, because it reveals the sender's incarnation.
+      // If the policy runs no health checks, count finished requests as awaited too. A late reply to one
+      // still changes the node's state, because it reveals the sender's incarnation.
       awaited: (policy.background.includes("health") ? open : all).map(([request]) => request),
     };
   }

@@ -1,4 +1,7 @@
-/** Names the messages of a policy's own protocol. Only a frame's header is decoded, because this runs for every message. */
+/**
+ * Names the messages of a policy's own protocol. Only a frame's header is decoded, because this runs for
+ * every message.
+ */
 import { messageTypeOf, withoutStamp } from "../../../src/index.ts";
 import { ANSWER } from "../../engine/contract/program-steps.ts";
 import type { System } from "../../engine/contract/system.ts";
@@ -38,10 +41,16 @@ export function ownKindOf(frame: Uint8Array): string | null {
   return messageTypeOf(frame) === "policy" ? headerOf(frame).kind() : null;
 }
 
-/** Message types that faults do not target. They are sent constantly, and would draw faults away from the protocol. */
+/**
+ * Message types that faults do not target. They are sent constantly, and would draw faults away from the
+ * protocol.
+ */
 export const BACKGROUND: ReadonlySet<string> = new Set(["ping", "pong", "tree", "tree-reply"]);
 
-/** Creates a function that names each message. A policy reply has no kind of its own, so it is named after its request. */
+/**
+ * Creates a function that names each message. A policy reply has no kind of its own, so it is named after its
+ * request.
+ */
 export const createMessageNamer: NonNullable<System["createMessageNamer"]> = () => {
   const requests = new Map<string, string | null>();
   return (from, to, frame) => {

@@ -2,8 +2,8 @@ import type { Message } from "../../../src/index.ts";
 import type { MessageWork } from "../../engine/world/machines/cpu-costs.ts";
 
 /**
- * Returns a message's kind and record count for the CPU cost model. A policy may put records in the body, so its longest list
- * counts.
+ * Returns a message's kind and record count for the CPU cost model. A policy may put records in the body, so
+ * its longest list counts.
  */
 export function workOf(message: Message): MessageWork {
   const kind = message.type === "policy" ? `policy ${message.kind}` : message.type;

@@ -1,6 +1,7 @@
 /**
- * Runs the cache's real server as a process under the simulator's control. It applies the plan settings that have no command-line
- * flag, and reports its hook points. At a hook point that triggers a fault, it blocks until the fault has started.
+ * Runs the cache's real server as a process under the simulator's control. It applies the plan settings that
+ * have no command-line flag, and reports its hook points. At a hook point that triggers a fault, it blocks
+ * until the fault has started.
  */
 import { readSync } from "node:fs";
 import { createSystemClock } from "@phyxius/clock";

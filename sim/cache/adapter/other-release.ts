@@ -27,9 +27,9 @@ interface Exports extends Starts {
 export type StartsOn = (machine: Pick<MachineEnv, "incarnation" | "clock">) => Starts;
 
 /**
- * Wraps the functions that start a node for a cluster that mixes releases, following docs/upgrading.md. A restarted node of an
- * earlier release must be told that it is rejoining. If it cannot know its incarnation number, the number is derived from the
- * time, as in the current release.
+ * Wraps the functions that start a node for a cluster that mixes releases, following docs/upgrading.md. A
+ * restarted node of an earlier release must be told that it is rejoining. If it cannot know its incarnation
+ * number, the number is derived from the time, as in the current release.
  * @param findsOut whether a node without a write-ahead log detects its own restart
  */
 export function amongReleases({ createCache, openCache }: Starts, findsOut: boolean): StartsOn {
@@ -45,7 +45,8 @@ export function amongReleases({ createCache, openCache }: Starts, findsOut: bool
           return await openCache({ ...options, incarnation: undefined });
         } catch (error) {
           if (!(error instanceof CacheError)) throw error;
-          // The write-ahead log is missing or has lost the incarnation number, so retry with a number derived from the time.
+          // The write-ahead log is missing or has lost the incarnation number, so retry with a number derived
+          // from the time.
           return openCache({ ...options, incarnation: nextIncarnation() });
         }
       },
@@ -86,7 +87,8 @@ function recognizeErrors(module: object): void {
     const others = counterparts.get(own) ?? new Set();
     if (isErrorClass(other)) others.add(other);
     counterparts.set(own, others);
-    // Define this on every class, even one that the other release lacks. Otherwise it would inherit its base class's check.
+    // Define this on every class, even one that the other release lacks. Otherwise it would inherit its base
+    // class's check.
     Object.defineProperty(own, Symbol.hasInstance, {
       configurable: true,
       value: (error: unknown) =>

@@ -1,4 +1,6 @@
-/** Reads the replicas of a policy that keeps its data outside `kit.store`, and exposes it through `copyOf`. */
+/**
+ * Reads the replicas of a policy that keeps its data outside `kit.store`, and exposes it through `copyOf`.
+ */
 import { namedKeyOf } from "../../../src/base/key-names.ts";
 import type { PolicyNode } from "../../../src/index.ts";
 import type { Values } from "../../../src/storage/store/serializer.ts";
@@ -10,8 +12,8 @@ import { storedKeyOf } from "./protocols.ts";
 import { tryOr } from "../../engine/kernel/try-or.ts";
 
 /**
- * The values that any node was asked to store, by key. This is needed because `copyOf` cannot list keys, and a script's plan has
- * none.
+ * The values that any node was asked to store, by key. This is needed because `copyOf` cannot list keys, and
+ * a script's plan has none.
  */
 const writtenByPlan = new WeakMap<Plan, Map<string, Set<string>>>();
 
@@ -50,8 +52,8 @@ export function ownCopiesOf(
     if (copy === null) return [];
     const { text, values } = copy;
     const [value] = values;
-    // Compare only the value if it can be identified. Other fields, such as an arrival time, may legitimately differ between
-    // nodes.
+    // Compare only the value if it can be identified. Other fields, such as an arrival time, may legitimately
+    // differ between nodes.
     return value !== undefined && values.size === 1
       ? [{ key, fingerprint: value, value: decode<string>(decodeStored(value).json ?? "null") }]
       : [{ key, fingerprint: text, value: text, isOpaque: true }];

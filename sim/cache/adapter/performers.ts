@@ -1,4 +1,7 @@
-/** Routes each client request to the interface that the plan's protocol selects, such as the API, a namespace or the Redis server. */
+/**
+ * Routes each client request to the interface that the plan's protocol selects, such as the API, a namespace
+ * or the Redis server.
+ */
 import { presentNameOf } from "../../../src/policies/index.ts";
 import { ms } from "@phyxius/clock";
 import type { Cache, Policy } from "../../../src/index.ts";
@@ -37,7 +40,10 @@ import {
   usesNearCopies,
 } from "./uses.ts";
 
-/** The machines that have started, and so respond to `ask`. A machine that is still reading its disk drops such requests. */
+/**
+ * The machines that have started, and so respond to `ask`. A machine that is still reading its disk drops
+ * such requests.
+ */
 const startedOf = sharedInRun(() => new Set<string>());
 
 export interface PerformerContext {
@@ -75,11 +81,15 @@ export function createPerformers(
   const policyName = presentNameOf(policy.name);
   const canChange = policyName === "paxos" || policyName === "multi-paxos";
   const { recordsMax = Infinity, bytesMax } = plan.thresholds ?? {};
-  /** The server splits a transaction that would evict its own keys. The workload's transactions write up to three keys. */
+  /**
+   * The server splits a transaction that would evict its own keys. The workload's transactions write up to
+   * three keys.
+   */
   const fitsTransactions = recordsMax > 3 && bytesMax === undefined;
   /**
-   * Whether clients may send the operation `f`, a pipeline or a transaction. Both are verified by reading their keys back, which
-   * requires a policy whose reads see all acknowledged writes. With eviction, only transactions can be verified.
+   * Whether clients may send the operation `f`, a pipeline or a transaction. Both are verified by reading
+   * their keys back, which requires a policy whose reads see all acknowledged writes. With eviction, only
+   * transactions can be verified.
    */
   const canSend = (f: string): boolean =>
     plan.protocol === "redis" &&
@@ -144,8 +154,8 @@ export function createPerformers(
 }
 
 /**
- * Whether a node may suspect a peer of being down at this time. That is always possible during a liveness check that restarts one
- * of the faults, because the plan does not say when it does so.
+ * Whether a node may suspect a peer of being down at this time. That is always possible during a liveness
+ * check that restarts one of the faults, because the plan does not say when it does so.
  */
 function maySuspectNow(plan: Plan, nowMs: number): boolean {
   return maySuspectAt(plan, nowMs) || (plan.progress?.keepMs !== undefined && nowMs >= plan.phases.healMs);

@@ -75,7 +75,10 @@ const policySchema = z.looseObject({
 
 export type CheckedPolicy = { readonly policy: Policy } | { readonly problem: string };
 
-/** Returns the policy that a module exports as `policy` or by default, or a one-line description of what is wrong with it. */
+/**
+ * Returns the policy that a module exports as `policy` or by default, or a one-line description of what is
+ * wrong with it.
+ */
 export function checkPolicyModule(module: {
   readonly default?: unknown;
   readonly policy?: unknown;

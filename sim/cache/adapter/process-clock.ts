@@ -7,8 +7,8 @@ import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import type { Holdings } from "../monitors/holdings.ts";
 
 /**
- * Gives the machine the production clock if the plan sets `workPerTurn`. An idle node must then have no timer that keeps its
- * process alive.
+ * Gives the machine the production clock if the plan sets `workPerTurn`. An idle node must then have no timer
+ * that keeps its process alive.
  */
 export function withProcessClock(
   machine: MachineEnv,
@@ -37,7 +37,8 @@ function createProcessClock(
   const time: ProcessTime = {
     monoMs: () => timers.now().monoMs,
     wallMs: () => timers.now().wallMs,
-    // Node.js timers count whole milliseconds, so a timer set partway through a millisecond fires that fraction early.
+    // Node.js timers count whole milliseconds, so a timer set partway through a millisecond fires that
+    // fraction early.
     startTimer(ring, delayMs, argument, keepsAlive) {
       const timer = startIn(Math.max(1, delayMs) - (timers.now().monoMs % 1), () => {
         keepingAlive.delete(timer);
@@ -52,7 +53,8 @@ function createProcessClock(
       keepingAlive.delete(timer);
       timers.stop(timer);
     },
-    // A plain microtask can stand in for "after all pending promises", because simulated time does not advance within an event.
+    // A plain microtask can stand in for "after all pending promises", because simulated time does not
+    // advance within an event.
     afterPromises: queueMicrotask,
     nextTurn: (callback) => void startIn(0, callback),
     turnMs: 0,

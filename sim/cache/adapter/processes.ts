@@ -93,8 +93,8 @@ export const cachePrograms: Programs = {
     return isAnswering(await incarnation.port("clients"));
   },
   /**
-   * Clients use the Redis protocol if it supports all of the plan's operations, and otherwise the embedded API. A run cannot mix
-   * the two, because their value versions are incompatible.
+   * Clients use the Redis protocol if it supports all of the plan's operations, and otherwise the embedded
+   * API. A run cannot mix the two, because their value versions are incompatible.
    */
   async clients(incarnation, { operations, policy }) {
     const known = ofRedis(policy);

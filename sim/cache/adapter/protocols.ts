@@ -10,8 +10,8 @@ import { flusherOf } from "../../../src/node/flush.ts";
 import { answerOf, answerOfError, answerOfLoad, perform, runLoader } from "./cache-operations.ts";
 
 /**
- * Whether operation `f` would look for its copy of a value under the wrong key. The `near` and `outside` operations use the plain
- * key, but some client protocols put keys in namespaces.
+ * Whether operation `f` would look for its copy of a value under the wrong key. The `near` and `outside`
+ * operations use the plain key, but some client protocols put keys in namespaces.
  */
 export function readsMovedKey({ protocol = "" }: Pick<Plan, "protocol">, f: string): boolean {
   return (f === "near" || f === "outside") && ["groups", "flushes", "many"].includes(protocol);
@@ -32,8 +32,8 @@ export function storedKeyOf(plan: Pick<Plan, "protocol">, key: string): string {
 }
 
 /**
- * Returns the stored keys that an operation reads: the key itself and, in a namespace, the key that records the namespace's
- * clears.
+ * Returns the stored keys that an operation reads: the key itself and, in a namespace, the key that records
+ * the namespace's clears.
  */
 export function askedKeysOf(plan: Pick<Plan, "protocol">, key: string): readonly string[] {
   const namespace = namespaceOf(plan, key);
@@ -43,9 +43,9 @@ export function askedKeysOf(plan: Pick<Plan, "protocol">, key: string): readonly
 const groupOf = (key: string): string => `${API_NAMESPACE} in group ${key}`;
 
 /**
- * Implements the "groups" client protocol, in which each key has its own namespace and is deleted by clearing that namespace.
- * This must behave like a normal delete, so the same invariants apply. Those invariants ignore the nodes' stored records, because
- * cleared values remain stored.
+ * Implements the "groups" client protocol, in which each key has its own namespace and is deleted by clearing
+ * that namespace. This must behave like a normal delete, so the same invariants apply. Those invariants
+ * ignore the nodes' stored records, because cleared values remain stored.
  */
 export function createGroupedPerformer(
   cache: Cache,
@@ -66,9 +66,9 @@ export function createGroupedPerformer(
 const FLUSHED_KEY = "k1";
 
 /**
- * Implements the "flushes" protocol. Clients delete the plan's first key by flushing the cluster, as FLUSHALL does with a large
- * store. This must behave like a delete, so the usual invariants check it. The other keys are in a namespace, and must survive
- * every flush.
+ * Implements the "flushes" protocol. Clients delete the plan's first key by flushing the cluster, as FLUSHALL
+ * does with a large store. This must behave like a delete, so the usual invariants check it. The other keys
+ * are in a namespace, and must survive every flush.
  */
 export function createFlushingPerformer(
   cache: Cache,
@@ -93,8 +93,9 @@ export const PART = "part";
 const OTHER_KEY = "a key without a value";
 
 /**
- * Implements the "many" protocol, which runs each operation as part of a batch call. A read also requests a key without a value.
- * A write sets its key twice in one call, and the last value must win. Operations without a batch form run as usual.
+ * Implements the "many" protocol, which runs each operation as part of a batch call. A read also requests a
+ * key without a value. A write sets its key twice in one call, and the last value must win. Operations
+ * without a batch form run as usual.
  */
 export async function performAmongMany(
   cache: KeyedOperations,

@@ -9,7 +9,10 @@ import type { CacheAnswer, CacheRequest } from "../workload/cache-input.ts";
 /** @param port where the server listens on 127.0.0.1 */
 export function createRealClients(port: number): (request: OperationRequest) => Promise<OperationAnswer> {
   const sockets = createNodeSockets();
-  /** Idle connections. Each concurrent client needs its own, because the server handles a connection's commands in order. */
+  /**
+   * Idle connections. Each concurrent client needs its own, because the server handles a connection's
+   * commands in order.
+   */
   const idle: AskRedis[] = [];
   return async function performOverNetwork(given) {
     const request = given as CacheRequest;
@@ -38,7 +41,10 @@ export function isAnswering(port: number): Promise<boolean> {
   );
 }
 
-/** Builds the command for a conditional operation. Values are unique, so a client can compare values in place of versions. */
+/**
+ * Builds the command for a conditional operation. Values are unique, so a client can compare values in place
+ * of versions.
+ */
 function changingWordsOf(request: CacheRequest): readonly string[] {
   const { kind, key, value, ttlMs, expected = null } = request;
   if (kind === "touch") return ttlMs === null ? ["PERSIST", key] : ["PEXPIRE", key, String(ttlMs)];

@@ -26,7 +26,10 @@ interface Asked {
 /** Sends one command, and resolves with its reply. Rejects with `ConnectionLost` if the connection fails. */
 export interface AskRedis {
   (...words: readonly string[]): Promise<RedisReply>;
-  /** Sends all commands in one write, and calls `onReply` for each reply as it arrives. Resolves with the last reply. */
+  /**
+   * Sends all commands in one write, and calls `onReply` for each reply as it arrives. Resolves with the last
+   * reply.
+   */
   pipeline(
     commands: readonly (readonly string[])[],
     onReply: (reply: RedisReply) => void,

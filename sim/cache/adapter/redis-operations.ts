@@ -23,16 +23,17 @@ export function serverCountsOf(cache: Cache): Readonly<ServerCounts> | undefined
 }
 
 /**
- * Loads the server code on demand, since it is large and few plans need it. This reads files, so it must finish before a run
- * starts.
+ * Loads the server code on demand, since it is large and few plans need it. This reads files, so it must
+ * finish before a run starts.
  */
 export async function loadServer(): Promise<void> {
   server ??= await import("../../../src/server/server.ts");
 }
 
 /**
- * Starts a node's Redis server, and returns a function that sends operations to it. Operations without a Redis command call the
- * cache directly. So do deletes if the policy lacks read-modify-write, which the server needs for DEL.
+ * Starts a node's Redis server, and returns a function that sends operations to it. Operations without a
+ * Redis command call the cache directly. So do deletes if the policy lacks read-modify-write, which the
+ * server needs for DEL.
  */
 export function serve(
   machine: MachineEnv,
@@ -55,7 +56,10 @@ export function serve(
     pipelineOrder,
     random: () => machine.random(),
   });
-  /** Idle connections. Each concurrent client needs its own, because the server handles a connection's commands in order. */
+  /**
+   * Idle connections. Each concurrent client needs its own, because the server handles a connection's
+   * commands in order.
+   */
   const idle: AskRedis[] = [];
   let received: Set<string> | null = null;
 
@@ -70,7 +74,10 @@ export function serve(
     return messages;
   }
 
-  /** Enforces the operation's deadline on the client side, because the server applies its deadline to each command separately. */
+  /**
+   * Enforces the operation's deadline on the client side, because the server applies its deadline to each
+   * command separately.
+   */
   function sendWithin(deadlineMs: number): Send {
     return (commands, replies = []) =>
       new Promise((resolve, reject) => {

@@ -1,4 +1,7 @@
-/** Sends pipelines and transactions to the server. The `pipeline-order` and `atomic-transactions` invariants check the replies. */
+/**
+ * Sends pipelines and transactions to the server. The `pipeline-order` and `atomic-transactions` invariants
+ * check the replies.
+ */
 import type { ServerCounts } from "../../../src/server/host.ts";
 import type { Data, ResultKind } from "../../engine/contract/history.ts";
 import type { OperationAnswer } from "../../engine/contract/workload.ts";
@@ -14,8 +17,8 @@ import {
 import type { RedisReply } from "./redis-client.ts";
 
 /**
- * Sends the commands in one write, and appends their replies to `replies` until all have arrived, the deadline passes or the
- * connection fails. Resolves with `replies`.
+ * Sends the commands in one write, and appends their replies to `replies` until all have arrived, the
+ * deadline passes or the connection fails. Resolves with `replies`.
  */
 export type Send = (commands: readonly string[][], replies?: RedisReply[]) => Promise<RedisReply[]>;
 
@@ -25,7 +28,10 @@ for at, key in ipairs(KEYS) do
 end
 return replies`;
 
-/** The TTL that a transaction sets on its counter. The transaction then removes it again, so that the counter never expires. */
+/**
+ * The TTL that a transaction sets on its counter. The transaction then removes it again, so that the counter
+ * never expires.
+ */
 const COUNTER_TTL_MS = 60_000;
 const TIMED_SCRIPT = `local key = KEYS[1]
 return {redis.call("INCR", key), redis.call("TIME"), redis.call("PEXPIRE", key, ARGV[1]),
@@ -63,8 +69,8 @@ export async function performSeveral(
   const keys = keysOf(pipeline);
   const replies: RedisReply[] = [];
   if (f === "pipeline") {
-    // After a crash, report unanswered commands as "cut" (lost in the crash). If the server counted a failure, leave their result
-    // unknown, because the error reply may have been lost.
+    // After a crash, report unanswered commands as "cut" (lost in the crash). If the server counted a
+    // failure, leave their result unknown, because the error reply may have been lost.
     const { failures } = counts;
     request.results = (hasCrashed) =>
       keys.map((_, at) =>
@@ -145,8 +151,8 @@ async function readClock(key: string, { as }: TransactionInput, send: Send): Pro
 }
 
 /**
- * Runs a transaction that writes and publishes. Records three results, however it ends: EXEC, the write, and the message's
- * delivery.
+ * Runs a transaction that writes and publishes. Records three results, however it ends: EXEC, the write, and
+ * the message's delivery.
  */
 async function writeAndPublish(
   request: CacheRequest,

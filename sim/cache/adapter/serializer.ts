@@ -1,4 +1,7 @@
-/** Custom serializers for simulated nodes. They support all JSON values plus byte arrays, so clients need no changes. */
+/**
+ * Custom serializers for simulated nodes. They support all JSON values plus byte arrays, so clients need no
+ * changes.
+ */
 import type { Serializer } from "../../../src/index.ts";
 import { jsonOf } from "../../../src/storage/store/whole-json.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -17,8 +20,8 @@ const SERIALIZER: Serializer = {
 };
 
 /**
- * The amounts of padding to append to serialized values: none, too much for a short length field, and too much for a node's
- * message buffer.
+ * The amounts of padding to append to serialized values: none, too much for a short length field, and too
+ * much for a node's message buffer.
  */
 const FURTHER = [0, 300, 9000];
 

@@ -12,13 +12,14 @@ interface Run<Shared> {
 }
 
 export function sharedInRun<Shared>(create: (plan: Plan) => Shared): SharedInRun<Shared> {
-  // Keep only the latest run's state, which is enough because runs execute one at a time. Otherwise a caller that keeps old plans
-  // would also keep their clusters in memory.
+  // Keep only the latest run's state, which is enough because runs execute one at a time. Otherwise a caller
+  // that keeps old plans would also keep their clusters in memory.
   let latest = new WeakMap<Plan, Run<Shared>>();
   return (plan, { id, incarnation }) => {
     let run = latest.get(plan);
-    // Create new state if the machine's incarnation number has not grown, because that means the same plan is being run again.
-    // Testing for incarnation 1 would not work, because that incarnation may have run the code of another release.
+    // Create new state if the machine's incarnation number has not grown, because that means the same plan is
+    // being run again. Testing for incarnation 1 would not work, because that incarnation may have run the
+    // code of another release.
     if (run === undefined || incarnation <= (run.incarnations.get(id) ?? 0)) {
       run = { incarnations: new Map(), shared: create(plan) };
       latest = new WeakMap([[plan, run]]);

@@ -1,6 +1,6 @@
 /**
- * Determines when nodes may legitimately miss each other's pings. This is derived only from the plan and the network, so that a
- * node's wrong suspicion of a peer cannot excuse a failure.
+ * Determines when nodes may legitimately miss each other's pings. This is derived only from the plan and the
+ * network, so that a node's wrong suspicion of a peer cannot excuse a failure.
  */
 import { DEFAULT_TIMING } from "../../../src/index.ts";
 import type { RunRecord } from "../../engine/contract/invariant.ts";
@@ -47,8 +47,8 @@ function reachesNodes({ kind }: Fault): boolean {
 }
 
 /**
- * Whether the fault can still have effects after it ends. A clock may stay wrong, and a connection that one side has lost stays
- * open until the other side notices.
+ * Whether the fault can still have effects after it ends. A clock may stay wrong, and a connection that one
+ * side has lost stays open until the other side notices.
  */
 function outlastsItsEnd({ kind }: Fault): boolean {
   return kind === "clock-jump" || kind === "clock-offset" || kind === "clock-drift" || kind === "half-open";

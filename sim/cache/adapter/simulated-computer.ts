@@ -1,13 +1,16 @@
 /**
- * Simulates the file and Unix socket calls that the cache's write-ahead logs and snapshots use. The files live on the machine's
- * simulated disk, so a crash leaves what a real one would.
+ * Simulates the file and Unix socket calls that the cache's write-ahead logs and snapshots use. The files
+ * live on the machine's simulated disk, so a crash leaves what a real one would.
  */
 import type { Computer, OpenFile } from "../../../src/storage/wal/file-system.ts";
 import type { DiskPort } from "../../engine/world/disks/disk-port.ts";
 import { type Entry, FileTree, Folder, GONE } from "../../engine/world/disks/file-tree.ts";
 import { StoredFile } from "../../engine/world/disks/stored-file.ts";
 
-/** The block size. A full disk still accepts bytes that fit in a file's last block. Longer reads and writes are split into blocks. */
+/**
+ * The block size. A full disk still accepts bytes that fit in a file's last block. Longer reads and writes
+ * are split into blocks.
+ */
 const BLOCK_BYTES = 512;
 const MODE = 0o644;
 
@@ -50,7 +53,9 @@ interface Place {
 }
 
 export interface SimulatedComputer extends Computer {
-  /** Returns how many files and folders the process has open. A real process is limited to about a thousand. */
+  /**
+   * Returns how many files and folders the process has open. A real process is limited to about a thousand.
+   */
   countOpen(): number;
   /** Kills the process. Its later calls have no effect and never complete. */
   cutOff(): void;
@@ -114,7 +119,9 @@ class DiskSpace {
     this.free = { atUs: this.disk.files.nowUs, bytes: this.freedNow() + bytes };
   }
 
-  /** Reserves space for a write, and returns the offset, at most `end`, up to which the file may be written. */
+  /**
+   * Reserves space for a write, and returns the offset, at most `end`, up to which the file may be written.
+   */
   reserve(file: StoredFile, end: number, path: string): number {
     const wanted = Math.min(end, file.length + BLOCK_BYTES);
     const bytes = wanted - file.length;

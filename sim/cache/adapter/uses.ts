@@ -13,7 +13,10 @@ import { isRedisOperation } from "../workload/redis-input.ts";
 
 const names = new WeakMap<Plan["operations"], readonly string[]>();
 
-/** Returns the distinct operation names in a plan. The result is cached, because every node start needs it several times. */
+/**
+ * Returns the distinct operation names in a plan. The result is cached, because every node start needs it
+ * several times.
+ */
 function namesIn({ operations, traffic }: Plan): readonly string[] {
   return memoized(names, operations, () => [
     ...new Set([...operations.map(({ f }) => f), ...Object.keys(traffic?.mix ?? {})]),
@@ -36,8 +39,8 @@ export function countsOthers(plan: Plan): boolean {
 }
 
 /**
- * Whether hits may be missing from the audit log. A single node serves `peek` without logging it, and the server and API
- * operations use `peek`.
+ * Whether hits may be missing from the audit log. A single node serves `peek` without logging it, and the
+ * server and API operations use `peek`.
  */
 export function mayPeekAlone(plan: Plan): boolean {
   return mayBeAlone(plan) && countsOthers(plan);
@@ -49,16 +52,16 @@ export function mayBeAlone(plan: Plan): boolean {
 }
 
 /**
- * Whether nodes keep near copies (local copies of values that they have read). They do not if the plan sets a client `protocol`,
- * because such clients could not tell that a copy is stale.
+ * Whether nodes keep near copies (local copies of values that they have read). They do not if the plan sets a
+ * client `protocol`, because such clients could not tell that a copy is stale.
  */
 export function usesNearCopies(plan: Plan, { acknowledgedBy }: Policy): boolean {
   return acknowledgedBy !== undefined && namesIn(plan).includes("near") && plan.protocol === undefined;
 }
 
 /**
- * Whether the run can check near copies (local copies of remote values). That needs a policy that never returns a replaced value
- * again, or at least not before an event such as a failover.
+ * Whether the run can check near copies (local copies of remote values). That needs a policy that never
+ * returns a replaced value again, or at least not before an event such as a failover.
  */
 export function promisesNearCopies(plan: Plan, guarantees: Policy): boolean {
   return (
@@ -72,10 +75,16 @@ export function isCalm(plan: Plan): boolean {
   return plan.faults.length === 0 && steadyLoss(plan) === 0;
 }
 
-/** How long nodes need to recover after a fault. A poll whose response was lost is repeated after a little more than three seconds. */
+/**
+ * How long nodes need to recover after a fault. A poll whose response was lost is repeated after a little
+ * more than three seconds.
+ */
 const NOTICED_MS = 5000;
 
-/** Whether the cluster has recovered from all earlier faults, and no fault occurs within one client deadline from now. */
+/**
+ * Whether the cluster has recovered from all earlier faults, and no fault occurs within one client deadline
+ * from now.
+ */
 export function isCalmAt(plan: Plan, nowMs: number): boolean {
   const isOver = ({ startMs, endMs, when }: Plan["faults"][number]): boolean =>
     when === undefined && (endMs + NOTICED_MS < nowMs || startMs > nowMs + plan.deadlineMs);
@@ -90,7 +99,10 @@ export function findsAll(plan: Plan, guarantees: Policy): boolean {
   return (isPromised || isRegular(plan, guarantees)) && !evicts(plan);
 }
 
-/** Whether the policy guarantees regular reads, which never return anything older than the last acknowledged write. */
+/**
+ * Whether the policy guarantees regular reads, which never return anything older than the last acknowledged
+ * write.
+ */
 export function isRegular({ policy, cluster }: Plan, guarantees: Policy): boolean {
   return promisesOf(guarantees, policy, cluster.replication).includes("regular");
 }
@@ -138,7 +150,10 @@ export function mayFlush(plan: Plan): boolean {
   return plan.protocol === "flushes";
 }
 
-/** Whether the cluster may leave its first epoch, through a membership change, a flush, or fencing off an absent node. */
+/**
+ * Whether the cluster may leave its first epoch, through a membership change, a flush, or fencing off an
+ * absent node.
+ */
 export function mayChangeEpoch(plan: Plan): boolean {
   return plan.changes !== undefined || plan.cluster.discovery === true || mayFlush(plan) || usesLru(plan);
 }

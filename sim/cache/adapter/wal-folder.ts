@@ -15,17 +15,23 @@ const CALLS_AT_ONCE_MAX = 10_000;
 const FOLDER = "/data/journal";
 /** The most open files: the log and its folder, plus the new log and the folder again during a rewrite. */
 const OPEN_MAX = 4;
-/** How many abandoned disks to open first, as a program does that restarts a node without closing the earlier disks. */
+/**
+ * How many abandoned disks to open first, as a program does that restarts a node without closing the earlier
+ * disks.
+ */
 const EARLIER_DISKS = 2;
 /**
- * Two names of the link that locks the log folder. The simulator renames `owner-1` to `owner-9`, so that a single restart is
- * enough to test a two-digit owner number.
+ * Two names of the link that locks the log folder. The simulator renames `owner-1` to `owner-9`, so that a
+ * single restart is enough to test a two-digit owner number.
  */
 const OWNERS = { first: `${FOLDER}/owner-1`, ninth: `${FOLDER}/owner-9` };
 
 export interface JournalFolder {
   readonly disk: Disk;
-  /** Rejects if a second process could also open the folder, or if the folder records the wrong replication factor. */
+  /**
+   * Rejects if a second process could also open the folder, or if the folder records the wrong replication
+   * factor.
+   */
   requireOwn(): Promise<void>;
   readonly gauges: () => readonly Gauge[];
   cutOff(): void;
@@ -78,7 +84,10 @@ export function openFolder(
   };
 }
 
-/** Rethrows as a plain error with only a code, as a user's own `Disk` might. The cache must not depend on the error's class. */
+/**
+ * Rethrows as a plain error with only a code, as a user's own `Disk` might. The cache must not depend on the
+ * error's class.
+ */
 function failAsOthers(error: unknown): never {
   throw Object.assign(new Error(String(error)), { code: errorCode(error) });
 }

@@ -1,7 +1,10 @@
 /** The steps of one request attempt under each caching pattern: cache-aside, `getOrLoad`, or no cache. */
 import type { ApplicationSettings } from "../../engine/contract/application.ts";
 
-/** The result of a cache call. A read sets `hit` if the cache had the value, or `loaded` if a loader supplied it. */
+/**
+ * The result of a cache call. A read sets `hit` if the cache had the value, or `loaded` if a loader supplied
+ * it.
+ */
 export interface CacheResponse {
   readonly error: string | null;
   readonly hit?: string | undefined;
@@ -22,7 +25,10 @@ type Steps = (attempt: Attempt) => void;
 
 const DONE: CacheResponse = { error: null };
 
-/** A cache-aside read. A cache error counts as a miss, and the response does not wait for the value to be stored. */
+/**
+ * A cache-aside read. A cache error counts as a miss, and the response does not wait for the value to be
+ * stored.
+ */
 const readAside: Steps = (attempt) =>
   attempt.callCache("get", (response) => {
     if (response.hit !== undefined) return attempt.end(response);
@@ -44,7 +50,10 @@ const ACCESS_PATTERNS: Readonly<Record<ApplicationSettings["reads"], { read: Ste
   },
 };
 
-/** @param reads the caching pattern, or null if there is no origin, in which case a request is a single cache call */
+/**
+ * @param reads the caching pattern, or null if there is no origin, in which case a request is a single cache
+ * call
+ */
 export function stepsOf(reads: ApplicationSettings["reads"] | null, f: string): Steps {
   const isRead = f === "get" || f === "getOrLoad";
   if (reads !== null) return ACCESS_PATTERNS[reads][isRead ? "read" : "write"];

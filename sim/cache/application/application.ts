@@ -1,6 +1,7 @@
 /**
- * Simulates the application between the clients, the cache and the origin. It turns each workload operation into attempts with a
- * timeout. Its cache calls go into the history for the checkers, while its requests are recorded separately for the measures.
+ * Simulates the application between the clients, the cache and the origin. It turns each workload operation
+ * into attempts with a timeout. Its cache calls go into the history for the checkers, while its requests are
+ * recorded separately for the measures.
  */
 import {
   type ApplicationRequest,
@@ -131,8 +132,8 @@ class SimulatedApplication implements Application {
   }
 
   /**
-   * Returns the client's retry policy. If the run simulates only a sample of the traffic, each client sends too few requests for
-   * a retry budget of its own, so all clients share one policy.
+   * Returns the client's retry policy. If the run simulates only a sample of the traffic, each client sends
+   * too few requests for a retry budget of its own, so all clients share one policy.
    */
   private retryPolicyOf(client: string): RetryPolicy | undefined {
     const { plan, retryPolicies, retryDraw } = this;
@@ -180,13 +181,18 @@ class SimulatedApplication implements Application {
     if (returned !== undefined) request.staleUs = this.data.staleUs(request.key, returned, request.callUs);
   }
 
-  /** Drops the origin's queued loads, which could otherwise take minutes, so that the final checks see an idle cache. */
+  /**
+   * Drops the origin's queued loads, which could otherwise take minutes, so that the final checks see an idle
+   * cache.
+   */
   private dropBacklog(): void {
     this.origin?.impose(this.plan, "down");
   }
 }
 
-/** One attempt of a request. It ends with a response or a timeout, and ignores the results that arrive later. */
+/**
+ * One attempt of a request. It ends with a response or a timeout, and ignores the results that arrive later.
+ */
 class RequestAttempt implements Attempt {
   private readonly application: SimulatedApplication;
   private readonly request: OpenRequest;

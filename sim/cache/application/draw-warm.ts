@@ -7,8 +7,8 @@ import { applicationOf, type DrawWarm } from "../../engine/plan/draw/plan-applic
 import { drawSteadyState, type KeyRates, type Retention } from "./steady-state.ts";
 
 /**
- * The lowest assumed request rate. A rate that starts at zero is raised to this, so that values without a TTL are still
- * pre-warmed.
+ * The lowest assumed request rate. A rate that starts at zero is raised to this, so that values without a TTL
+ * are still pre-warmed.
  */
 const PER_MS_MIN = 1e-9;
 /** Estimated sizes of a stored value: its typical length without padding, and its JSON quotes. */

@@ -1,4 +1,7 @@
-/** Origin queries made by loaders on cache nodes. Such a query outlives the request that started it, but ends if its node crashes. */
+/**
+ * Origin queries made by loaders on cache nodes. Such a query outlives the request that started it, but ends
+ * if its node crashes.
+ */
 import { memoized } from "../../engine/kernel/collections.ts";
 import type { Origin, Query } from "../../engine/world/origin/origin.ts";
 import type { World } from "../../engine/world/world.ts";

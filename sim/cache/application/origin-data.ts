@@ -1,6 +1,6 @@
 /**
- * Models the origin's data as versions: each key starts at version 0, and each write adds one. The checkers need unique values,
- * so each origin read yields a new value, and this module maps each value to its version.
+ * Models the origin's data as versions: each key starts at version 0, and each write adds one. The checkers
+ * need unique values, so each origin read yields a new value, and this module maps each value to its version.
  */
 import { pushTo } from "../../engine/kernel/collections.ts";
 

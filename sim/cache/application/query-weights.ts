@@ -1,9 +1,10 @@
 /**
- * Computes how many real origin queries one simulated query represents, in a run that simulates only a sample of the traffic.
+ * Computes how many real origin queries one simulated query represents, in a run that simulates only a sample
+ * of the traffic.
  *
- * Usually the weight is the sampling factor. A hot key is an exception: it represents only a few real keys, so its first miss
- * after an expiry or loss counts as only that many queries. Its further misses, and its misses after a write, grow with the
- * traffic and so get the full weight.
+ * Usually the weight is the sampling factor. A hot key is an exception: it represents only a few real keys,
+ * so its first miss after an expiry or loss counts as only that many queries. Its further misses, and its
+ * misses after a write, grow with the traffic and so get the full weight.
  */
 import type { Sampling } from "../../engine/contract/sampling.ts";
 

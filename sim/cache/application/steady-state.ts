@@ -1,7 +1,8 @@
 /**
- * Draws the values that a store holds after a workload has run for a long time. A read loads a missing or expired value, a write
- * removes it, and both arrive at random. Eviction follows Che's approximation (Che, Tung and Wang, 2002): a value is evicted once it
- * has been idle for a time that is the same for all keys. Keys are then independent, so each is simulated alone.
+ * Draws the values that a store holds after a workload has run for a long time. A read loads a missing or
+ * expired value, a write removes it, and both arrive at random. Eviction follows Che's approximation (Che,
+ * Tung and Wang, 2002): a value is evicted once it has been idle for a time that is the same for all keys.
+ * Keys are then independent, so each is simulated alone.
  */
 import type { Draw } from "../../engine/kernel/draw.ts";
 
@@ -39,8 +40,8 @@ export function drawSteadyState(keys: readonly KeyRates[], retention: Retention,
       .flatMap((rates) => drawValue(rates, retention, idleMsMax, draw.at(rates.key)) ?? [])
       .sort((a, b) => a.idleMs - b.idleMs);
   const unlimited = byRecency(Infinity);
-  // An evicted value gets a fresh TTL when it is loaded again. To model that, find how long a value can be idle before it is
-  // evicted, and draw all values again with that limit.
+  // An evicted value gets a fresh TTL when it is loaded again. To model that, find how long a value can be
+  // idle before it is evicted, and draw all values again with that limit.
   const firstEvicted = retention.evicts ? unlimited[retention.capacity] : undefined;
   const values = firstEvicted === undefined ? unlimited : byRecency(firstEvicted.idleMs);
   return values.slice(0, retention.capacity).reverse();
@@ -73,8 +74,8 @@ function drawValue(
 }
 
 /**
- * Draws a key's remaining TTL at a random moment without eviction, or -Infinity if it has no value. The key alternates between
- * having a value, until the TTL or a write ends it, and waiting for the next read.
+ * Draws a key's remaining TTL at a random moment without eviction, or -Infinity if it has no value. The key
+ * alternates between having a value, until the TTL or a write ends it, and waiting for the next read.
  */
 function drawRemainingMs({ readsPerMs, writesPerMs }: KeyRates, ttlMs: number, draw: Draw): number {
   if (writesPerMs === 0 && ttlMs === Infinity) return Infinity;

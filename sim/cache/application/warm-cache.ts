@@ -9,11 +9,14 @@ import { firstFaultUs } from "../../engine/run/first-fault.ts";
 import type { MeasuredCall } from "../../engine/contract/workload.ts";
 
 /**
- * When the warm-up writes run, as fractions of the time before the first request. This leaves time for booting and for catching
- * up.
+ * When the warm-up writes run, as fractions of the time before the first request. This leaves time for
+ * booting and for catching up.
  */
 const PERIOD = { from: 0.25, length: 0.5 };
-/** The fraction of warm-up writes that must succeed for the cache to count as warm. A lossy network may delay a few. */
+/**
+ * The fraction of warm-up writes that must succeed for the cache to count as warm. A lossy network may delay
+ * a few.
+ */
 const STORED_SHARE_MIN = 0.9;
 
 export function warmCache(
@@ -28,7 +31,8 @@ export function warmCache(
   const draw = createDraw(plan.seed).at("warm");
   // Only a load can store a value with a stale period.
   const f = staleMs === undefined ? "set" : "getOrLoad";
-  // `remainingMs` already includes jitter, but the node applies it again. Compensate by dividing by its average factor.
+  // `remainingMs` already includes jitter, but the node applies it again. Compensate by dividing by its
+  // average factor.
   const keptShare = remainingMs === undefined ? 1 : 1 - (plan.nodeOptions?.ttlJitter ?? 0) / 2;
   let storedCount = 0;
 

@@ -1,7 +1,7 @@
 /**
- * Under cache-aside, a written key is absent until it is reloaded, and every read in that time queries the origin. In a sampled
- * run, a hot key gets only some of its writes, so it would be absent too rarely. This module converts hits to misses to
- * compensate.
+ * Under cache-aside, a written key is absent until it is reloaded, and every read in that time queries the
+ * origin. In a sampled run, a hot key gets only some of its writes, so it would be absent too rarely. This
+ * module converts hits to misses to compensate.
  */
 import type { ApplicationRequest } from "../../engine/contract/application.ts";
 import type { Sampling } from "../../engine/contract/sampling.ts";
@@ -38,8 +38,9 @@ export function createWriteMisses(
 }
 
 /**
- * Returns the fraction of time for which a key is cached. After a write, the key is absent for one load duration. The loads that
- * started meanwhile then keep storing it for another load duration. After that, it stays until the next write.
+ * Returns the fraction of time for which a key is cached. After a write, the key is absent for one load
+ * duration. The loads that started meanwhile then keep storing it for another load duration. After that, it
+ * stays until the next write.
  */
 function presentShare(writesPerLoad: number): number {
   return (1 + writesPerLoad) / (1 + 2 * writesPerLoad);

@@ -28,7 +28,10 @@ export interface BugBank {
   readonly invariants: readonly Invariant[];
 }
 
-/** Reported in place of an invariant name when a run aborts because the code used real time, randomness or I/O. */
+/**
+ * Reported in place of an invariant name when a run aborts because the code used real time, randomness or
+ * I/O.
+ */
 export const DETERMINISM = "determinism";
 
 /**

@@ -2,7 +2,9 @@ import type { BugReport } from "./hunt-all.ts";
 import { scoreStrategies } from "./strategy-scores.ts";
 import { isFound, type Spread, tallyHunts } from "./tally-hunts.ts";
 
-/** Converts bug hunt results to a JSON document that includes every seed range. Infinite numbers become null. */
+/**
+ * Converts bug hunt results to a JSON document that includes every seed range. Infinite numbers become null.
+ */
 export function bugsDocument(reports: readonly BugReport[], isComplete: boolean): object {
   const strategies = scoreStrategies(reports);
   return {

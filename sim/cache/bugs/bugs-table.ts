@@ -8,7 +8,10 @@ import type { BugReport } from "./hunt-all.ts";
 import { scoreStrategies } from "./strategy-scores.ts";
 import { type BugTally, isFound, type Spread, tallyHunts } from "./tally-hunts.ts";
 
-/** The bug hunt's result table. It is rendered row by row, so that each row can be printed as soon as it is complete. */
+/**
+ * The bug hunt's result table. It is rendered row by row, so that each row can be printed as soon as it is
+ * complete.
+ */
 export interface BugsTable {
   header(): string[];
   row(report: BugReport): string[];

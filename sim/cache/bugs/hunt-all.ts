@@ -18,14 +18,19 @@ export interface BugReport {
   readonly bug: Bug;
   /** The search strategy, or undefined for the scenario's own. */
   readonly strategy?: string | undefined;
-  /** The result of searching each seed range for the bug, in order. Some are missing if the search was interrupted. */
+  /**
+   * The result of searching each seed range for the bug, in order. Some are missing if the search was
+   * interrupted.
+   */
   readonly hunts: readonly Hunt[];
 }
 
 export interface HuntAllOptions {
   readonly bugs: readonly Bug[];
   readonly scenarioOf: (bug: Bug) => Scenario;
-  /** The search strategies, each of which runs on every seed range. Defaults to the scenario's own strategy. */
+  /**
+   * The search strategies, each of which runs on every seed range. Defaults to the scenario's own strategy.
+   */
   readonly strategies?: readonly string[] | undefined;
   readonly ranges: number;
   readonly seedsMax: number;
@@ -36,12 +41,16 @@ export interface HuntAllOptions {
   readonly onHunt?: ((done: number, total: number) => void) | undefined;
 }
 
-/** Searches for every bug in every seed range. If aborted, returns only the results of the searches that had finished. */
+/**
+ * Searches for every bug in every seed range. If aborted, returns only the results of the searches that had
+ * finished.
+ */
 export async function huntAll(options: HuntAllOptions): Promise<readonly BugReport[]> {
   const { bugs, scenarioOf, ranges, seedsMax, hunters, signal } = options;
   const strategies: readonly (string | undefined)[] = options.strategies ?? [undefined];
   const rows = bugs.flatMap((bug) => strategies.map((strategy): Row => ({ bug, strategy, hunts: [] })));
-  // Rotate the order of the strategies between ranges, so that machine load and JIT warm-up affect them all equally.
+  // Rotate the order of the strategies between ranges, so that machine load and JIT warm-up affect them all
+  // equally.
   const tasks = bugs.flatMap((bug) => {
     const own = rows.filter((row) => row.bug === bug);
     return Array.from({ length: ranges }, (_, range) =>

@@ -42,7 +42,10 @@ export interface HuntOptions {
   readonly isStopped?: () => boolean;
 }
 
-/** Builds the plan for one seed of a bug's scenario. All monitors are on by default, since only they detect some bugs. */
+/**
+ * Builds the plan for one seed of a bug's scenario. All monitors are on by default, since only they detect
+ * some bugs.
+ */
 export function planOfBug({ bug, scenario, invariants }: Omit<HuntOptions, "seeds">, seed: number): Plan {
   return preparePlan(
     { monitors: "all", ...scenario },
@@ -56,8 +59,8 @@ export function planOfBug({ bug, scenario, invariants }: Omit<HuntOptions, "seed
 }
 
 /**
- * Runs successive seeds, each with and without the planted bug, until a seed exposes the bug. A violation counts only if the
- * bug-free system guarantees that invariant, or if the invariant applies to every system.
+ * Runs successive seeds, each with and without the planted bug, until a seed exposes the bug. A violation
+ * counts only if the bug-free system guarantees that invariant, or if the invariant applies to every system.
  */
 export async function hunt(options: HuntOptions): Promise<Hunt> {
   const { bug, seeds, isStopped = () => false } = options;
@@ -92,8 +95,8 @@ interface Judged {
 }
 
 /**
- * Returns the guarantees of the policy in which the bug is planted. They include guarantees that hold only until some event, such
- * as a failover. A violation after that event has `endedBy` set.
+ * Returns the guarantees of the policy in which the bug is planted. They include guarantees that hold only
+ * until some event, such as a failover. A violation after that event has `endedBy` set.
  */
 export function promisesOf({ sound, base }: Bug): readonly string[] {
   const policy = sound.policies.find(({ name }) => name === base);

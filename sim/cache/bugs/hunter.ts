@@ -8,8 +8,8 @@ import { loadBank } from "./bug.ts";
 const [, setup] = workerData as [unknown, HunterSetup];
 const control = openControl(setup.control);
 
-// Load the bug bank before the worker reports that it is ready, as `worker.ts` does. If that fails, the first task throws the
-// error.
+// Load the bug bank before the worker reports that it is ready, as `worker.ts` does. If that fails, the first
+// task throws the error.
 const loaded = await loadBank(setup.bankModule).catch((error: unknown) => ({ error }));
 
 /** Searches one range of seeds for a run that exposes one planted bug. Runs in a worker thread. */

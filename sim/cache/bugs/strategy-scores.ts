@@ -9,11 +9,14 @@ export interface StrategyScore {
   readonly hunts: number;
   readonly found: number;
   readonly seeds: number;
-  /** The total time spent running and checking in the bug searches that every strategy completed, in milliseconds. */
+  /**
+   * The total time spent running and checking in the bug searches that every strategy completed, in
+   * milliseconds.
+   */
   readonly ms: number;
   /**
-   * This strategy's time to find a bug divided by the first strategy's, as a geometric mean over all bug searches. Null if there
-   * are no searches.
+   * This strategy's time to find a bug divided by the first strategy's, as a geometric mean over all bug
+   * searches. Null if there are no searches.
    */
   readonly ratio: Ratio | null;
 }
@@ -21,21 +24,21 @@ export interface StrategyScore {
 export interface Ratio {
   readonly mean: number;
   /**
-   * The mean plus and minus two standard errors, which is a confidence interval of about 95 %. Null if fewer than 10 bug searches
-   * were compared.
+   * The mean plus and minus two standard errors, which is a confidence interval of about 95 %. Null if fewer
+   * than 10 bug searches were compared.
    */
   readonly interval: readonly [low: number, high: number] | null;
 }
 
 /**
- * The fewest bug searches for which a confidence interval is reported. With fewer, two standard errors would understate the
- * uncertainty.
+ * The fewest bug searches for which a confidence interval is reported. With fewer, two standard errors would
+ * understate the uncertainty.
  */
 const INTERVAL_HUNTS_MIN = 10;
 
 /**
- * Scores each search strategy. A search that finds no bug counts only with the time that it took, which favours a strategy that
- * misses bugs.
+ * Scores each search strategy. A search that finds no bug counts only with the time that it took, which
+ * favours a strategy that misses bugs.
  */
 export function scoreStrategies(reports: readonly BugReport[]): StrategyScore[] {
   const strategies = [...new Set(reports.flatMap(({ strategy }) => strategy ?? []))];

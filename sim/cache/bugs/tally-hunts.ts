@@ -2,7 +2,10 @@ import { countEach } from "../../engine/kernel/collections.ts";
 import type { BugReport } from "./hunt-all.ts";
 import type { Detection } from "./hunt.ts";
 
-/** The median and 90th percentile over the seed ranges. Either is infinite if the bug was found in too few of the ranges. */
+/**
+ * The median and 90th percentile over the seed ranges. Either is infinite if the bug was found in too few of
+ * the ranges.
+ */
 export interface Spread {
   readonly median: number;
   readonly p90: number;

@@ -1,4 +1,7 @@
-/** Measures the CPU costs of policies on this computer, then checks how well the simulator predicts throughput with them. */
+/**
+ * Measures the CPU costs of policies on this computer, then checks how well the simulator predicts throughput
+ * with them.
+ */
 import { availableParallelism, cpus } from "node:os";
 import process from "node:process";
 import { subjectBaseName } from "../../engine/contract/subject-text.ts";
@@ -43,8 +46,8 @@ export async function calibrateCpu(
   options: CalibrateOptions,
 ): Promise<Calibrated> {
   const { pace = 1, conditions = CONDITIONS, signal, onProgress } = options;
-  // Add a second policy if only one was named, because the prediction error is measured on the throughput ratios between
-  // policies.
+  // Add a second policy if only one was named, because the prediction error is measured on the throughput
+  // ratios between policies.
   const policies =
     named.length > 1 ? named : [...named, named.includes(REFERENCE_POLICY) ? "abd" : REFERENCE_POLICY];
   const keepsJournal = (policy: string): boolean =>

@@ -1,11 +1,17 @@
-/** Compares predicted throughput with that of real servers, under conditions other than those used to measure the costs. */
+/**
+ * Compares predicted throughput with that of real servers, under conditions other than those used to measure
+ * the costs.
+ */
 import { groupBy, sumOf } from "../../engine/kernel/collections.ts";
 import { type ClusterShape, type CalibrationEnvironment, withClusters } from "./real-cluster.ts";
 import { type Load, RealLoad, warmUp } from "./real-load.ts";
 
 export type Condition = ClusterShape & Load;
 
-/** The test conditions. Their client counts, value sizes and read shares all differ from the loads in `measure-costs.ts`. */
+/**
+ * The test conditions. Their client counts, value sizes and read shares all differ from the loads in
+ * `measure-costs.ts`.
+ */
 export const CONDITIONS: readonly Condition[] = [
   { nodes: 3, hasJournal: false, clients: 6, readShare: 0.3, valueBytes: 200 },
   { nodes: 3, hasJournal: false, clients: 30, readShare: 0.9, valueBytes: 20 },
@@ -15,7 +21,9 @@ export const CONDITIONS: readonly Condition[] = [
   { nodes: 3, hasJournal: true, clients: 24, readShare: 0.2, valueBytes: 200 },
 ];
 
-/** Measured operations per second. `real` is the median of the rounds, and `low` and `high` are the quartiles. */
+/**
+ * Measured operations per second. `real` is the median of the rounds, and `low` and `high` are the quartiles.
+ */
 export interface RealRate {
   readonly condition: Condition;
   readonly policy: string;
@@ -59,7 +67,8 @@ export async function measureRates(
           all: [] as number[],
         }));
         for (const { load } of series) await load.fill();
-        // Round 0 only determines the round size. Interleave the policies, because the speed of a shared computer drifts.
+        // Round 0 only determines the round size. Interleave the policies, because the speed of a shared
+        // computer drifts.
         for (let round = 0; round <= ROUNDS; round++) {
           for (const { load, all } of series) {
             signal?.throwIfAborted();
@@ -83,19 +92,24 @@ export function conditionText({ nodes, hasJournal, clients, readShare, valueByte
 
 export interface Accuracy {
   /**
-   * The mean error in the predicted throughput ratio of two policies. Each error is max(predicted, real) / min(predicted, real) -
-   * 1.
+   * The mean error in the predicted throughput ratio of two policies. Each error is max(predicted, real) /
+   * min(predicted, real) - 1.
    */
   readonly mean: number;
   readonly p90: number;
   readonly worst: number;
-  /** The mean error of the predicted throughput values themselves, as opposed to the ratios between policies. */
+  /**
+   * The mean error of the predicted throughput values themselves, as opposed to the ratios between policies.
+   */
   readonly meanOfValues: number;
   readonly p90OfValues: number;
   readonly pairs: number;
   /** The number of policy pairs whose interquartile ranges do not overlap. */
   readonly distinct: number;
-  /** The non-overlapping pairs that were predicted in the wrong order. The policy that is really faster comes first. */
+  /**
+   * The non-overlapping pairs that were predicted in the wrong order. The policy that is really faster comes
+   * first.
+   */
   readonly misordered: readonly (readonly [RateComparison, RateComparison])[];
 }
 

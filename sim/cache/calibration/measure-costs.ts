@@ -17,7 +17,10 @@ export interface Costs {
   readonly light: readonly { readonly load: Load; readonly rate: number }[];
 }
 
-/** This policy is measured both with and without a write-ahead log, which gives the log's costs for all policies. */
+/**
+ * This policy is measured both with and without a write-ahead log, which gives the log's costs for all
+ * policies.
+ */
 export const REFERENCE_POLICY = "quorum";
 
 const FEW_CLIENTS = 3;
@@ -32,7 +35,10 @@ const LOADS: readonly Load[] = [
 ];
 const ROUNDS = 7;
 const ROUND_MS = 150;
-/** A message type needs this many samples to get its own cost. With fewer, one garbage collection pause would dominate. */
+/**
+ * A message type needs this many samples to get its own cost. With fewer, one garbage collection pause would
+ * dominate.
+ */
 const MESSAGES_MIN = 300;
 
 /** @param pace a factor applied to all measurement durations, so that tests can shorten them */
@@ -86,7 +92,9 @@ function isOfHandlers(name: string): boolean {
   return name === "get" || name === "set" || name.startsWith(MESSAGE) || name.startsWith(RECORD);
 }
 
-/** Fits one regression over all policies, with shared system costs and separate handler costs for each policy. */
+/**
+ * Fits one regression over all policies, with shared system costs and separate handler costs for each policy.
+ */
 function fitCosts(measured: readonly Measured[]): Costs {
   const policies = [...new Set(measured.map(({ policy }) => policy))];
   const sums = policies.map((policy) =>

@@ -48,7 +48,9 @@ async function policyNamed(name: string): Promise<Policy> {
   return (module.policy ?? module.default) as Policy;
 }
 
-/** Creates a transport for a cluster with fixed members. Unlike `joinCluster`, this works with every policy. */
+/**
+ * Creates a transport for a cluster with fixed members. Unlike `joinCluster`, this works with every policy.
+ */
 async function fixedTransport({ ports, place, secret }: NodeSettings): Promise<Transport> {
   const names = ports.map((_, index) => `n${index + 1}`);
   const [self, port] = [names[place] as string, ports[place] as number];
@@ -91,7 +93,10 @@ async function fixedTransport({ ports, place, secret }: NodeSettings): Promise<T
   };
 }
 
-/** Starts the node. Without a meter, it starts exactly as in the `phyxius-cache` server, if the server supports the policy. */
+/**
+ * Starts the node. Without a meter, it starts exactly as in the `phyxius-cache` server, if the server
+ * supports the policy.
+ */
 async function startCache(settings: NodeSettings, meter: TurnMeter | null): Promise<Cache> {
   const { ports, place, folder, secret } = settings;
   const policy = await policyNamed(subjectBaseName(settings.policy));

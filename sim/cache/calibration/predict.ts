@@ -37,8 +37,9 @@ export async function predict(
 const TRIED_US = [10, 100] as const;
 
 /**
- * Finds the latency at which the simulator reproduces the measured throughput of a light load. Most of it is the time that the
- * operating system takes to wake a process, which a ping between two processes on one core would not show.
+ * Finds the latency at which the simulator reproduces the measured throughput of a light load. Most of it is
+ * the time that the operating system takes to wake a process, which a ping between two processes on one core
+ * would not show.
  */
 export async function fitOneWayUs(
   system: System,

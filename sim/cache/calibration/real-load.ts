@@ -24,7 +24,10 @@ export interface Round {
 
 /** The fraction of commands that may fail, since a busy machine can miss a few deadlines. */
 const FAILED_SHARE_MAX = 0.02;
-/** The fraction of commands that may fail while filling, since the first ones may arrive before the nodes have connected. */
+/**
+ * The fraction of commands that may fail while filling, since the first ones may arrive before the nodes have
+ * connected.
+ */
 const STARTING_SHARE_MAX = 0.1;
 const SILENT_MS = 30_000;
 const GROWTH_MAX = 4;

@@ -1,6 +1,6 @@
 /**
- * Counts a server's work in each event loop turn, and measures the turn's CPU time. Timing each handler instead would miss the
- * promises that it starts, kernel time in system calls, and garbage collection.
+ * Counts a server's work in each event loop turn, and measures the turn's CPU time. Timing each handler
+ * instead would miss the promises that it starts, kernel time in system calls, and garbage collection.
  */
 import { Socket } from "node:net";
 import { performance } from "node:perf_hooks";
@@ -22,7 +22,9 @@ export interface Metered {
 
 /** A marker in the meter's log that ends a turn. Its amount is the turn's CPU time. */
 const TURN = -1;
-/** The size of the meter's log, which holds (kind of work, amount) pairs. This is enough for several seconds. */
+/**
+ * The size of the meter's log, which holds (kind of work, amount) pairs. This is enough for several seconds.
+ */
 const LOG_LENGTH = 4_000_000;
 /** The offset of the command's first letter in `*2\r\n$3\r\nGET`. */
 const COMMAND_AT = 8;
@@ -48,7 +50,10 @@ export class TurnMeter {
     return { sums: sumsOf([...this.places.keys()], this.samples()), syncsMs: this.syncsMs };
   }
 
-  /** Patches `Socket` to count the reads and writes of all sockets in this process, and the commands that arrive on `clientPort`. */
+  /**
+   * Patches `Socket` to count the reads and writes of all sockets in this process, and the commands that
+   * arrive on `clientPort`.
+   */
   watchSockets(clientPort: number): void {
     const [read, write, kilobyte] = [this.placeOf("read"), this.placeOf("write"), this.placeOf("kilobyte")];
     const [get, set, reply] = [this.placeOf("get"), this.placeOf("set"), this.placeOf("reply")];
@@ -145,7 +150,9 @@ export class TurnMeter {
     this.log[this.length++] = amount;
   }
 
-  /** Starts a turn. The previous turn ends only now, so that it includes its writes and the wait for input. */
+  /**
+   * Starts a turn. The previous turn ends only now, so that it includes its writes and the wait for input.
+   */
   private beginTurn(): void {
     if (this.isInTurn) return;
     this.isInTurn = true;
@@ -170,7 +177,8 @@ export class TurnMeter {
         amounts.set(place, (amounts.get(place) ?? 0) + amount);
         continue;
       }
-      // Give turns with more events less weight, because the variance of a turn's CPU time grows with its work.
+      // Give turns with more events less weight, because the variance of a turn's CPU time grows with its
+      // work.
       yield { amounts, us: amount, weight: 1 / events };
       amounts = new Map();
       events = 0;

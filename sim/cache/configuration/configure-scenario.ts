@@ -1,4 +1,6 @@
-/** Converts a deployed configuration into scenario fields, so that the scenario's plans are self-contained. */
+/**
+ * Converts a deployed configuration into scenario fields, so that the scenario's plans are self-contained.
+ */
 import { realKeyCountOf } from "../../engine/plan/sampling-factor.ts";
 import { DEFAULT_LIMITS, type Limits } from "../../../src/index.ts";
 import { resolveOptions } from "../../../src/node/resolve-options.ts";
@@ -51,9 +53,9 @@ function policyOf({ policy, policyOptions }: DeployedOptions): string | undefine
 }
 
 /**
- * Applies the configured node options to a scenario. The checkers excuse misses and rejected writes if a plan's `thresholds`
- * limit the capacity, so a limit goes there only if the workload can reach it. Other limits go to `nodeOptions`, which excuse
- * nothing.
+ * Applies the configured node options to a scenario. The checkers excuse misses and rejected writes if a
+ * plan's `thresholds` limit the capacity, so a limit goes there only if the workload can reach it. Other
+ * limits go to `nodeOptions`, which excuse nothing.
  */
 function withNodeOptions(
   scenario: Scenario,
@@ -61,16 +63,16 @@ function withNodeOptions(
 ): ReturnType<ReturnType<Configurator>["complete"]> {
   // Ignore the configured audit log size, because the monitors depend on that log.
   const { journalEntriesMax: _audit, ...configured } = node.limits ?? {};
-  // Some configured limits are ignored. Simulated clients rely on the default maximum TTL, and workloads with more than
-  // single-key operations also rely on exact TTLs and the default size limits.
+  // Some configured limits are ignored. Simulated clients rely on the default maximum TTL, and workloads with
+  // more than single-key operations also rely on exact TTLs and the default size limits.
   const isPlain = hasOnlySingleKeyOperations(scenario);
   const fixed: (keyof Limits)[] = isPlain ? ["ttlMsMax"] : ["ttlMsMax", "keyBytesMax", "valueBytesMax"];
   const capacity = reachableCapacity(scenario, node);
   const thresholds: Record<string, number> = { ...capacity };
   const limits: Record<string, number> = {};
   for (const [name, value] of Object.entries(configured)) {
-    // Skip capacity limits and the limits that must keep their defaults. Also skip 0 and Infinity, which are valid only as
-    // defaults and cannot be stored in a plan.
+    // Skip capacity limits and the limits that must keep their defaults. Also skip 0 and Infinity, which are
+    // valid only as defaults and cannot be stored in a plan.
     if (name in capacity || value === 0 || value === Infinity || fixed.includes(name as keyof Limits))
       continue;
     const isThreshold = name in THRESHOLDS && !CAPACITY.has(name) && value <= THRESHOLD_MAX;
@@ -129,19 +131,22 @@ function hasOnlySingleKeyOperations({ workload }: Pick<Scenario, "workload">): b
   return Object.entries(workload.mix).every(([name, weight = 0]) => weight === 0 || SINGLE_KEY.has(name));
 }
 
-/** An allowance for keys that the workload does not list. API operations, protocols, edge-case names and recorded traces add them. */
+/**
+ * An allowance for keys that the workload does not list. API operations, protocols, edge-case names and
+ * recorded traces add them.
+ */
 const FURTHER = { records: 50_000, bytes: 50_000_000 };
 /** An upper bound on the size of an unpadded value, including its quotes. */
 const VALUE_BYTES_MIN = 64;
 
 /**
- * A generous estimate of how much data one node stores. An underestimate cannot hide a bug: an unexpected eviction would be
- * reported as a lost write.
+ * A generous estimate of how much data one node stores. An underestimate cannot hide a bug: an unexpected
+ * eviction would be reported as a lost write.
  */
 function storageBoundOf({ workload, cluster, worlds, thresholds }: Scenario): typeof FURTHER {
   const { keys, valueLength, protocol = "redis", trace } = workload;
-  // Count two records per key, since a load also stores a lease. Each machine writes one more key to prove that it makes
-  // progress.
+  // Count two records per key, since a load also stores a lease. Each machine writes one more key to prove
+  // that it makes progress.
   const records =
     2 * (realKeyCountOf({ workload }) + cluster.machines.length) + (thresholds?.["keysAtStart"] ?? 0);
   const keyBytes = 3 * keys.reduce((longest, key) => Math.max(longest, key.length), 0);

@@ -1,4 +1,7 @@
-/** Converts a study's winner into a configuration for the server and the library. `configure-scenario.ts` does the reverse. */
+/**
+ * Converts a study's winner into a configuration for the server and the library. `configure-scenario.ts` does
+ * the reverse.
+ */
 import { inspect } from "node:util";
 import { DEFAULT_LIMITS } from "../../../src/base/options.ts";
 import { capacityOptionsOf } from "../../../src/command/node-options.ts";
@@ -60,7 +63,8 @@ function deploymentOf(scenario: Scenario, text: string, policy: Policy): object 
   });
   const capacity = capacityOptionsOf({ maxMemory });
   const served: Record<string, unknown> = { ...capacity.limits, eviction: capacity.eviction ?? "refuse" };
-  // A scenario with a memory limit also has the default record limits, which do not matter if all keys fit within them.
+  // A scenario with a memory limit also has the default record limits, which do not matter if all keys fit
+  // within them.
   for (const name of ["recordsMax", "stubsMax"] as const)
     if (limits[name] === DEFAULT_LIMITS[name] && realKeyCountOf(scenario) <= limits[name])
       served[name] = limits[name];

@@ -11,8 +11,8 @@ export type DeployedOptions = Omit<CacheSetup, "members"> &
   };
 
 /**
- * The role of each option: it shapes the simulated `cluster`, is passed to each `node`, or is `ignored` because the simulator
- * replaces it.
+ * The role of each option: it shapes the simulated `cluster`, is passed to each `node`, or is `ignored`
+ * because the simulator replaces it.
  */
 const ROLES = {
   policy: "cluster",
@@ -67,7 +67,10 @@ export type NodeOptions = Pick<
 
 export interface ReadOptions {
   readonly options: DeployedOptions;
-  /** The names of the options that have no meaning in a simulation. Their values, which may be secret, are not kept. */
+  /**
+   * The names of the options that have no meaning in a simulation. Their values, which may be secret, are not
+   * kept.
+   */
   readonly ignored: readonly string[];
 }
 
@@ -101,7 +104,10 @@ export function nodeOptionsIn(options: DeployedOptions): NodeOptions {
   return Object.fromEntries(Object.entries(options).filter(([name]) => roleOf(name) === "node"));
 }
 
-/** Merges option layers, with later ones taking precedence. `limits`, `timing` and `health` are merged field by field. */
+/**
+ * Merges option layers, with later ones taking precedence. `limits`, `timing` and `health` are merged field
+ * by field.
+ */
 export function mergeOptions(...layers: readonly DeployedOptions[]): DeployedOptions {
   const merged: Record<string, unknown> = {};
   for (const layer of layers) {
@@ -116,7 +122,10 @@ export function mergeOptions(...layers: readonly DeployedOptions[]): DeployedOpt
   return merged;
 }
 
-/** Returns the entries that are set. Null counts as unset, because JSON writes the default limit `Infinity` as null. */
+/**
+ * Returns the entries that are set. Null counts as unset, because JSON writes the default limit `Infinity` as
+ * null.
+ */
 function givenEntries(options: object): [string, unknown][] {
   return Object.entries(options).filter(([, value]) => value !== undefined && value !== null);
 }

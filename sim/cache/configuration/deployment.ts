@@ -56,8 +56,8 @@ export function inField<Result>(field: keyof ConfigurationFields, read: () => Re
 }
 
 /**
- * Derives the cluster size from `joinCluster` options. A single address implies no size, since it may be a DNS name for many
- * nodes.
+ * Derives the cluster size from `joinCluster` options. A single address implies no size, since it may be a
+ * DNS name for many nodes.
  */
 function joinedMachines({ members = [], expect, replication = 0 }: DeployedOptions): Deployment["cluster"] {
   const listed = typeof members === "string" ? members.split(",").length : [members].flat().length;
@@ -70,7 +70,10 @@ function joinedMachines({ members = [], expect, replication = 0 }: DeployedOptio
   };
 }
 
-/** Derives machines from named members. Names determine key placement, so they are kept if they are valid machine names. */
+/**
+ * Derives machines from named members. Names determine key placement, so they are kept if they are valid
+ * machine names.
+ */
 function namedMachines({ members }: DeployedOptions): Deployment["cluster"] {
   const listed = typeof members === "object" && "members" in members ? members.members : members;
   if (!Array.isArray(listed) || listed.some((each) => typeof (each?.id ?? each) !== "string"))

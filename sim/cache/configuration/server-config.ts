@@ -1,4 +1,7 @@
-/** Reads a server's settings with the server's own parser, and turns them into the cache options that the server would use. */
+/**
+ * Reads a server's settings with the server's own parser, and turns them into the cache options that the
+ * server would use.
+ */
 import { basename, isAbsolute, join } from "node:path";
 import { capacityOptionsOf, DEFAULT_POLICY, timingOptionsOf } from "../../../src/command/node-options.ts";
 import { policyOf } from "../../../src/command/policy-setting.ts";
@@ -22,7 +25,8 @@ const SIMULATED: readonly string[] = [
 ] satisfies (keyof Settings)[];
 
 /**
- * @param config the path of a YAML or env file, the settings themselves, or a list of these in which later entries win
+ * @param config the path of a YAML or env file, the settings themselves, or a list of these in which later
+ * entries win
  * @param folder the base for relative paths
  */
 export function readServerConfig(config: unknown, folder: string): ReadOptions {
@@ -46,7 +50,8 @@ export function readServerConfig(config: unknown, folder: string): ReadOptions {
 
 function settingsIn(source: unknown, folder: string): Settings {
   if (isMapping(source)) return inlineSettings(source);
-  // A string with a line break or an assignment is probably a file's contents. It may hold a password, so do not echo it.
+  // A string with a line break or an assignment is probably a file's contents. It may hold a password, so do
+  // not echo it.
   if (typeof source !== "string" || /^$|\n|: |^PHYXIUS_\w+=/.test(source))
     throw new RangeError(
       "expected the path of the server's --config file or env file, or a mapping of its settings",
@@ -61,8 +66,8 @@ function settingsIn(source: unknown, folder: string): Settings {
 const lettersOf = (name: string): string => name.toLowerCase().replaceAll(/^phyxius_|[-_]/g, "");
 
 /**
- * Parses settings given by config file name or environment variable name. Values of settings that are not simulated are never
- * read.
+ * Parses settings given by config file name or environment variable name. Values of settings that are not
+ * simulated are never read.
  */
 function inlineSettings(given: Readonly<Record<string, unknown>>): Settings {
   const names = Object.keys(SETTINGS);
@@ -74,7 +79,8 @@ function inlineSettings(given: Readonly<Record<string, unknown>>): Settings {
       throw new RangeError(
         `${written} is a path on the server: list a copy of that file before these settings instead`,
       );
-    // YAML parses `{ password:abc }` as a name without a value, so the error message must not repeat the name.
+    // YAML parses `{ password:abc }` as a name without a value, so the error message must not repeat the
+    // name.
     if (name === undefined && value === null && !/^[A-Z\d_]+$/.test(written))
       throw new RangeError(
         'a setting has no value: write "name: value", with quotes around a value that has punctuation',

@@ -18,17 +18,21 @@ const NAME = "atomic-transactions";
 
 let checker: { readonly createIsolation: typeof createIsolation } | null = null;
 
-/** Loads the transaction checker on demand, since few plans need it. This reads files, so it must finish before a run starts. */
+/**
+ * Loads the transaction checker on demand, since few plans need it. This reads files, so it must finish
+ * before a run starts.
+ */
 export async function loadTransactionChecker(): Promise<void> {
   checker ??= await import("../../engine/check/invariants/isolation.ts");
 }
 
 /**
- * Checks that transactions and scripts are strictly serializable: each is visible completely or not at all, and nothing
- * interleaves with it. Where the server does not guarantee this across keys, it must hold for each key. A single node guarantees
- * it across keys for acknowledged transactions without renames.
+ * Checks that transactions and scripts are strictly serializable: each is visible completely or not at all,
+ * and nothing interleaves with it. Where the server does not guarantee this across keys, it must hold for
+ * each key. A single node guarantees it across keys for acknowledged transactions without renames.
  *
- * Under every policy, a single-key transaction must succeed or fail as a whole, and must read the clock when it executes.
+ * Under every policy, a single-key transaction must succeed or fail as a whole, and must read the clock when
+ * it executes.
  *
  * Reports at most one violation, and prefers one that breaks a guarantee.
  */
@@ -58,7 +62,8 @@ export const atomicTransactions: Invariant = {
 
 /**
  * Finds a violation of strict serializability.
- * @param isWhole whether a transaction must be atomic across keys. If not, its steps on each key count as a separate transaction.
+ * @param isWhole whether a transaction must be atomic across keys. If not, its steps on each key count as a
+ * separate transaction.
  */
 function anomalyOf(
   run: RunRecord,
@@ -70,8 +75,8 @@ function anomalyOf(
   const history = transactions.flatMap((operation, index) => {
     const steps = judged[index] as Data[][];
     const parts = isWhole(operation) ? [steps] : [...groupBy(steps, ([, list]) => list as string).values()];
-    // Give each part its own client, so that the parts of a transaction stay unordered. Real time still orders a client's
-    // transactions.
+    // Give each part its own client, so that the parts of a transaction stay unordered. Real time still
+    // orders a client's transactions.
     return parts.map((part, at) => ({
       ...operation,
       client: `${operation.id} ${at}`,
@@ -98,8 +103,9 @@ function stepsOf(operation: Operation): Data[][] {
 }
 
 /**
- * Splits each list's history at evictions. An evicted list restarts empty, so each distinct first element identifies a separate
- * list. Empty reads, and appends that were never read, cannot be assigned to a list and are dropped.
+ * Splits each list's history at evictions. An evicted list restarts empty, so each distinct first element
+ * identifies a separate list. Empty reads, and appends that were never read, cannot be assigned to a list and
+ * are dropped.
  */
 function splitAtEvictions(transactions: readonly Data[][][]): Data[][][] {
   const firstOf = new Map<Data | undefined, Data>();
@@ -135,7 +141,10 @@ function mixedOutcome(transactions: readonly Operation[]): Violation | undefined
   return undefined;
 }
 
-/** Finds a transaction that saw an earlier time than its predecessor in counter order, by more than the clock skew. */
+/**
+ * Finds a transaction that saw an earlier time than its predecessor in counter order, by more than the clock
+ * skew.
+ */
 function timeReversal(run: RunRecord, transactions: readonly Operation[]): Violation | undefined {
   // Expiry times are rounded to milliseconds.
   const toleranceMs = clockBandMs(run.plan.faults) + 1;
@@ -143,8 +152,8 @@ function timeReversal(run: RunRecord, transactions: readonly Operation[]): Viola
   const seenBy = ({ output }: Operation): TimedOutput => output as TimedOutput;
   const acknowledged = transactions.filter(({ result }) => result === "ok");
   for (const [key, ofKey] of groupBy(acknowledged, (operation) => operation.key)) {
-    // Order the transactions by the counter value that they saw. An evicted counter restarts, so after any eviction order them by
-    // call time instead.
+    // Order the transactions by the counter value that they saw. An evicted counter restarts, so after any
+    // eviction order them by call time instead.
     const ordered = ofKey.toSorted((a, b) =>
       hasEvicted ? a.callUs - b.callUs : seenBy(a).count - seenBy(b).count,
     );

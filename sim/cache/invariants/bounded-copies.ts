@@ -28,13 +28,17 @@ interface Copies {
   readonly isOwnTime: boolean;
 }
 
-/** Whether the read starts more than the staleness limit after `fromUs`, and so must reflect changes made by then. */
+/**
+ * Whether the read starts more than the staleness limit after `fromUs`, and so must reflect changes made by
+ * then.
+ */
 type Knows = (fromUs: number) => boolean;
 
 /**
- * Creates an invariant for copies with bounded staleness. A read must return a value that was written, and that no later write or
- * delete replaced more than the limit before the read. It may miss only if the value may be gone, which eviction always allows. A
- * near copy must never be older than what its machine has written or seen.
+ * Creates an invariant for copies with bounded staleness. A read must return a value that was written, and
+ * that no later write or delete replaced more than the limit before the read. It may miss only if the value
+ * may be gone, which eviction always allows. A near copy must never be older than what its machine has
+ * written or seen.
  *
  * Reports the first wrong read of each key.
  */
@@ -132,8 +136,8 @@ function judge(
 }
 
 /**
- * Whether the reading machine knew of this write before the read: it made the write, or returned its value once it was
- * acknowledged.
+ * Whether the reading machine knew of this write before the read: it made the write, or returned its value
+ * once it was acknowledged.
  */
 function hasMetBefore(write: Operation, read: Operation, sameKey: readonly Operation[]): boolean {
   if (write.returnUs >= read.callUs) return false;
@@ -150,8 +154,8 @@ function hasMetBefore(write: Operation, read: Operation, sameKey: readonly Opera
 }
 
 /**
- * Whether the read must find a value: the write was acknowledged longer ago than the staleness limit, and no delete or TTL can
- * have removed the key since.
+ * Whether the read must find a value: the write was acknowledged longer ago than the staleness limit, and no
+ * delete or TTL can have removed the key since.
  */
 function isThereSince(
   write: Operation,

@@ -1,6 +1,6 @@
 /**
- * Raft's State Machine Safety and Election Safety (Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm",
- * figure 3).
+ * Raft's State Machine Safety and Election Safety (Ongaro and Ousterhout, "In Search of an Understandable
+ * Consensus Algorithm", figure 3).
  */
 import { defineInvariant } from "../../engine/check/counterexample.ts";
 import type { Evidence } from "../../engine/contract/invariant.ts";

@@ -51,7 +51,10 @@ function breaksLeases({ plan: { faults, clockDriftPpm = 0 } }: RunRecord): boole
   return clockDriftPpmMax(faults) > clockDriftPpm || clockBandMs(faults) > SKEW_MS_MAX;
 }
 
-/** Derives holding intervals from the durations that a plan's clients measured, narrowed to allow for clock drift. */
+/**
+ * Derives holding intervals from the durations that a plan's clients measured, narrowed to allow for clock
+ * drift.
+ */
 function reportedHoldings(operations: readonly Operation[], { plan }: RunRecord): Holding[] {
   const drift = clockDriftPpmMax(plan.faults) / MILLION;
   return operations.flatMap((operation) => {
@@ -65,14 +68,14 @@ function reportedHoldings(operations: readonly Operation[], { plan }: RunRecord)
 }
 
 /**
- * A script holds a lock until its signal aborts or its node crashes. Time spent paused is excluded, since a pause delays the
- * signal.
+ * A script holds a lock until its signal aborts or its node crashes. Time spent paused is excluded, since a
+ * pause delays the signal.
  */
 function observedHolding({ operation, token, endedUs }: LockCall, run: RunRecord): Holding[] {
   const { machine, result, returnUs: fromUs } = operation;
   if (result !== "ok" || token === undefined) return [];
-  // If a node pauses between acquiring a lock and responding, the lock may already be lost when the script receives it. The
-  // script then never held it.
+  // If a node pauses between acquiring a lock and responding, the lock may already be lost when the script
+  // receives it. The script then never held it.
   if (endedUs !== undefined && endedUs <= fromUs) return [];
   const crashesUs = [...run.crashedAtUs].flatMap(([name, us]) =>
     name.startsWith(`${machine}@`) && us >= fromUs ? us : [],

@@ -8,10 +8,11 @@ import { mayHaveSuspectedAt } from "../adapter/silence-causes.ts";
 import { type Counterexample, defineInvariant } from "../../engine/check/counterexample.ts";
 
 /**
- * A policy may waive its guarantees after an event such as a failover, but that event must have a cause. Otherwise a policy could
- * waive them in a healthy cluster, and escape every check.
+ * A policy may waive its guarantees after an event such as a failover, but that event must have a cause.
+ * Otherwise a policy could waive them in a healthy cluster, and escape every check.
  *
- * Reports each waiver that precedes the first fault, and a first waiver that no earlier fault can have caused.
+ * Reports each waiver that precedes the first fault, and a first waiver that no earlier fault can have
+ * caused.
  */
 export const excuses = defineInvariant({
   name: "excuses",
@@ -33,7 +34,8 @@ export const excuses = defineInvariant({
           "The policy reported an event that waives its guarantees, although no fault had been injected yet.";
         return [{ summary: `${waiver}, and nothing had gone wrong before`, notes: [note] }];
       }
-      // Only the earliest waiver needs a plausible cause, because the guarantees are already waived when a later one is reported.
+      // Only the earliest waiver needs a plausible cause, because the guarantees are already waived when a
+      // later one is reported.
       if (atUs > earliestUs || fitsFaults(run, excuse)) return [];
       return [{ summary: `${waiver}, which none of the earlier faults explains` }];
     });
@@ -41,8 +43,8 @@ export const excuses = defineInvariant({
 });
 
 /**
- * Whether an earlier fault can have caused the event for which the policy waived its guarantees. Only `async-primary` is checked,
- * because another policy may notice a fault much later.
+ * Whether an earlier fault can have caused the event for which the policy waived its guarantees. Only
+ * `async-primary` is checked, because another policy may notice a fault much later.
  */
 function fitsFaults(run: RunRecord, { probe, atUs }: Excuse): boolean {
   const { policy, cluster } = run.plan;
@@ -50,14 +52,14 @@ function fitsFaults(run: RunRecord, { probe, atUs }: Excuse): boolean {
   // A node with a write-ahead log can lose its memory only in a restart.
   if (probe === "memory-lost" && cluster.durability === "journal" && cluster.discovery !== true)
     return [...run.crashedAtUs.values()].some((crashUs) => crashUs <= atUs);
-  // A membership change is also a valid cause. Look for it in the history, because a script's plan does not list its membership
-  // changes.
+  // A membership change is also a valid cause. Look for it in the history, because a script's plan does not
+  // list its membership changes.
   return mayHaveSuspectedAt(run, atUs) || run.history.some(({ f }) => f === "changeMembers");
 }
 
 /**
- * Returns how long after startup a failover is acceptable without any injected fault. A node misses pings while it opens its log,
- * and in some plans one missed ping makes its peers suspect it.
+ * Returns how long after startup a failover is acceptable without any injected fault. A node misses pings
+ * while it opens its log, and in some plans one missed ping makes its peers suspect it.
  */
 function startingUs({ cluster, thresholds, timing }: Plan): number {
   if (cluster.durability !== "journal" || thresholds?.["suspectedAfter"] !== 1) return 0;

@@ -21,8 +21,8 @@ interface Opinion {
 const AT_FIRST: Opinion = { status: "healthy", errors: 0, answers: 0, meanMs: null };
 
 /**
- * A machine's view of a peer must depend only on the sequence of health checks that it recorded in this incarnation. The cache
- * documents these rules:
+ * A machine's view of a peer must depend only on the sequence of health checks that it recorded in this
+ * incarnation. The cache documents these rules:
  *
  * - A peer starts healthy. One failed check makes it degraded, and four in a row make it unhealthy.
  * - Two successful checks in a row make it healthy again. A single one makes an unhealthy peer degraded.
@@ -58,8 +58,8 @@ function checkPeer(
   mayForget: boolean,
 ): Counterexample | null {
   /**
-   * The views of the peer's health that the machine may hold. There can be several if the machine may have forgotten the peer
-   * between two checks.
+   * The views of the peer's health that the machine may hold. There can be several if the machine may have
+   * forgotten the peer between two checks.
    */
   let opinions: readonly Opinion[] = [AT_FIRST];
   for (const [index, note] of notes.entries()) {

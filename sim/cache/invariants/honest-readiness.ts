@@ -1,6 +1,7 @@
 /**
- * Compares a node's readiness with its clients' results. A node on which every operation has failed for longer than the bound
- * must not be ready. The converse is checked too, or a node that is never ready would pass.
+ * Compares a node's readiness with its clients' results. A node on which every operation has failed for
+ * longer than the bound must not be ready. The converse is checked too, or a node that is never ready would
+ * pass.
  */
 import { DEFAULT_TIMING } from "../../../src/index.ts";
 import { type Counterexample, defineInvariant } from "../../engine/check/counterexample.ts";
@@ -11,11 +12,17 @@ import type { StatusSample } from "../../engine/contract/node-status.ts";
 import { time } from "../../engine/text/time-text.ts";
 import { findStreaks, type Streak } from "./streaks.ts";
 
-/** A node must update its readiness within this many health check rounds. One round lasts the check's period plus its deadline. */
+/**
+ * A node must update its readiness within this many health check rounds. One round lasts the check's period
+ * plus its deadline.
+ */
 const ROUNDS = 4;
 
 interface Period extends Streak {
-  /** The samples of the node's readiness within this period, starting once the node has had enough time to update its readiness. */
+  /**
+   * The samples of the node's readiness within this period, starting once the node has had enough time to
+   * update its readiness.
+   */
   readonly samples: readonly StatusSample[];
 }
 
@@ -30,7 +37,10 @@ export const honestReadiness = defineInvariant({
   check: (run) => [...outagesIn(run).flatMap(readyInOutage), ...servicePeriodsIn(run).flatMap(neverReady)],
 });
 
-/** Finds a node's outages. Each must include failed reads, because a node that rejects only writes is still serving. */
+/**
+ * Finds a node's outages. Each must include failed reads, because a node that rejects only writes is still
+ * serving.
+ */
 function outagesIn(run: RunRecord): Period[] {
   return periodsIn(run, ({ result }) => result !== "ok").flatMap((period) => {
     const reads = period.operations.filter(({ kind }) => kind === "get");
@@ -41,8 +51,9 @@ function outagesIn(run: RunRecord): Period[] {
 }
 
 /**
- * Whether these failed reads prove that no key was readable. If all keys have the same replicas, one key is enough. Otherwise a
- * machine that is down may block only some keys, so every member must appear at every rank among the replicas of the keys read.
+ * Whether these failed reads prove that no key was readable. If all keys have the same replicas, one key is
+ * enough. Otherwise a machine that is down may block only some keys, so every member must appear at every
+ * rank among the replicas of the keys read.
  */
 function standForAllKeys({ plan, owners, ownersLost = 0 }: RunRecord, reads: readonly Operation[]): boolean {
   const { replication } = plan.cluster;
@@ -58,8 +69,8 @@ function standForAllKeys({ plan, owners, ownersLost = 0 }: RunRecord, reads: rea
 }
 
 /**
- * Finds periods of full service after the last fault. During a fault, a node may be unready for a reason that clients have not
- * hit yet.
+ * Finds periods of full service after the last fault. During a fault, a node may be unready for a reason that
+ * clients have not hit yet.
  */
 function servicePeriodsIn(run: RunRecord): Period[] {
   const calmUs = 1000 * run.plan.faults.reduce((latest, { endMs }) => Math.max(latest, endMs), 0);
@@ -86,8 +97,8 @@ function periodsIn(run: RunRecord, belongs: (operation: Operation) => boolean): 
     const samples = all.filter(({ atUs, incarnation }) => {
       const startedUs = all.find((each) => each.incarnation === incarnation)?.atUs ?? 0;
       const fromUs = Math.max(first.returnUs, startedUs);
-      // Count only the time in which the node was not paused, because a paused node can neither notice an outage nor respond to a
-      // probe.
+      // Count only the time in which the node was not paused, because a paused node can neither notice an
+      // outage nor respond to a probe.
       return atUs > fromUs && atUs <= last.callUs && run.ownTimeUs(first.machine, fromUs, atUs) > boundUs;
     });
     return { ...streak, samples };

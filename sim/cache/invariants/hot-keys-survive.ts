@@ -15,9 +15,11 @@ import { hasApiOperations } from "../adapter/uses.ts";
 const FAILOVERS: ReadonlySet<string> = new Set(["crash", "pause", "partition"]);
 
 /**
- * A replica evicts a value only after `recordsMax` other keys were used. A miss is therefore wrong if all of these hold:
+ * A replica evicts a value only after `recordsMax` other keys were used. A miss is therefore wrong if all of
+ * these hold:
  *
- * - Two hits came before the first fault, far enough apart that every replica learned of the first and has the value.
+ * - Two hits came before the first fault, far enough apart that every replica learned of the first and has
+ *   the value.
  * - Since the first hit, clients have used fewer other keys than a node can hold.
  * - Since then, machines have only crashed, paused or been partitioned, and none has restarted.
  * - The key was not deleted since, and none of its values has a TTL.
@@ -41,7 +43,10 @@ export const hotKeysSurvive = defineInvariant({
   },
 });
 
-/** Whether evictions are predictable: the history names all keys, the plan fixes the fault times, and capacity is counted in keys. */
+/**
+ * Whether evictions are predictable: the history names all keys, the plan fixes the fault times, and capacity
+ * is counted in keys.
+ */
 function isPredictable(plan: Plan): boolean {
   const { recordsMax, bytesMax } = plan.thresholds ?? {};
   return (
@@ -61,7 +66,10 @@ function overlaps({ fromUs, untilUs }: TimeSpan, startUs: number, endUs: number)
   return fromUs <= endUs && untilUs >= startUs;
 }
 
-/** Whether the operation was a cache hit. A load that overlaps another client's loader may have shared its value instead. */
+/**
+ * Whether the operation was a cache hit. A load that overlaps another client's loader may have shared its
+ * value instead.
+ */
 function isHit({ kind, key, value, effect, callUs, returnUs }: Operation, { loads }: RunRecord): boolean {
   if (kind === "get") return value !== null;
   const isShared = loads.some((load) => load.key === key && overlaps(load, callUs, returnUs));
@@ -79,8 +87,9 @@ function lossAt(
   run: RunRecord,
 ): Counterexample | null {
   const { plan, history } = run;
-  // The longest time until all replicas know of a hit and have the value. That takes the reporting delay plus three messages: the
-  // hit report, a fetch and its reply. Without faults, each message takes under half the deadline.
+  // The longest time until all replicas know of a hit and have the value. That takes the reporting delay plus
+  // three messages: the hit report, a fetch and its reply. Without faults, each message takes under half the
+  // deadline.
   const spreadUs = 1000 * (REPORT_MS + 1.5 * plan.deadlineMs);
   const earlier = hits.filter(({ returnUs }) => returnUs < miss.callUs);
   for (const first of earlier.toReversed()) {

@@ -9,7 +9,10 @@ import { stepsOf } from "../specification/key-steps.ts";
 
 const FOREVER = { minMs: Infinity, maxMs: Infinity };
 
-/** Checks a plan's counters, which are stored separately from its keys' values. Reports at most one violation per counter. */
+/**
+ * Checks a plan's counters, which are stored separately from its keys' values. Reports at most one violation
+ * per counter.
+ */
 export const increments = defineInvariant({
   name: "increments",
   summary: "Every increment of a number counts exactly once.",

@@ -53,8 +53,8 @@ const noEarlyFailures: Invariant = {
 };
 
 /**
- * The invariants that cache plans check by default. Internal ones need `monitors: all`. To add one, write its file and list it
- * here.
+ * The invariants that cache plans check by default. Internal ones need `monitors: all`. To add one, write its
+ * file and list it here.
  */
 export const invariants: readonly Invariant[] = [
   ...[

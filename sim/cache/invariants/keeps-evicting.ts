@@ -1,8 +1,10 @@
 /**
- * Checks that eviction makes progress: an evicting cluster may reject new keys while it purges tombstones, but not for long.
+ * Checks that eviction makes progress: an evicting cluster may reject new keys while it purges tombstones,
+ * but not for long.
  *
- * A stall is a period in which writes are rejected for capacity, no new key is accepted, and all other operations succeed, which
- * shows that the cluster has its quorums. At most one crash, pause or partition may span it, and no other fault may overlap it.
+ * A stall is a period in which writes are rejected for capacity, no new key is accepted, and all other
+ * operations succeed, which shows that the cluster has its quorums. At most one crash, pause or partition may
+ * span it, and no other fault may overlap it.
  */
 import { DEFAULT_TIMING } from "../../../src/index.ts";
 import { compareByTime, inTimeOrder } from "../../engine/check/certificate.ts";

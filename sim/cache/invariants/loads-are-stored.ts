@@ -4,12 +4,15 @@ import { counted } from "../../engine/check/wording.ts";
 import type { History, Operation } from "../../engine/contract/history.ts";
 import { defineInvariant, firstFew } from "../../engine/check/counterexample.ts";
 
-/** How many loads may fail to store their value by chance, for example just after the replicas purged the key's tombstone. */
+/**
+ * How many loads may fail to store their value by chance, for example just after the replicas purged the
+ * key's tombstone.
+ */
 const CHANCE_MAX = 2;
 
 /**
- * A loaded value must be stored for the next caller. Callers get the value even if storing fails, so a cache that never stores
- * anything looks correct to each of them while sending every request to the source.
+ * A loaded value must be stored for the next caller. Callers get the value even if storing fails, so a cache
+ * that never stores anything looks correct to each of them while sending every request to the source.
  *
  * Reports a run in which several loads finished promptly before any fault, and no load stored its value.
  */
@@ -35,8 +38,8 @@ export const loadsAreStored = defineInvariant({
 });
 
 /**
- * Whether another operation may have changed the key during the load, so that its value is rightly not stored. API calls are
- * excluded because they write only their own keys.
+ * Whether another operation may have changed the key during the load, so that its value is rightly not
+ * stored. API calls are excluded because they write only their own keys.
  */
 function isOvertaken(load: Operation, history: History): boolean {
   return history.some(

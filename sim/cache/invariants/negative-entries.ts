@@ -1,4 +1,7 @@
-/** Checks that negative entries expire in time. Other checks treat them as misses, but they also prevent loaders from running. */
+/**
+ * Checks that negative entries expire in time. Other checks treat them as misses, but they also prevent
+ * loaders from running.
+ */
 import type { Counterexample } from "../../engine/check/counterexample.ts";
 import { placed, quoted } from "../../engine/check/wording.ts";
 import type { Operation } from "../../engine/contract/history.ts";
@@ -28,7 +31,10 @@ function isNegativeRead({ result, commands }: Operation): boolean {
   return result === "ok" && commands?.some((each) => each.type === "read" && each.isNegative) === true;
 }
 
-/** The negative entries (cached "no value" results) that a load operation may have stored, each with its latest expiry time. */
+/**
+ * The negative entries (cached "no value" results) that a load operation may have stored, each with its
+ * latest expiry time.
+ */
 function entriesOf(load: Operation): { load: Operation; untilUs: number }[] {
   return (load.commands ?? []).flatMap((command) => {
     if (command.type !== "load" || (command.value !== null && command.ttl.minMs > 0)) return [];

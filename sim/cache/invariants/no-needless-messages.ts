@@ -13,12 +13,13 @@ import { roundTripEvidence } from "./round-trip-evidence.ts";
 const REQUESTS = ["read", "store", "policy"] as const;
 
 /**
- * After a run has settled, its clients only read. Each read may contact the key's other replicas as often as the policy needs,
- * and nothing else may be sent. This detects duplicate requests, and retransmissions of acknowledged messages.
+ * After a run has settled, its clients only read. Each read may contact the key's other replicas as often as
+ * the policy needs, and nothing else may be sent. This detects duplicate requests, and retransmissions of
+ * acknowledged messages.
  *
- * A request may be repeated after each retry delay. Once per key, a reader may also have to write that its value has expired.
- * Runs in which clients read a key concurrently are skipped, since the reads may conflict. So are runs with API operations, which
- * may continue in the background.
+ * A request may be repeated after each retry delay. Once per key, a reader may also have to write that its
+ * value has expired. Runs in which clients read a key concurrently are skipped, since the reads may conflict.
+ * So are runs with API operations, which may continue in the background.
  */
 export const noNeedlessMessages = defineInvariant({
   name: "no-needless-messages",
@@ -31,14 +32,16 @@ export const noNeedlessMessages = defineInvariant({
     const { plan, roundTrips, sentWhenSettled } = run;
     if (roundTrips === undefined || sentWhenSettled === undefined) return [];
     if (plan.protocol !== undefined || hasApiOperations(plan) || steadyLoss(plan) > 0) return [];
-    // Skip runs with extra traffic: under memory pressure nodes coordinate purges, and with LRU eviction they share their hits.
+    // Skip runs with extra traffic: under memory pressure nodes coordinate purges, and with LRU eviction they
+    // share their hits.
     if (plan.thresholds !== undefined || plan.timing !== undefined || usesLru(plan)) return [];
     const { get, set, help = 0, asked = Number.POSITIVE_INFINITY } = roundTrips;
     const settleUs = Math.round(plan.phases.settleMs * 1000);
-    // Requests are counted on arrival, so skip the run if an earlier operation's messages are still in flight.
+    // Requests are counted on arrival, so skip the run if an earlier operation's messages are still in
+    // flight.
     if (run.longJourneys.some(({ fromUs, untilUs }) => fromUs < settleUs && untilUs >= settleUs)) return [];
-    // Skip the run if the policy has a single primary and some pings were still unanswered. Pings decide which node is the
-    // primary, so nodes may still be taking keys over from each other.
+    // Skip the run if the policy has a single primary and some pings were still unanswered. Pings decide
+    // which node is the primary, so nodes may still be taking keys over from each other.
     if (asked === 1 && isAnyMissed(run, settleUs) && mayHaveSuspectedAt(run, settleUs)) return [];
     const reads = run.history.filter(({ returnUs }) => returnUs >= settleUs);
     if (reads.some(({ kind, result }) => kind !== "get" || result !== "ok")) return [];
@@ -68,8 +71,9 @@ export const noNeedlessMessages = defineInvariant({
 });
 
 /**
- * Returns the most hints (writes queued for replicas that missed them) that may still be undelivered when the final reads begin.
- * Delivery takes two repair rounds after the faults end. There is at most one hint per writer, key and replica.
+ * Returns the most hints (writes queued for replicas that missed them) that may still be undelivered when the
+ * final reads begin. Delivery takes two repair rounds after the faults end. There is at most one hint per
+ * writer, key and replica.
  */
 function pendingHintsMax(run: RunRecord): number {
   const { faults, phases } = run.plan;
@@ -93,7 +97,9 @@ function isAnyMissed({ health = [], machines }: RunRecord, untilUs: number): boo
   });
 }
 
-/** Returns the number of the key's replicas other than the operation's machine, or null if they are unknown. */
+/**
+ * Returns the number of the key's replicas other than the operation's machine, or null if they are unknown.
+ */
 function othersOf({ key, machine }: Operation, { owners }: RunRecord): number | null {
   return owners(key)?.filter((replica) => replica !== machine).length ?? null;
 }

@@ -8,10 +8,12 @@ import { quietOperationsOf } from "./quiet-operations.ts";
 import { roundTripEvidence } from "./round-trip-evidence.ts";
 
 /**
- * Without faults, an operation may wait only for its policy's round trips and its loader. A longer wait reveals a dependence on a
- * retry, a background period or the next message on a connection, even though the client gets a correct response in time.
+ * Without faults, an operation may wait only for its policy's round trips and its loader. A longer wait
+ * reveals a dependence on a retry, a background period or the next message on a connection, even though the
+ * client gets a correct response in time.
  *
- * An operation is late if it takes at least one message delay more. Reports at most one violation per kind of operation.
+ * An operation is late if it takes at least one message delay more. Reports at most one violation per kind of
+ * operation.
  */
 export const noNeedlessWaits = defineInvariant({
   name: "no-needless-waits",
@@ -27,8 +29,8 @@ export const noNeedlessWaits = defineInvariant({
     if (roundTrips === undefined || quiet === null) return [];
     const { journeyUs, operations } = quiet;
     const loaderUs = loaderTimes(run);
-    // Clients of the protocol named "many" keep their keys in a namespace. Each operation therefore needs an extra read first, to
-    // learn whether the namespace was cleared.
+    // Clients of the protocol named "many" keep their keys in a namespace. Each operation therefore needs an
+    // extra read first, to learn whether the namespace was cleared.
     const firstly = run.plan.protocol === "many" ? roundTrips.get : 0;
     const following = roundTrips.again === undefined ? null : followingOwn(run.history);
     const late = new Map<string, { readonly needed: number; readonly operations: Operation[] }>();
@@ -48,8 +50,8 @@ export const noNeedlessWaits = defineInvariant({
 });
 
 /**
- * Returns the ids of the writes that follow a write of the same key through the same machine, with no concurrent write elsewhere.
- * Reads in between are allowed.
+ * Returns the ids of the writes that follow a write of the same key through the same machine, with no
+ * concurrent write elsewhere. Reads in between are allowed.
  */
 function followingOwn(history: RunRecord["history"]): ReadonlySet<string> {
   const following = new Set<string>();
@@ -89,8 +91,8 @@ function loaderTimes({ loads }: RunRecord): ReadonlyMap<string, number> {
 function roundTripsOf({ kind, result, input }: Operation, roundTrips: RoundTrips): number | null {
   const { get, compareAndSet = 0, fill } = roundTrips;
   if (result !== "ok" || kind === "call") return null;
-  // Allow for either operation, because a client that has not yet seen a value of the key sends a get instead of the
-  // compare-and-set.
+  // Allow for either operation, because a client that has not yet seen a value of the key sends a get instead
+  // of the compare-and-set.
   if (kind === "compareAndSet") return Math.max(get, compareAndSet);
   if (kind === "getOrLoad") return waitsForOthers(input) ? null : get + fill;
   return roundTrips[kind];

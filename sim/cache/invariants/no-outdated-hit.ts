@@ -5,8 +5,8 @@ import { hasFault } from "../adapter/uses.ts";
 import { isMiss } from "./with-eviction.ts";
 
 /**
- * The invariant `regular` without its check of misses, since any read may miss after data loss. It applies even if the run
- * exceeds its fault budget.
+ * The invariant `regular` without its check of misses, since any read may miss after data loss. It applies
+ * even if the run exceeds its fault budget.
  */
 export const noOutdatedHit = defineInvariant({
   name: "no-outdated-hit",
@@ -20,7 +20,8 @@ export const noOutdatedHit = defineInvariant({
     const reads = history.filter(
       ({ kind, result, callUs }) => kind === "get" && result === "ok" && callUs >= fromUs,
     );
-    // Exempt all reads if the `bit-rot` fault flipped no bits, for example because it named a file that does not exist.
+    // Exempt all reads if the `bit-rot` fault flipped no bits, for example because it named a file that does
+    // not exist.
     const hasMissed = hasFault(plan, "bit-rot") && disks?.bitsFlipped === 0 && disks.bytesWritten > 0;
     return countOperations(reads, () => hasMissed);
   },

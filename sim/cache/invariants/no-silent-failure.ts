@@ -1,6 +1,7 @@
 /**
- * A node that discards data or cannot write must report that in both an event and a metric. The simulator detects these incidents
- * independently: it counts rejected disk writes, and compares the node's records between polls.
+ * A node that discards data or cannot write must report that in both an event and a metric. The simulator
+ * detects these incidents independently: it counts rejected disk writes, and compares the node's records
+ * between polls.
  */
 import { type Counterexample, defineInvariant } from "../../engine/check/counterexample.ts";
 import { effectEndUs } from "../../engine/check/operation-times.ts";
@@ -24,7 +25,9 @@ interface Incident {
 
 interface Judged extends Incident {
   readonly machine: string;
-  /** The reports that are missing ("event", "metric"), or null if the incarnation ended before they were due. */
+  /**
+   * The reports that are missing ("event", "metric"), or null if the incarnation ended before they were due.
+   */
   readonly missing: readonly string[] | null;
 }
 
@@ -110,7 +113,10 @@ function rejectedWrites(
   return [{ kind: "writeFailures", text, operations: [] }];
 }
 
-/** Finds an acknowledged value that vanished from the node, although nothing could have deleted, expired or moved it. */
+/**
+ * Finds an acknowledged value that vanished from the node, although nothing could have deleted, expired or
+ * moved it.
+ */
 function lostValues(
   run: RunRecord,
   machine: string,
@@ -146,7 +152,10 @@ function mayGiveKeysAway({ plan }: RunRecord, machine: string, { members: view }
   return view.members.length > plan.cluster.replication || !view.members.includes(machine);
 }
 
-/** Whether the node restarted on a corrupted disk. In any other restart, the node may have no way to know that it lost data. */
+/**
+ * Whether the node restarted on a corrupted disk. In any other restart, the node may have no way to know that
+ * it lost data.
+ */
 function restartedOnDamage(
   { plan }: RunRecord,
   machine: string,

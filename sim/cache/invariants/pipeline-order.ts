@@ -12,8 +12,9 @@ const NAME = "pipeline-order";
 const readIn = ({ output }: Operation): PipelineRead | null => (output ?? null) as PipelineRead | null;
 
 /**
- * A pipeline's keys are never deleted. Once a client has seen one of its writes, every later read must see the earlier ones, and
- * every read must see acknowledged writes. Commands that failed or have unknown results are unordered.
+ * A pipeline's keys are never deleted. Once a client has seen one of its writes, every later read must see
+ * the earlier ones, and every read must see acknowledged writes. Commands that failed or have unknown results
+ * are unordered.
  *
  * Reports only the first violating pipeline.
  */
@@ -27,8 +28,8 @@ export const pipelineOrder: Invariant = {
     if (plan.protocol !== "redis") return [];
     const pipelines = history.filter(({ f }) => f === "pipeline");
     const reads = groupBy(history, (each) => (each.f === "readPipeline" ? (readIn(each)?.of ?? null) : null));
-    // A node without peers writes a pipeline's keys in parallel, so a crash may keep any subset of them. Only acknowledged
-    // commands must then be in order.
+    // A node without peers writes a pipeline's keys in parallel, so a crash may keep any subset of them. Only
+    // acknowledged commands must then be in order.
     const ordered: CommandResult[] = mayBeAlone(plan) ? ["ok"] : ["ok", "cut"];
     const order = pipelineOrderOf(plan);
     const isPromised = order !== "node";
@@ -62,8 +63,8 @@ function judge(
     if (foundBy(read)[missed] === true || !ordered.includes(result)) continue;
     if (result === "ok" && pipeline.returnUs < read.callUs)
       return violation(missed, "it had been acknowledged");
-    // Compare with earlier reads, and also with this read itself. It requests the pipeline's later keys first, so finding a later
-    // write and then missing an earlier one is a violation too.
+    // Compare with earlier reads, and also with this read itself. It requests the pipeline's later keys
+    // first, so finding a later write and then missing an earlier one is a violation too.
     for (const before of reads.filter((other) => other === read || other.returnUs < read.callUs)) {
       const later = results.findIndex(
         (own, at) => at > missed && ordered.includes(own) && foundBy(before)[at],

@@ -5,7 +5,10 @@ import type { RunRecord } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 
-/** The operations that no fault or other operation could have delayed, in a run with constant message latencies. */
+/**
+ * The operations that no fault or other operation could have delayed, in a run with constant message
+ * latencies.
+ */
 export interface QuietOperations {
   /** The maximum one-way message latency. */
   readonly journeyUs: number;
@@ -14,11 +17,12 @@ export interface QuietOperations {
 }
 
 /**
- * Finds the "quiet" operations, whose latency is predictable. Returns null if the plan has random message delays, disks, CPU
- * costs or membership changes.
+ * Finds the "quiet" operations, whose latency is predictable. Returns null if the plan has random message
+ * delays, disks, CPU costs or membership changes.
  *
- * Startup and faults can leave diverged replicas or a different leader. So a quiet operation must start after the plan's recovery
- * time, and end before the first fault. It must also be alone on its key, after an operation that left the replicas in agreement.
+ * Startup and faults can leave diverged replicas or a different leader. So a quiet operation must start after
+ * the plan's recovery time, and end before the first fault. It must also be alone on its key, after an
+ * operation that left the replicas in agreement.
  */
 export function quietOperationsOf({ plan, history }: RunRecord): QuietOperations | null {
   const journeyUs = journeyUsOf(plan.network);
@@ -59,7 +63,8 @@ function journeyUsOf(network: Plan["network"]): number | null {
 }
 
 /**
- * Returns the key's operations that overlapped no other, and cannot have found an expired value, which may cost extra work.
+ * Returns the key's operations that overlapped no other, and cannot have found an expired value, which may
+ * cost extra work.
  *
  * @param restUs how long an operation's messages may stay in flight after it ends
  */

@@ -1,7 +1,7 @@
 /**
- * A node may keep rejecting writes only while a cause exists that an operator could find: an active fault, a majority of lost
- * disks, or live data near a limit. Live data is computed from the clients' history, so tombstones and outdated log entries are
- * no excuse.
+ * A node may keep rejecting writes only while a cause exists that an operator could find: an active fault, a
+ * majority of lost disks, or live data near a limit. Live data is computed from the clients' history, so
+ * tombstones and outdated log entries are no excuse.
  */
 import { DEFAULT_TIMING } from "../../../src/index.ts";
 import { type Counterexample, defineInvariant } from "../../engine/check/counterexample.ts";
@@ -15,13 +15,16 @@ import { time } from "../../engine/text/time-text.ts";
 import { kindOfFault } from "../../engine/world/faults/index.ts";
 import { findStreaks, type Streak } from "./streaks.ts";
 
-/** How long a node may reject writes without a cause: 10 periods of its slowest background task plus 4 deadlines, and at least 5 s. */
+/**
+ * How long a node may reject writes without a cause: 10 periods of its slowest background task plus 4
+ * deadlines, and at least 5 s.
+ */
 const BOUND = { periods: 10, deadlines: 4, msMin: 5000 };
 /** A store may count as full once live data reaches this fraction of a limit. */
 const FULL_SHARE = 1 / 2;
 /**
- * The disk space with which a node must not report a full disk: a multiple of its live data, plus a fixed amount. The operating
- * guide recommends a larger fixed amount.
+ * The disk space with which a node must not report a full disk: a multiple of its live data, plus a fixed
+ * amount. The operating guide recommends a larger fixed amount.
  */
 const DISK = { factor: 2.5, fixedBytes: 131_072, bytesPerKey: 100 };
 /** Faults that remove one machine without affecting the others. */
@@ -48,8 +51,8 @@ export const rejectionsHaveCauses = defineInvariant({
       const { kind, key, machine, result, error } = operation;
       if (kind !== "set") return "ignored";
       if (result === "ok") {
-        // A full store still accepts overwrites of existing keys, so only a successful write of a new key shows that it is no
-        // longer full.
+        // A full store still accepts overwrites of existing keys, so only a successful write of a new key
+        // shows that it is no longer full.
         if (fullMachines.has(machine) && stored.has(key)) return "ignored";
         stored.add(key);
         fullMachines.delete(machine);
@@ -75,7 +78,10 @@ function boundUsOf({ timing, deadlineMs }: Plan): number {
   return 1000 * Math.max(BOUND.msMin, boundMs);
 }
 
-/** Whether a fault started or ended in this interval. That can set recovery back, so it restarts the time limit. */
+/**
+ * Whether a fault started or ended in this interval. That can set recovery back, so it restarts the time
+ * limit.
+ */
 function faultBeganOrEnded({ faults }: Plan, fromUs: number, untilUs: number): boolean {
   return faults.some(({ startMs, endMs }) =>
     [startMs, endMs].some((ms) => fromUs < 1000 * ms && 1000 * ms <= untilUs),
@@ -87,8 +93,8 @@ function hasCause(run: RunRecord, write: Operation): boolean {
 }
 
 /**
- * Whether the active faults excuse a rejected write. They do, unless they only take down other machines, and no more of those
- * than the policy tolerates.
+ * Whether the active faults excuse a rejected write. They do, unless they only take down other machines, and
+ * no more of those than the policy tolerates.
  */
 function isDisturbed({ plan, ownersLost = 0 }: RunRecord, { machine, callUs, returnUs }: Operation): boolean {
   const active = plan.faults.filter(
@@ -100,8 +106,8 @@ function isDisturbed({ plan, ownersLost = 0 }: RunRecord, { machine, callUs, ret
 }
 
 /**
- * Whether writes can succeed again only with an operator's help: a durable cluster has lost most of its disks, or this node is no
- * longer a member.
+ * Whether writes can succeed again only with an operator's help: a durable cluster has lost most of its
+ * disks, or this node is no longer a member.
  */
 function needsOperator({ plan, machines }: RunRecord, { machine, returnUs }: Operation): boolean {
   const { durability, replication } = plan.cluster;
@@ -116,8 +122,8 @@ function isNearLimit(run: RunRecord, write: Operation): boolean {
   const { recordsMax = Infinity, bytesMax = Infinity, keysAtStart, serializer } = run.plan.thresholds ?? {};
   const { capacityBytes = Infinity } = run.plan.disk ?? {};
   if (Math.min(recordsMax, bytesMax, capacityBytes) === Infinity) return false;
-  // Assume that the store may be full, because the history does not show the size of preloaded keys, custom encodings or API
-  // calls.
+  // Assume that the store may be full, because the history does not show the size of preloaded keys, custom
+  // encodings or API calls.
   if ((keysAtStart ?? serializer) !== undefined || run.history.some(({ kind }) => kind === "call"))
     return true;
   const { keys, bytes } = liveData(run, write.callUs);
@@ -132,8 +138,8 @@ function isNearLimit(run: RunRecord, write: Operation): boolean {
 const bytesOf = ({ key, value }: Operation): number => Buffer.byteLength(key + JSON.stringify(value));
 
 /**
- * Returns an upper bound on live data. A value counts unless it has certainly expired, or an acknowledged write replaced or
- * deleted it.
+ * Returns an upper bound on live data. A value counts unless it has certainly expired, or an acknowledged
+ * write replaced or deleted it.
  */
 function liveData({ history, plan }: RunRecord, atUs: number): { keys: number; bytes: number } {
   const writes = history.filter(

@@ -13,7 +13,8 @@ import { groupBy } from "../../engine/kernel/collections.ts";
  *
  * Two loads may overlap only if the second caller must not share the first load:
  *
- * - It may have seen a newer version, because a write or touch may have taken effect between the first call and the second load.
+ * - It may have seen a newer version, because a write or touch may have taken effect between the first call
+ *   and the second load.
  * - The first value's TTL, which counts from the start of its loader, may have expired by then.
  * - One of the two could not read the key. To rule that out, only loads whose value was stored are checked.
  *
@@ -25,7 +26,8 @@ export const singleFlight = defineInvariant({
   holdsAfterDataLoss: true,
   looksInside: true,
   isPrefixClosed: true,
-  // A node treats a key as absent once the grace period is over on its own clock, so the key can change without a write.
+  // A node treats a key as absent once the grace period is over on its own clock, so the key can change
+  // without a write.
   dependsOnClocks: "indirectly",
   summary: "No machine runs two loads of one key at the same time if callers could share one.",
   check(run) {
@@ -40,7 +42,10 @@ export const singleFlight = defineInvariant({
   },
 });
 
-/** Whether the operation may have changed its key's version. API calls are excluded because they write only their own keys. */
+/**
+ * Whether the operation may have changed its key's version. API calls are excluded because they write only
+ * their own keys.
+ */
 function mayChange({ kind, result, effect }: Operation): boolean {
   return kind !== "get" && kind !== "call" && result !== "fail" && effect !== "found";
 }

@@ -9,7 +9,10 @@ export interface Streak {
   readonly operations: readonly Operation[];
 }
 
-/** A gap between operations longer than this fraction of the bound ends a streak, since nothing is known about that time. */
+/**
+ * A gap between operations longer than this fraction of the bound ends a streak, since nothing is known about
+ * that time.
+ */
 const PAUSE_SHARE = 1 / 2;
 const OPERATIONS_MIN = 4;
 

@@ -1,6 +1,7 @@
 /**
- * Relaxes invariants for runs in which nodes fill up. An eviction excuses misses of its key until the next write, but never a
- * stale hit. A node near its limits may reject writes. A limit that no node comes near excuses nothing.
+ * Relaxes invariants for runs in which nodes fill up. An eviction excuses misses of its key until the next
+ * write, but never a stale hit. A node near its limits may reject writes. A limit that no node comes near
+ * excuses nothing.
  */
 import { byKey } from "../../engine/check/by-key.ts";
 import { effectEndUs } from "../../engine/check/operation-times.ts";
@@ -17,7 +18,10 @@ import { storeEventsOf } from "../specification/store-events.ts";
 /** Wraps an invariant so that it ignores misses that an eviction can explain. */
 export const judgingHits = (invariant: Invariant): Invariant => without(evictedMisses, invariant);
 
-/** Wraps an invariant so that it ignores writes rejected before their deadline, if a node came near its limits. */
+/**
+ * Wraps an invariant so that it ignores writes rejected before their deadline, if a node came near its
+ * limits.
+ */
 export const unlessRefused = (invariant: Invariant): Invariant =>
   without(
     (run) => (refuses(run.plan) && wasNearLimit(run) ? run.history.filter(refusalsIn(run.plan)) : []),
@@ -25,14 +29,14 @@ export const unlessRefused = (invariant: Invariant): Invariant =>
   );
 
 /**
- * The fraction of the record limit that clients' keys must reach for a "nearly full" report to be plausible. Nodes report at half
- * of the limit, but their internal records count too, so this fraction is lower.
+ * The fraction of the record limit that clients' keys must reach for a "nearly full" report to be plausible.
+ * Nodes report at half of the limit, but their internal records count too, so this fraction is lower.
  */
 const CLIENT_SHARE_MIN = 1 / 4;
 
 /**
- * Whether a node has reported that its store is nearly full, and the report is plausible given the plan's limits and the number
- * of keys that clients used.
+ * Whether a node has reported that its store is nearly full, and the report is plausible given the plan's
+ * limits and the number of keys that clients used.
  */
 function wasNearLimit(run: RunRecord): boolean {
   if (!storeEventsOf(run).wasNearLimit) return false;
@@ -56,7 +60,10 @@ function evictedMisses(run: RunRecord): readonly Operation[] {
   });
 }
 
-/** Returns a function that tests whether any value that a key could hold during an interval was evicted before the interval ended. */
+/**
+ * Returns a function that tests whether any value that a key could hold during an interval was evicted before
+ * the interval ended.
+ */
 function createEvictionTest(run: RunRecord): (key: string, fromUs: number, untilUs: number) => boolean {
   const { evictionAfter } = storeEventsOf(run);
   const keys = byKey(run.history);
@@ -65,7 +72,8 @@ function createEvictionTest(run: RunRecord): (key: string, fromUs: number, until
     const writes = (keys.get(key) ?? []).filter(({ kind, result }) => kind !== "get" && result !== "fail");
     return {
       lastAcknowledged: lastCalledOf(writes.filter(({ result }) => result === "ok")),
-      // `runningBest` finds a maximum, so negate the times to get the earliest call among the writes that end after a given time.
+      // `runningBest` finds a maximum, so negate the times to get the earliest call among the writes that end
+      // after a given time.
       firstCalled: runningBest(
         writes,
         (write) => -effectEndUs(write),
@@ -82,8 +90,9 @@ function createEvictionTest(run: RunRecord): (key: string, fromUs: number, until
 }
 
 /**
- * Wraps an invariant so that it ignores reads that failed before their deadline because of an unacknowledged write, if a replica
- * of the key is full at the end of the run. A read must first complete the write that it finds, and the full replica rejects it.
+ * Wraps an invariant so that it ignores reads that failed before their deadline because of an unacknowledged
+ * write, if a replica of the key is full at the end of the run. A read must first complete the write that it
+ * finds, and the full replica rejects it.
  */
 export function unlessReplicaFull(invariant: Invariant): Invariant {
   return {
@@ -145,7 +154,10 @@ function without(
   };
 }
 
-/** Returns a test for writes rejected by full replicas. Under `quorum`, such a write may be indeterminate if only some are full. */
+/**
+ * Returns a test for writes rejected by full replicas. Under `quorum`, such a write may be indeterminate if
+ * only some are full.
+ */
 function refusalsIn({ policy }: Plan): (operation: Operation) => boolean {
   const errors = subjectBaseName(policy) === "quorum" ? ["store-full", "indeterminate"] : ["store-full"];
   return ({ kind, error, deadlineUs, returnUs }) =>

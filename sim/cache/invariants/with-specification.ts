@@ -1,4 +1,7 @@
-/** Extends the register check to the whole API. Only keys with operations that a register cannot express need the slower search. */
+/**
+ * Extends the register check to the whole API. Only keys with operations that a register cannot express need
+ * the slower search.
+ */
 import { defineInvariant } from "../../engine/check/counterexample.ts";
 import { countOperations, decisiveReads } from "../../engine/check/decisive-reads.ts";
 import type { Operation } from "../../engine/contract/history.ts";
@@ -83,8 +86,8 @@ function exceedsRegister({
   found,
   result,
 }: Operation): boolean {
-  // A set-if-absent is more than a plain register operation unless it failed or found a value. If it found one, it is just a
-  // read.
+  // A set-if-absent is more than a plain register operation unless it failed or found a value. If it found
+  // one, it is just a read.
   if (expectsAbsent === true) return result !== "fail" && typeof found !== "string";
   if (commands === undefined)
     return kind === "getOrLoad" ? effect !== "found" : expected !== null && found === expected;

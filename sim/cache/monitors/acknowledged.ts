@@ -13,8 +13,8 @@ import { lastChange } from "../../../src/base/record-changes.ts";
 const incarnationsIn = sharedInRun((): Pick<PolicyKit, "state" | "membership">[] => []);
 
 /**
- * Wraps a policy to report writes that are stored on fewer replicas than its `acknowledgedBy` declares. Near copies rely on that
- * number, and could otherwise stay valid for too long.
+ * Wraps a policy to report writes that are stored on fewer replicas than its `acknowledgedBy` declares. Near
+ * copies rely on that number, and could otherwise stay valid for too long.
  */
 export function countingHolders(
   policy: Policy,
@@ -24,8 +24,8 @@ export function countingHolders(
 ): Policy {
   const { replication } = plan.cluster;
   const needed = policy.acknowledgedBy?.(replication, parametersOf(plan, policy.parameters) ?? {}) ?? 0;
-  // Skip plans in which the membership changes, or nodes evict or reject records. Also skip plans that run other releases, whose
-  // nodes do not report their records.
+  // Skip plans in which the membership changes, or nodes evict or reject records. Also skip plans that run
+  // other releases, whose nodes do not report their records.
   const isStored = plan.changes === undefined && !evicts(plan) && !refuses(plan);
   if (needed === 0 || !isStored || plan.releases !== undefined) return policy;
   const incarnations = incarnationsIn(plan, machine);
@@ -69,8 +69,8 @@ function holdersOf(
     .filter((record) => record.value === value)
     .toSorted((one, other) => compareVersions(one.version, other.version));
   if (oldest === undefined) return null;
-  // If a competing proposer repeated this write under a higher ballot, a record that came after the write may have a lower
-  // version. So also look for the write in each record's `changes` list.
+  // If a competing proposer repeated this write under a higher ballot, a record that came after the write may
+  // have a lower version. So also look for the write in each record's `changes` list.
   const write = lastChange(oldest);
   return records.filter(
     ({ version, changes = [] }) =>

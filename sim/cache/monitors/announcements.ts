@@ -1,6 +1,7 @@
 /**
- * Checks the nodes' announcements that a value has expired or been evicted, by comparing them with what clients read. An
- * announcement is false if a later read finds the announced value, or finds a value that had been read before the node lost it.
+ * Checks the nodes' announcements that a value has expired or been evicted, by comparing them with what
+ * clients read. An announcement is false if a later read finds the announced value, or finds a value that had
+ * been read before the node lost it.
  */
 import { lastChange } from "../../../src/base/record-changes.ts";
 import { formatVersion } from "../../../src/base/version.ts";
@@ -14,7 +15,10 @@ import { sharedInRun } from "../adapter/shared-in-run.ts";
 import { isRegular } from "../adapter/uses.ts";
 import { reporterOf } from "./watching.ts";
 
-/** An expiry or eviction announcement. Its times are logical: they count the events that this monitor has seen. */
+/**
+ * An expiry or eviction announcement. Its times are logical: they count the events that this monitor has
+ * seen.
+ */
 interface Announcement {
   readonly text: string;
   readonly version: string;

@@ -1,6 +1,6 @@
 /**
- * Tracks which replicas have agreed to invalidate a node's near copies, by reading the node's messages. An agreement is valid
- * until the node can detect that it has missed a notification.
+ * Tracks which replicas have agreed to invalidate a node's near copies, by reading the node's messages. An
+ * agreement is valid until the node can detect that it has missed a notification.
  */
 import { type Message, messageTypeOf, withoutStamp } from "../../../src/index.ts";
 import type { NetworkPort } from "../../engine/world/machines/machine-env.ts";
@@ -20,7 +20,10 @@ const TYPES: ReadonlySet<string | null> = new Set<Message["type"]>([
 
 export interface Backing {
   listenTo(network: NetworkPort): NetworkPort;
-  /** Returns the replicas that have promised to invalidate the key's near copy, each with its position in its notification stream. */
+  /**
+   * Returns the replicas that have promised to invalidate the key's near copy, each with its position in its
+   * notification stream.
+   */
   reliedOn(key: string): ReadonlyMap<string, ChannelState>;
 }
 
@@ -31,8 +34,8 @@ interface Replica {
 }
 
 /**
- * The replicas that promised to invalidate a node's local copy of one key. Each maps to the position that its stream of
- * invalidations had reached when it made the promise.
+ * The replicas that promised to invalidate a node's local copy of one key. Each maps to the position that its
+ * stream of invalidations had reached when it made the promise.
  */
 type Agreements = Map<string, ChannelState>;
 
@@ -66,7 +69,10 @@ export function createBacking(): Backing {
     }
   }
 
-  /** Whether the node has received every notification that the replica has sent since it agreed, up to the latest. */
+  /**
+   * Whether the node has received every notification that the replica has sent since it agreed, up to the
+   * latest.
+   */
   function hasReceivedAll({ heard, latest }: Replica, since: ChannelState): boolean {
     if (!isLater(latest, since)) return true;
     if (latest.incarnation !== since.incarnation || latest.channel !== since.channel) return false;

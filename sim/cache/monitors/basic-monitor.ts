@@ -1,7 +1,8 @@
 /**
- * The cross-replica safety invariants that every run checks: no read quorum can miss an acknowledged write, no deleted value can
- * come back, and each epoch has one member set. They are cheap because they run only when a write is acknowledged, a record is
- * dropped or a node starts to vote, not on every message. `full-monitor.ts` adds the expensive checks.
+ * The cross-replica safety invariants that every run checks: no read quorum can miss an acknowledged write,
+ * no deleted value can come back, and each epoch has one member set. They are cheap because they run only
+ * when a write is acknowledged, a record is dropped or a node starts to vote, not on every message.
+ * `full-monitor.ts` adds the expensive checks.
  */
 import type { CacheEvent } from "../../../src/index.ts";
 import type { Witness } from "../../../src/base/witness.ts";
@@ -26,8 +27,8 @@ export interface BasicOptions {
   /** Whether the node has a write-ahead log. */
   readonly isKept: boolean;
   /**
-   * Whether the node evicts records. If so, a loaded value may later replace an acknowledged write, so each write is checked only
-   * at the moment it is acknowledged.
+   * Whether the node evicts records. If so, a loaded value may later replace an acknowledged write, so each
+   * write is checked only at the moment it is acknowledged.
    */
   readonly isEvicting: boolean;
 }
@@ -56,7 +57,9 @@ export function createBasicMonitor(
   const { readers, writesBack, recoversAll, isKept, isEvicting } = options;
   const view = viewOf(plan, machine);
   const { self, end } = enterView(view, machine, plan, isKept, backing);
-  /** Dropped keys to check at the node's next event, when its store is no longer in the middle of an update. */
+  /**
+   * Dropped keys to check at the node's next event, when its store is no longer in the middle of an update.
+   */
   const dropped: string[] = [];
   const report = reporterOf(machine);
 
@@ -67,7 +70,10 @@ export function createBasicMonitor(
     }
   }
 
-  /** Checks the version that a read returned. Skips the newest acknowledged version, which was checked on acknowledgement. */
+  /**
+   * Checks the version that a read returned. Skips the newest acknowledged version, which was checked on
+   * acknowledgement.
+   */
   function lookAtRead(key: string, version: string): void {
     const newest = view.confirmed.get(key)?.record;
     if (newest === undefined || formatVersion(newest.version) !== version) {

@@ -1,6 +1,6 @@
 /**
- * Monitors membership changes. It checks that drained nodes learn of their removal, and tells `members-agree` which nodes may be
- * on standby.
+ * Monitors membership changes. It checks that drained nodes learn of their removal, and tells `members-agree`
+ * which nodes may be on standby.
  */
 import { isAtomicAcrossKeys } from "../adapter/atomic-policies.ts";
 import type { Cache, CacheEvent, Configuration } from "../../../src/index.ts";
@@ -23,18 +23,22 @@ export interface ChangeWatch {
   readonly end: () => void;
   readonly note: (event: CacheEvent) => void;
   /**
-   * Returns the machines that were replaced while unreachable, and need not rejoin the cluster. They may stay on standby if
-   * adding a member would split the keys into several replica groups, so that transactions would no longer be atomic.
+   * Returns the machines that were replaced while unreachable, and need not rejoin the cluster. They may stay
+   * on standby if adding a member would split the keys into several replica groups, so that transactions
+   * would no longer be atomic.
    */
   readonly standbysBeside: (members: readonly string[]) => readonly string[];
   /**
-   * Checks that machines removed from the cluster (`drained`) know that they can be stopped. Call this before a membership
-   * change, and call the returned function as soon as the change is reported complete.
+   * Checks that machines removed from the cluster (`drained`) know that they can be stopped. Call this before
+   * a membership change, and call the returned function as soon as the change is reported complete.
    */
   readonly expect: (drained: readonly string[]) => (made: Configuration) => void;
 }
 
-/** @param isByOperators whether only operators change the membership, so machines never join or leave on their own */
+/**
+ * @param isByOperators whether only operators change the membership, so machines never join or leave on their
+ * own
+ */
 export function createChangeWatch(machine: MachineEnv, plan: Plan, isByOperators: boolean): ChangeWatch {
   const caches = cachesOf(plan, machine);
   const absentees = absenteesOf(plan, machine);
@@ -43,8 +47,8 @@ export function createChangeWatch(machine: MachineEnv, plan: Plan, isByOperators
   const replaced = replacedOf(plan, machine);
   const isAtomicWith = (members: readonly string[]): boolean =>
     members.length <= plan.cluster.replication && isAtomicAcrossKeys(plan.policy);
-  // Once any fault other than a crash has begun, assume that the machine may have been unreachable. A fault can cut its links
-  // before it is seen to miss a ping.
+  // Once any fault other than a crash has begun, assume that the machine may have been unreachable. A fault
+  // can cut its links before it is seen to miss a ping.
   const mayHaveBeenAbsent = (id: string): boolean =>
     absentees.has(id) ||
     plan.faults.some(({ kind, startMs }) => kind !== "crash" && startMs * 1000 <= machine.trueUs());
@@ -68,8 +72,8 @@ export function createChangeWatch(machine: MachineEnv, plan: Plan, isByOperators
       return ({ epoch }) => {
         const behind = drained.filter((id) => {
           const cache = caches.get(id);
-          // Skip a machine that has crashed since the change began, because it may have learned of its removal before the crash.
-          // Also skip a machine that the plan adds again.
+          // Skip a machine that has crashed since the change began, because it may have learned of its
+          // removal before the crash. Also skip a machine that the plan adds again.
           if (cache === undefined || cache !== before.get(id)) return false;
           if (changes.some(({ add }) => add.includes(id))) return false;
           const known = cache.members();

@@ -15,24 +15,36 @@ export interface SeenNode {
   readonly insights: Insight[];
   readonly clock: MachineEnv["clock"];
   /**
-   * Tracks which replicas have promised to invalidate the node's near copies. Null if it has none or its messages are not
-   * monitored.
+   * Tracks which replicas have promised to invalidate the node's near copies. Null if it has none or its
+   * messages are not monitored.
    */
   readonly backing: Backing | null;
   /** False after a crash. Queries then return the node's state at the time of the crash. */
   isUp: boolean;
-  /** The last time at which the node was at its value limit, in simulated microseconds. Undefined if it never was. */
+  /**
+   * The last time at which the node was at its value limit, in simulated microseconds. Undefined if it never
+   * was.
+   */
   fullUs?: number;
-  /** The last time at which the node's reserve capacity was used up. Infinity while it still is, and undefined if it never was. */
+  /**
+   * The last time at which the node's reserve capacity was used up. Infinity while it still is, and undefined
+   * if it never was.
+   */
   noReserveUntilUs?: number;
-  /** Set if this incarnation lost the state of the previous one: its start time, and the epoch in which the previous one ended. */
+  /**
+   * Set if this incarnation lost the state of the previous one: its start time, and the epoch in which the
+   * previous one ended.
+   */
   readonly emptied?: { readonly atUs: number; readonly epoch: number } | undefined;
 }
 
 /** A global view of all nodes in a run, which no single node has. */
 export class ClusterView {
   readonly nodes = new Map<string, SeenNode>();
-  /** The newest quorum-acknowledged record of each key, with the simulated time and epoch of its acknowledgement. */
+  /**
+   * The newest quorum-acknowledged record of each key, with the simulated time and epoch of its
+   * acknowledgement.
+   */
   readonly confirmed = new Map<
     string,
     { readonly record: CacheRecord; readonly atUs: number; readonly epoch?: number | undefined }
@@ -49,7 +61,10 @@ export class ClusterView {
   readonly firstHeld = new Map<string, number>();
   /** For each key, the highest version counter of a record that any node dropped. */
   readonly dropped = new Map<string, number>();
-  /** Whether the plan lets nodes lose records without that being noted in `dropped`, for example through a flush or a damaged log. */
+  /**
+   * Whether the plan lets nodes lose records without that being noted in `dropped`, for example through a
+   * flush or a damaged log.
+   */
   readonly mayDropUnseen: () => boolean;
 
   constructor(plan?: Plan) {
@@ -63,7 +78,9 @@ function mayDropUnseen(plan: Plan): boolean {
 
 export const viewOf = sharedInRun((plan) => new ClusterView(plan));
 
-/** For each machine, the epoch in which its last incarnation ended and the number of the disk that it used. */
+/**
+ * For each machine, the epoch in which its last incarnation ended and the number of the disk that it used.
+ */
 const lastIncarnationsOf = sharedInRun(
   () => new Map<string, { readonly epoch: number; readonly disk: number }>(),
 );
@@ -133,7 +150,10 @@ export function standingOf(node: SeenNode): Standing | null {
   return ask(node, ({ standing }) => standing?.());
 }
 
-/** Whether a node is so many membership changes behind another node that it will discard all its records when it catches up. */
+/**
+ * Whether a node is so many membership changes behind another node that it will discard all its records when
+ * it catches up.
+ */
 export function mustResynchronize(node: SeenNode | undefined, ahead: SeenNode): boolean {
   const [from, to] = [node, ahead].map((each) => each && configurationOf(each));
   return !!from && !!to && to.previous === null && changesBetween(from, to) >= 2;

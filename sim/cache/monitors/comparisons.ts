@@ -2,15 +2,20 @@ import { compareMaybeVersions, formatVersion } from "../../../src/base/version.t
 import { ask, type ClusterView, type SeenNode, standingOf } from "./cluster-view.ts";
 
 /**
- * Monitors the anti-entropy comparisons of one incarnation of a node. After a comparison, the node must hold everything that the
- * peer held at its start. Otherwise repair takes extra rounds, or the difference is never noticed.
+ * Monitors the anti-entropy comparisons of one incarnation of a node. After a comparison, the node must hold
+ * everything that the peer held at its start. Otherwise repair takes extra rounds, or the difference is never
+ * noticed.
  */
 export interface ComparisonWatch {
-  /** Call this when a comparison with the peer starts. Call the returned function when it ends, to get a violation or null. */
+  /**
+   * Call this when a comparison with the peer starts. Call the returned function when it ends, to get a
+   * violation or null.
+   */
   began(peer: string): (isNamed: boolean) => string | null;
   /**
-   * Like `began`, but for a transfer of all of the peer's records. A membership change assigns other keys to the node, so a
-   * transfer that spans such a change is checked only if it then requests everything again (`goesOn`).
+   * Like `began`, but for a transfer of all of the peer's records. A membership change assigns other keys to
+   * the node, so a transfer that spans such a change is checked only if it then requests everything again
+   * (`goesOn`).
    */
   beganToTakeOver(peer: string, goesOn?: boolean): () => string | null;
   dropped(key: string): void;
@@ -42,8 +47,8 @@ export function createComparisonWatch(view: ClusterView, self: SeenNode): Compar
     };
     const orderOf = (key: string): number =>
       compareMaybeVersions(own.get(key)?.version ?? null, before.get(key)?.version ?? null);
-    // Skip the check if this node has newer records than the peer. The peer's response also lists those keys, so it may reach its
-    // size limit before it gets to the records that this node lacks.
+    // Skip the check if this node has newer records than the peer. The peer's response also lists those keys,
+    // so it may reach its size limit before it gets to the records that this node lacks.
     if (!isNamed && [...own.keys()].some((key) => orderOf(key) > 0 && isShared(key))) return null;
     const missed = [...before.values()].find(
       (record) =>

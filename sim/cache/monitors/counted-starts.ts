@@ -1,6 +1,6 @@
 /**
- * Tests that a policy can save durable state while it is being created, as a policy that starts a new epoch on each start would.
- * No built-in policy does this, so this file wraps one.
+ * Tests that a policy can save durable state while it is being created, as a policy that starts a new epoch
+ * on each start would. No built-in policy does this, so this file wraps one.
  */
 import type { Policy } from "../../../src/policies/policy.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -12,7 +12,10 @@ import { reporterOf, wrapped } from "./watching.ts";
 /** For each machine and disk, the last count of node starts that was confirmed as saved to the disk. */
 const keptCountsIn = sharedInRun(() => new Map<string, number>());
 
-/** Wraps a policy to count its starts in `kit.durable`, and reports a violation if a restart loses a durable count. */
+/**
+ * Wraps a policy to count its starts in `kit.durable`, and reports a violation if a restart loses a durable
+ * count.
+ */
 export function countingStarts(policy: Policy, machine: MachineEnv, plan: Plan): Policy {
   const keptCounts = keptCountsIn(plan, machine);
   const disk = `${machine.id} ${machine.disk.number}`;

@@ -1,11 +1,14 @@
 /**
- * Checks that nodes agree on the cluster's membership. If they disagree, each part of the cluster continues on its own, and
- * clients notice only if they write the same key in both parts.
+ * Checks that nodes agree on the cluster's membership. If they disagree, each part of the cluster continues
+ * on its own, and clients notice only if they write the same key in both parts.
  */
 import { type Configuration, haveSameMembers, type Member } from "../../../src/base/configuration.ts";
 import { type ClusterView, configurationOf, type SeenNode } from "./cluster-view.ts";
 
-/** Checks that each epoch has only one member set. Epoch 1 is exempt, because nodes may still be discovering each other. */
+/**
+ * Checks that each epoch has only one member set. Epoch 1 is exempt, because nodes may still be discovering
+ * each other.
+ */
 export function decidedTwice({ nodes }: Pick<ClusterView, "nodes">, self: SeenNode): string | null {
   const own = configurationOf(self);
   if (own === null || own.epoch === 1) return null;

@@ -1,9 +1,14 @@
 import type { Hooks } from "../../../src/base/hooks.ts";
 
-/** The average number of records to recount per eviction. A larger store is therefore recounted less often. */
+/**
+ * The average number of records to recount per eviction. A larger store is therefore recounted less often.
+ */
 const RECOUNTED_PER_EVICTION = 16;
 
-/** Verifies evictions by recounting the store. An eviction excuses misses, so the node's own totals and limits cannot be trusted. */
+/**
+ * Verifies evictions by recounting the store. An eviction excuses misses, so the node's own totals and limits
+ * cannot be trusted.
+ */
 export function recountingEvictions(
   limits: Readonly<Partial<Record<string, number>>>,
   report: (event: string, key: string) => void,

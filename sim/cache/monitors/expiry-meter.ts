@@ -1,10 +1,10 @@
 /**
  * Measures how early values may expire when TTLs are relative.
  *
- * When a record moves to another machine, the sender converts its remaining time to that machine's clock. It estimates that clock
- * from the fastest message that it has received from there. So the value expires early by the transit time of that message, plus
- * a margin for drift. Machines cannot know the transit time, but the simulator can. So the allowance is as small as this run
- * permits, and does not depend on wall clocks.
+ * When a record moves to another machine, the sender converts its remaining time to that machine's clock. It
+ * estimates that clock from the fastest message that it has received from there. So the value expires early
+ * by the transit time of that message, plus a margin for drift. Machines cannot know the transit time, but
+ * the simulator can. So the allowance is as small as this run permits, and does not depend on wall clocks.
  */
 import type { Kernel } from "../../engine/kernel/kernel.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -40,8 +40,8 @@ export function createExpiryMeter(
 ): ExpiryMeter {
   const sent = new WeakMap<Uint8Array, Sent>();
   /**
-   * The lowest possible ratio of two clocks' rates. Each transfer of a record shortens its TTL by this factor twice, once at each
-   * end.
+   * The lowest possible ratio of two clocks' rates. Each transfer of a record shortens its TTL by this factor
+   * twice, once at each end.
    */
   const slowest = (MILLION - clockDriftPpm) / (MILLION + clockDriftPpm);
   const driftTwice = 1 - slowest * slowest;
@@ -60,8 +60,8 @@ export function createExpiryMeter(
         sent.set(frame, { incarnation: env.incarnation, atUs: kernel.nowUs });
       });
       const network = tapReceived(sending, (from, frame) => {
-        // Look up the frame by object identity. A corrupted frame is a copy, so it is not found, which is harmless because
-        // the receiver rejects it.
+        // Look up the frame by object identity. A corrupted frame is a copy, so it is not found, which is
+        // harmless because the receiver rejects it.
         const origin = sent.get(frame);
         if (origin !== undefined) note(known, from, origin);
       });
@@ -70,8 +70,8 @@ export function createExpiryMeter(
     allowanceUs(history, crashCount) {
       const ttlUsMax = history.reduce((most, { ttlMs }) => Math.max(most, (ttlMs ?? 0) * 1000), 0);
       const touches = countEach(history.filter(({ kind }) => kind === "touch").map(({ key }) => key));
-      // Count how often a record can be transferred. Each incarnation of a replica receives it once, in two hops through the
-      // coordinator. Each touch adds two more hops, and one last hop goes to the reader.
+      // Count how often a record can be transferred. Each incarnation of a replica receives it once, in two
+      // hops through the coordinator. Each touch adds two more hops, and one last hop goes to the reader.
       const replicaCount = changes.length === 0 ? cluster.replication : cluster.machines.length;
       const copies = replicaCount + crashCount + Math.max(0, ...touches.values());
       const moves = 2 * copies + 1;

@@ -2,7 +2,10 @@
 import type { CacheEvent } from "../../../src/index.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 
-/** Reports a background process that threw, unless a fault was injected. The node restarts such a process, which hides the bug. */
+/**
+ * Reports a background process that threw, unless a fault was injected. The node restarts such a process,
+ * which hides the bug.
+ */
 export function failedByItself(event: CacheEvent): string | null {
   if (event.type !== "cache.background.failure" || event.error.endsWith("was made to fail")) return null;
   return `the background process "${event.process}" threw an error: ${event.error}`;

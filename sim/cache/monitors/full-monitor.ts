@@ -1,4 +1,7 @@
-/** Extends the basic monitor with cross-replica checks that run after each operation, stored record and repair. */
+/**
+ * Extends the basic monitor with cross-replica checks that run after each operation, stored record and
+ * repair.
+ */
 import { type CacheEvent, edgeOf } from "../../../src/index.ts";
 import type { Witness } from "../../../src/base/witness.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -86,7 +89,9 @@ export function createFullMonitor(machine: MachineEnv, plan: Plan, options: Moni
   return { ...basic, hooks, note, look, listenTo: (network) => backing?.listenTo(network) ?? network };
 }
 
-/** Checks that a repair fetches all of the peer's newer records, and no record older than a purged tombstone. */
+/**
+ * Checks that a repair fetches all of the peer's newer records, and no record older than a purged tombstone.
+ */
 function repairHooks(
   { view, self }: NodeMonitor,
   { takesAll }: MonitorOptions,

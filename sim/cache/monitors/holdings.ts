@@ -1,6 +1,9 @@
 import type { Gauge } from "../../engine/contract/accounts.ts";
 
-/** Counts the resources that a node's components should hold only while work is in progress. See `Hooks.holds`. */
+/**
+ * Counts the resources that a node's components should hold only while work is in progress. See
+ * `Hooks.holds`.
+ */
 export interface Holdings {
   readonly add: (what: string, count: () => number) => void;
   readonly whenCutOff: (free: () => void) => void;
@@ -10,14 +13,17 @@ export interface Holdings {
 }
 
 /**
- * The name of the one resource that an idle node may hold, once for each node in the cluster. A program on every node always has
- * a request open that waits for the next change.
+ * The name of the one resource that an idle node may hold, once for each node in the cluster. A program on
+ * every node always has a request open that waits for the next change.
  */
 const ONE_OF_EACH_NODE = "followers that wait for changes";
 
 /** @param copies how many times the network may deliver one message */
 export function createHoldings(copies = 1): Holdings {
-  /** The counter of each resource. A node that restarts on the same machine replaces the previous node's counters. */
+  /**
+   * The counter of each resource. A node that restarts on the same machine replaces the previous node's
+   * counters.
+   */
   const counts = new Map<string, () => number>();
   const freeing: (() => void)[] = [];
   return {

@@ -1,4 +1,7 @@
-/** Checks that the promises, votes and incarnation numbers that a write-ahead log reported as durable survive a restart. */
+/**
+ * Checks that the promises, votes and incarnation numbers that a write-ahead log reported as durable survive
+ * a restart.
+ */
 import type { IncarnationState } from "../../../src/storage/wal/log-format.ts";
 import type { FoundLog } from "../../../src/storage/wal/read-log.ts";
 import type { JournalWitness } from "../../../src/storage/simulation-hooks.ts";

@@ -13,7 +13,8 @@ import { mayHaveSpoiledLog } from "../adapter/uses.ts";
 const incarnationsIn = sharedInRun(() => new Map<string, { readonly cache: Cache; readonly disk: number }>());
 
 /**
- * Call this when an incarnation starts, and call the returned function when the node has replayed its write-ahead log.
+ * Call this when an incarnation starts, and call the returned function when the node has replayed its
+ * write-ahead log.
  *
  * @returns a function that rejects if the previous incarnation held a record that the log lacks
  */
@@ -25,7 +26,8 @@ export function requireKept(
   const { id, release } = machine;
   const disk = machine.disk.number;
   const latest = incarnationsIn(plan, machine);
-  // Do not compare records across a restart into another release, because other releases encode some record versions differently.
+  // Do not compare records across a restart into another release, because other releases encode some record
+  // versions differently.
   if (release !== PRESENT) latest.delete(id);
   return async (cache, nowMs) => {
     if (release !== PRESENT) return;
@@ -33,8 +35,8 @@ export function requireKept(
     latest.set(id, { cache, disk });
     if (before === undefined) return;
     const after = cache.getStateSnapshot();
-    // A node may start without its records only if a fault replaced or corrupted its log and the node knows that it must catch
-    // up.
+    // A node may start without its records only if a fault replaced or corrupted its log and the node knows
+    // that it must catch up.
     const mayHaveLostLog = before.disk !== disk || mayHaveSpoiledLog(plan, machine.trueUs() / 1000);
     if (mayHaveLostLog && !after.catchUp.isDone) return;
     const lost = firstLost(id, before.cache.getStateSnapshot(), after, nowMs, graceMs);

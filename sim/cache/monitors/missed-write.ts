@@ -6,8 +6,8 @@ import { FLUSH_EPOCHS } from "../../../src/base/configuration.ts";
 import { isFlushable } from "../../../src/base/key-names.ts";
 
 /**
- * Checks that no read quorum can miss an acknowledged write: there must never be a full quorum of replicas with only older
- * versions.
+ * Checks that no read quorum can miss an acknowledged write: there must never be a full quorum of replicas
+ * with only older versions.
  *
  * @param readers the size of a read quorum
  */
@@ -15,8 +15,9 @@ export function missedWrite(view: ClusterView, key: string, readers: number): st
   const { nodes, confirmed } = view;
   const { record, epoch = Infinity } = confirmed.get(key) ?? {};
   if (record === undefined || !mayLack(nodes, record, readers)) return null;
-  // Whether the replica holds a value that a loader stored after a flush. Its version counter may legitimately be lower than that
-  // of the confirmed write, if the load ran on a replica that missed the write.
+  // Whether the replica holds a value that a loader stored after a flush. Its version counter may
+  // legitimately be lower than that of the confirmed write, if the load ran on a replica that missed the
+  // write.
   const isLoadAfterFlush = (vote: Vote): boolean =>
     vote.record?.version.node === "" && vote.epoch - epoch >= FLUSH_EPOCHS - 1 && isFlushable(key);
   const replicas = enoughOf(
@@ -30,7 +31,10 @@ export function missedWrite(view: ClusterView, key: string, readers: number): st
   return `a read can miss ${formatVersion(record.version)} of "${key}", which was confirmed: ${said.join(", ")}`;
 }
 
-/** Whether at least `count` nodes hold neither the record nor a newer one. This is cheaper than collecting their votes. */
+/**
+ * Whether at least `count` nodes hold neither the record nor a newer one. This is cheaper than collecting
+ * their votes.
+ */
 function mayLack(nodes: ClusterView["nodes"], { key, version }: CacheRecord, count: number): boolean {
   const question = ({ heldOf }: Insight) => heldOf?.(key);
   let lacking = nodes.size;
@@ -42,8 +46,8 @@ function mayLack(nodes: ClusterView["nodes"], { key, version }: CacheRecord, cou
 }
 
 /**
- * Checks that no later read can miss a version that a read has returned, for policies whose reads write back. A client would see
- * this bug only by reading from just the wrong replicas before the write finishes.
+ * Checks that no later read can miss a version that a read has returned, for policies whose reads write back.
+ * A client would see this bug only by reading from just the wrong replicas before the write finishes.
  *
  * @param version the version that the read returned
  */
@@ -65,8 +69,8 @@ function heldIn(nodes: ClusterView["nodes"], key: string, version: string): Cach
 }
 
 /**
- * Checks the version of a load that found no record. It must be above every version that the replicas have purged, but no higher
- * than necessary. Otherwise a concurrent write picks a lower version and is lost.
+ * Checks the version of a load that found no record. It must be above every version that the replicas have
+ * purged, but no higher than necessary. Otherwise a concurrent write picks a lower version and is lost.
  *
  * @param writers the number of replicas that a write queries for versions
  */
@@ -76,8 +80,8 @@ export function tooFarAhead(
   writers: number,
 ): string | null {
   const { node, counter } = version;
-  // This check applies only to a value that was loaded for a key without a record. Only the version of such a value has an empty
-  // node name.
+  // This check applies only to a value that was loaded for a key without a record. Only the version of such a
+  // value has an empty node name.
   if (node !== "") return null;
   const replicas = enoughOf(nodes, key, writers, ({ record, forgotten, forgottenEver = forgotten }) => {
     const heldNothing = record === null || (record.version.node === "" && record.version.counter === counter);
@@ -88,7 +92,10 @@ export function tooFarAhead(
   return `a load of "${key}" got the version ${formatVersion(version)}, and a write may get a lower one: ${said.join(", ")}`;
 }
 
-/** Returns the replicas whose votes meet the condition, if every replica group has `needed` of them. Otherwise returns null. */
+/**
+ * Returns the replicas whose votes meet the condition, if every replica group has `needed` of them. Otherwise
+ * returns null.
+ */
 function enoughOf(
   nodes: ClusterView["nodes"],
   key: string,
@@ -115,8 +122,8 @@ function enoughOf(
 }
 
 /**
- * Whether a replica's response is older than the record. An empty response is up to date only if the replica has purged that
- * record or a later one.
+ * Whether a replica's response is older than the record. An empty response is up to date only if the replica
+ * has purged that record or a later one.
  */
 function isOutdated(
   { record, forgotten }: Vote,
@@ -132,8 +139,8 @@ function sayVote(replica: string, { record }: Vote): string {
 }
 
 /**
- * Checks that a node that lost its state votes on a key only after it has fetched the other replicas' records. Otherwise a read
- * finds an old value if its quorum is this node and the one that missed the write.
+ * Checks that a node that lost its state votes on a key only after it has fetched the other replicas'
+ * records. Otherwise a read finds an old value if its quorum is this node and the one that missed the write.
  */
 export function votesTooEarly(view: ClusterView, key: string): string | null {
   const { nodes, confirmed } = view;
@@ -150,8 +157,8 @@ export function votesTooEarly(view: ClusterView, key: string): string | null {
     const vote = ask({ insights }, ({ voteOn }) => voteOn?.(key));
     if (vote === null || !isOutdated(vote, record, view)) continue;
     const { nodes: asked, groups } = vote.owners;
-    // Skip the node if a membership change has completed since it lost its state, because the key may have moved to other
-    // replicas.
+    // Skip the node if a membership change has completed since it lost its state, because the key may have
+    // moved to other replicas.
     if (vote.epoch - emptied.epoch >= groups.length) continue;
     const replicas = (groups[0] ?? []).map((place) => asked[place] as string);
     if (!replicas.includes(id) || replicas.length === 1) continue;

@@ -2,14 +2,15 @@ import type { Insight } from "../../../src/base/witness.ts";
 import { ask, type ClusterView, type SeenNode } from "./cluster-view.ts";
 
 /**
- * Checks the writes that one incarnation of a node rejects as "store-full". A replica that already holds a key must accept any
- * new value for it. The same applies to a key with a tombstone, unless the replica is at its value limit.
+ * Checks the writes that one incarnation of a node rejects as "store-full". A replica that already holds a
+ * key must accept any new value for it. The same applies to a key with a tombstone, unless the replica is at
+ * its value limit.
  */
 export interface RefusalWatch {
   began(operation: string, key: string): void;
   /**
-   * Called when a transaction fails. A transaction is rejected as a whole unless there is capacity for every key that it writes
-   * and for its log entry.
+   * Called when a transaction fails. A transaction is rejected as a whole unless there is capacity for every
+   * key that it writes and for its log entry.
    */
   transactionFailed(operations: readonly string[], keys: readonly string[], tookMs: number): void;
   changed(): void;
@@ -40,7 +41,10 @@ export function createRefusalWatch(
     return records.size >= valuesMax && records.count(({ value }) => value !== null) >= valuesMax;
   }
 
-  /** Whether all replicas had capacity for the key. Replicas that are down are ignored, because they reject nothing. */
+  /**
+   * Whether all replicas had capacity for the key. Replicas that are down are ignored, because they reject
+   * nothing.
+   */
   function hadCapacity(key: string, sinceUs: number): boolean {
     const question = ({ voteOn }: Insight) => voteOn?.(key);
     let hasVotes = false;

@@ -3,8 +3,8 @@ import type { Policy } from "../../../src/policies/policy.ts";
 import { type Report, wrapped } from "./watching.ts";
 
 /**
- * Wraps a policy to report responses that omit a restart that the node knows of. The requester could otherwise count the vote of
- * an incarnation that has lost its state.
+ * Wraps a policy to report responses that omit a restart that the node knows of. The requester could
+ * otherwise count the vote of an incarnation that has lost its state.
  */
 export function namingIncarnations(policy: Policy, report: Report): Policy {
   return wrapped(policy, (kit) => {

@@ -8,7 +8,8 @@ import type { ClusterView } from "./cluster-view.ts";
 const TICK_MS = 0.01;
 
 /**
- * Checks that no two different writes share a version. Otherwise each replica would keep whichever write arrived first.
+ * Checks that no two different writes share a version. Otherwise each replica would keep whichever write
+ * arrived first.
  *
  * @param isRelative whether nodes exchange remaining TTLs instead of absolute expiry times
  */
@@ -23,7 +24,9 @@ export function usedTwice({ written }: ClusterView, record: CacheRecord, isRelat
   return `two writes of "${key}" have the version ${formatVersion(version)}`;
 }
 
-/** Returns the ID of the operation that wrote the record. Other operations may confirm the same record again. */
+/**
+ * Returns the ID of the operation that wrote the record. Other operations may confirm the same record again.
+ */
 export function authorOf(record: CacheRecord): string {
   const { node, incarnation } = changeAuthorOf(record);
   return operationId(node, incarnation, record.operation);

@@ -4,9 +4,15 @@ import type { Gauge } from "../../engine/contract/accounts.ts";
 import type { Disk } from "../../../src/index.ts";
 import { onEnd } from "./watching.ts";
 
-/** The log must be compacted when it exceeds this multiple of its size after the last compaction, plus the slack. */
+/**
+ * The log must be compacted when it exceeds this multiple of its size after the last compaction, plus the
+ * slack.
+ */
 const GROWTH_MAX = 2;
-/** The syncs allowed on an oversized log. The sync that exceeds the bound starts a compaction, and one more may be in flight. */
+/**
+ * The syncs allowed on an oversized log. The sync that exceeds the bound starts a compaction, and one more
+ * may be in flight.
+ */
 const LATE_SYNCS_MAX = 2;
 
 export interface JournalWatch {

@@ -56,7 +56,8 @@ const declarersIn = sharedInRun(() => new Set<string>());
 
 /**
  * Creates the monitors for one incarnation of a node.
- * @param canFill whether the running policy implements `fill`, in which case its loads must be ordered with writes
+ * @param canFill whether the running policy implements `fill`, in which case its loads must be ordered with
+ * writes
  */
 export function watchIncarnation(
   incarnation: Incarnation,
@@ -72,8 +73,8 @@ export function watchIncarnation(
 }
 
 /**
- * Whether the plan renames a machine or swaps its disk. The cross-replica monitors cannot be used then, because they assume that
- * a machine keeps its name and that its disk holds what it last wrote.
+ * Whether the plan renames a machine or swaps its disk. The cross-replica monitors cannot be used then,
+ * because they assume that a machine keeps its name and that its disk holds what it last wrote.
  */
 function swapsIdentities(plan: Plan): boolean {
   return hasFault(plan, "older-disk", "foreign-disk", "new-name");
@@ -162,8 +163,8 @@ function basicWatches(
         ? growthOf(cache, plan, { count: machine.timers.count(), startCount: startTimerCount })
         : []),
     ],
-    // A node starts over when its peers know of a later incarnation of it. That is possible only if this machine has run before,
-    // or if another machine has declared a peer dead.
+    // A node starts over when its peers know of a later incarnation of it. That is possible only if this
+    // machine has run before, or if another machine has declared a peer dead.
     mayStartOver: () => machine.incarnation > 1 || [...declarers].some((id) => id !== machine.id),
     cutOff() {
       monitor?.end();
@@ -179,7 +180,8 @@ function withFullChecks(basic: Watches, { machine, plan, settings }: Incarnation
   const { journal, policy, hooks } = basic;
   const report = reporterOf(machine);
   const size = journal && watchJournal(journal.disk, settings.limits["logSlackBytes"] ?? LOG_SLACK_BYTES);
-  // Only the current release reports what it found in its write-ahead log, so nodes of other releases cannot be checked.
+  // Only the current release reports what it found in its write-ahead log, so nodes of other releases cannot
+  // be checked.
   const reportsLog = journal !== null && machine.release === PRESENT;
   return {
     ...basic,
@@ -210,8 +212,8 @@ function monitorOptionsOf({
   const { parameters } = settings;
   const majority = majorityOf(plan.cluster.replication);
   const writers = parameters["write"] ?? majority;
-  // Whether repair must transfer every record. It may skip some if a node can be full, or if the "short-lists" fault silently
-  // truncates a peer's key list.
+  // Whether repair must transfer every record. It may skip some if a node can be full, or if the
+  // "short-lists" fault silently truncates a peer's key list.
   const takesAll = !refuses(plan) && !evicts(plan) && plan.detours?.["short-lists"] === undefined;
   return {
     readers: parameters["read"] ?? majority,

@@ -37,17 +37,23 @@ export interface CallRequest {
 
 export interface RecordedCall {
   readonly namespace: string | null;
-  /** The call's entry in the history, always of the kind `call`. `accesses` records what the call did to each key. */
+  /**
+   * The call's entry in the history, always of the kind `call`. `accesses` records what the call did to each
+   * key.
+   */
   readonly operation: Mutable<Operation>;
   readonly accesses: Map<string, KeyAccess>;
 }
 
-/** The delay between a response and the script's next step. Without it, the checkers would treat consecutive calls as concurrent. */
+/**
+ * The delay between a response and the script's next step. Without it, the checkers would treat consecutive
+ * calls as concurrent.
+ */
 const RESPONSE_MS = 0.001;
 
 /**
- * The methods that only read, so that not awaiting them is a mistake. An application may rightly send a write without waiting for
- * it.
+ * The methods that only read, so that not awaiting them is a mistake. An application may rightly send a write
+ * without waiting for it.
  */
 const READS: ReadonlySet<string> = new Set([
   "get",
@@ -64,11 +70,14 @@ export class CacheCalls {
   private readonly calls: ScriptCalls;
   private readonly simulation: Simulation;
   private readonly loop: ScriptLoop;
-  /** The clients under which calls are recorded. A client has one open call at a time, so concurrent calls get different clients. */
+  /**
+   * The clients under which calls are recorded. A client has one open call at a time, so concurrent calls get
+   * different clients.
+   */
   private readonly clients: { readonly id: string; callCount: number; isBusy: boolean }[] = [];
   /**
-   * The client for the reads after the script ends. It is separate, so that a counterexample does not show them as the script's
-   * calls.
+   * The client for the reads after the script ends. It is separate, so that a counterexample does not show
+   * them as the script's calls.
    */
   private readonly finalReader = { id: "final", callCount: 0, isBusy: false };
   private readonly open = new Map<Operation, (settled: Settled) => void>();

@@ -1,4 +1,7 @@
-/** Connects a script to the cache: boots the cluster, gives the script its nodes, and reads every written key again at the end. */
+/**
+ * Connects a script to the cache: boots the cluster, gives the script its nodes, and reads every written key
+ * again at the end.
+ */
 import type { Cache, Policy } from "../../../src/index.ts";
 import { knownNode } from "../../campaign/script/create-sim.ts";
 import { RECOVERY_US } from "../../campaign/script/script-driver.ts";
@@ -63,7 +66,8 @@ export function cacheUnderScript(policy: Policy, options: NodeOptions): ScriptSy
     },
     gaps: (outcome) => [...unsupportedCalls(scriptCalls, policy), ...gapsOf(outcome, unreadable, policy)],
     problems({ record }) {
-      // Nodes may fail over without any fault if the script's network is too slow for its health checks, so do not report that.
+      // Nodes may fail over without any fault if the script's network is too slow for its health checks, so
+      // do not report that.
       const mayBeTooSlow =
         record.longJourneys.length > 0 || (options.timing?.healthMs ?? options.health) !== undefined;
       const waivers = mayBeTooSlow ? [] : excuses.check(record);
@@ -104,7 +108,10 @@ async function boot(run: CacheRun): Promise<void> {
   );
 }
 
-/** Reads every written key again, to reveal lost writes that the script did not check for. @returns the key that stayed unreadable and its last error, if any */
+/**
+ * Reads every written key again, to reveal lost writes that the script did not check for. @returns the key
+ * that stayed unreadable and its last error, if any
+ */
 async function readWrittenKeys({ simulation, loop, cluster, cacheCalls }: CacheRun): Promise<string | null> {
   const { plan, kernel } = simulation;
   const { machines } = plan.cluster;

@@ -1,6 +1,7 @@
 /**
- * Copies the arguments of a script's call. The call reaches its node later, and the caller may change the arguments meanwhile,
- * which a real cache would not notice. Invalid arguments stay as they are, for the cache to reject.
+ * Copies the arguments of a script's call. The call reaches its node later, and the caller may change the
+ * arguments meanwhile, which a real cache would not notice. Invalid arguments stay as they are, for the cache
+ * to reject.
  */
 import { DEFAULT_LIMITS } from "../../../src/index.ts";
 import { createValues, type Serializer } from "../../../src/storage/store/serializer.ts";
@@ -23,7 +24,10 @@ export function copyArguments(
   });
 }
 
-/** Copies a value through the serializer if there is one, because only the serializer knows how to copy class instances. */
+/**
+ * Copies a value through the serializer if there is one, because only the serializer knows how to copy class
+ * instances.
+ */
 function copyValue(value: unknown, serializer: Serializer | undefined): unknown {
   if (typeof value !== "object") return value;
   const values = createValues(serializer, ANY_SIZE);

@@ -1,4 +1,7 @@
-/** The `Lock` object that a script receives. The script survives a crash of the node, so the crash must abort the lock's signal. */
+/**
+ * The `Lock` object that a script receives. The script survives a crash of the node, so the crash must abort
+ * the lock's signal.
+ */
 import type { Cache, Lock } from "../../../src/index.ts";
 import type { CacheRun } from "./cache-run.ts";
 import type { Methods } from "./perform-call.ts";
@@ -25,7 +28,10 @@ export function lockHandle(lock: Lock, holder: Cache, { cluster, cacheCalls, loo
     return { release: () => (hasRestarted ? undefined : lock.release()) };
   }
 
-  /** Releases the lock with an ordinary call, which the script may repeat if it fails. Releasing a lost lock sends nothing. */
+  /**
+   * Releases the lock with an ordinary call, which the script may repeat if it fails. Releasing a lost lock
+   * sends nothing.
+   */
   async function release(): Promise<void> {
     isReleasing ||= !signal.aborted;
     end();

@@ -30,7 +30,10 @@ const SYNCHRONOUS: Readonly<Record<SyncMethod, true>> = {
   getStateSnapshot: true,
 };
 
-/** The methods whose second argument is a callback of the script, such as a loader, whose result the node waits for. */
+/**
+ * The methods whose second argument is a callback of the script, such as a loader, whose result the node
+ * waits for.
+ */
 const WITH_CALLBACK: ReadonlySet<string> = new Set(["getOrLoad", "lookupOrLoad", "getOrLoadMany", "onAsk"]);
 
 type Callback = (...args: unknown[]) => unknown;
@@ -54,7 +57,8 @@ export function nodeHandle(machine: string, run: CacheRun): Cache {
         if (Object.hasOwn(SYNCHRONOUS, method)) return target()[method]?.(...given);
         const args = copyArguments(method, given, options.serializer);
         const [key] = args;
-        // Find the leader only for keys outside namespaces, because a namespace's keys are stored under different names.
+        // Find the leader only for keys outside namespaces, because a namespace's keys are stored under
+        // different names.
         const leader = (): string | undefined =>
           namespace === null && typeof key === "string" ? cluster.findLeader(key) : undefined;
         const request = { machine, namespace, method, args, target, leader };
@@ -87,7 +91,10 @@ export function nodeHandle(machine: string, run: CacheRun): Cache {
   );
 }
 
-/** Wraps a script's callback so that its result waits while the node is paused, and is dropped if the node has crashed. */
+/**
+ * Wraps a script's callback so that its result waits while the node is paused, and is dropped if the node has
+ * crashed.
+ */
 function returningToNode(callback: Callback, machine: string, { simulation }: CacheRun): Callback {
   const node = simulation.world.machine(machine);
   return (...args) => {

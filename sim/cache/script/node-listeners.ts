@@ -1,4 +1,7 @@
-/** The script and its memory outlive a crash of a node, so its listeners are registered again with each new incarnation. */
+/**
+ * The script and its memory outlive a crash of a node, so its listeners are registered again with each new
+ * incarnation.
+ */
 import { ignoringErrors } from "../../engine/kernel/try-or.ts";
 import type { Cache } from "../../../src/index.ts";
 import type { ChangeListener } from "../../../src/operations/follow-changes.ts";
@@ -7,7 +10,10 @@ import type { CacheRun } from "./cache-run.ts";
 export type Stop = () => void;
 
 export interface Registration {
-  /** Identifies repeated registrations of the same listener: the listener function itself, or the topic of an `onAsk` handler. */
+  /**
+   * Identifies repeated registrations of the same listener: the listener function itself, or the topic of an
+   * `onAsk` handler.
+   */
   readonly identity: unknown;
   register(cache: Cache): Stop;
   onCrash?(): void;
@@ -31,8 +37,8 @@ export class NodeListeners {
   keep(registration: Registration, stop: Stop): Stop {
     const { cluster } = this.run;
     const firstCache = cluster.lastCacheOn(this.machine);
-    // Remove the same listener's registrations from before the node restarted, so that a script that registers it again does not
-    // get every event twice.
+    // Remove the same listener's registrations from before the node restarted, so that a script that
+    // registers it again does not get every event twice.
     for (const [other, entry] of this.kept)
       if (other.identity === registration.identity && entry.firstCache !== firstCache) this.remove(other);
     this.kept.set(registration, { firstCache, stop });
@@ -61,8 +67,8 @@ export class NodeListeners {
 }
 
 /**
- * Registers a change listener that survives restarts. It misses the changes while its node is down, so at both the crash and the
- * restart it is told that any key may have changed.
+ * Registers a change listener that survives restarts. It misses the changes while its node is down, so at
+ * both the crash and the restart it is told that any key may have changed.
  */
 export function followingChanges(listener: ChangeListener): Registration {
   function reportGap(): void {
@@ -80,7 +86,8 @@ export function followingChanges(listener: ChangeListener): Registration {
         if (isStopped) stop();
         else reportGap();
       }
-      // Ignore a failure. It means that the node has stopped, and the listener is registered again when the node restarts.
+      // Ignore a failure. It means that the node has stopped, and the listener is registered again when the
+      // node restarts.
       cache.followChanges((change) => (isStopped ? undefined : listener(change))).then(onFollowing, () => {});
       return () => {
         isStopped = true;

@@ -18,14 +18,19 @@ export interface KeyAccess {
   error?: unknown;
   /** A value that the call returned as freshly loaded, perhaps by the loader of another call. */
   loaded?: string | null;
-  /** Set if a load reported that there is no value, either from its loader or from a cached "not found" result. */
+  /**
+   * Set if a load reported that there is no value, either from its loader or from a cached "not found"
+   * result.
+   */
   isNegative?: true;
 }
 
 export const NEGATIVE_READ: KeyCommand = { type: "read", found: null, isNegative: true };
 
 export interface Recorder {
-  /** The call's effect on each key. Writes are recorded before they begin, because the call may never return. */
+  /**
+   * The call's effect on each key. Writes are recorded before they begin, because the call may never return.
+   */
   readonly accesses: Map<string, KeyAccess>;
   readonly nowUs: () => number;
   readonly defaultTtlMs: number;
@@ -48,7 +53,10 @@ function jsonOf(value: unknown, replacer?: (name: string, part: unknown) => unkn
   return tryOr(() => JSON.stringify(value, replacer) ?? "null", "null");
 }
 
-/** Serializes a value so that the checks can compare it. With a custom serializer, values may contain bigints, maps and sets. */
+/**
+ * Serializes a value so that the checks can compare it. With a custom serializer, values may contain bigints,
+ * maps and sets.
+ */
 function textOf(value: unknown): string | null {
   if (value === undefined) return null;
   return jsonOf(value, (_, part) =>
@@ -143,8 +151,8 @@ function noteRead(call: Call, result: object, key = call.args[0]): void {
     status?: string;
     error?: unknown;
   };
-  // Record only a finite remaining TTL, because `read` also returns Infinity under a policy that does not know when values
-  // expire.
+  // Record only a finite remaining TTL, because `read` also returns Infinity under a policy that does not
+  // know when values expire.
   const left = value !== undefined && Number.isFinite(remainingMs) && { remainingMs };
   if (error !== undefined) accessOf(call, key).error = error;
   else if (status === "negative") note(call, NEGATIVE_READ, key);
@@ -251,7 +259,10 @@ async function load(call: Call): Promise<unknown> {
     return loaded;
   }
 
-  /** Calls the user's TTL function. That function gets no key, so its result is recorded for every loaded key with this value. */
+  /**
+   * Calls the user's TTL function. That function gets no key, so its result is recorded for every loaded key
+   * with this value.
+   */
   function watchedTtl(value: unknown): number {
     const computedMs = (ttlMs as (value: unknown) => number)(value);
     const { minMs, maxMs } = ttlOf(call, computedMs);
@@ -293,7 +304,8 @@ function lock(call: Call): Promise<unknown> {
     held.signal.addEventListener("abort", () => void (command.endedUs ??= call.nowUs()));
     const release = held.release.bind(held);
     async function watchedRelease(): Promise<void> {
-      // Record the release only if the lock was still held, because releasing a lock that was already lost sends no request.
+      // Record the release only if the lock was still held, because releasing a lock that was already lost
+      // sends no request.
       const wasHeld = command.endedUs === undefined;
       await release();
       if (wasHeld) command.releasedUs = call.nowUs();

@@ -1,9 +1,9 @@
 /**
- * Labels a script's operations as reads and writes of a register with unique values, which the weaker consistency checks and the
- * fast linearizability check require.
+ * Labels a script's operations as reads and writes of a register with unique values, which the weaker
+ * consistency checks and the fast linearizability check require.
  *
- * Other operations keep the kind `call`, and so does any read that may have seen their effect. Only the full specification checks
- * those.
+ * Other operations keep the kind `call`, and so does any read that may have seen their effect. Only the full
+ * specification checks those.
  */
 import { runningBest } from "../../engine/check/register/running-best.ts";
 import type { Operation } from "../../engine/contract/history.ts";
@@ -32,12 +32,15 @@ export function addRegisterView(operations: readonly Mutable<ScriptOperation>[],
   const isPlain = hidden.length === 0 && writes.every(({ tags = [] }) => tags.length === 0);
   const versions = versionsIn(steps);
 
-  /** Returns the label of the write that a read has seen, null for a miss, or undefined if the register model cannot decide. */
+  /**
+   * Returns the label of the write that a read has seen, null for a miss, or undefined if the register model
+   * cannot decide.
+   */
   function sourceOf(read: Operation, found: string | null | undefined): string | null | undefined {
     const lasts = ({ fromUs, untilUs }: Step, sinceUs: number): boolean =>
       fromUs <= read.returnUs && untilUs >= sinceUs;
-    // Skip reads that overlap a `clear`, because under a policy that is not linearizable, they may disagree on whether it has
-    // happened.
+    // Skip reads that overlap a `clear`, because under a policy that is not linearizable, they may disagree
+    // on whether it has happened.
     if (
       found === undefined ||
       read.outdatedUs !== undefined ||
@@ -74,8 +77,8 @@ export function addRegisterView(operations: readonly Mutable<ScriptOperation>[],
 }
 
 /**
- * Whether the operation returned a result to the script that cannot be checked by modelling the key as a simple read/write
- * register.
+ * Whether the operation returned a result to the script that cannot be checked by modelling the key as a
+ * simple read/write register.
  */
 export function isBeyondRegister({ client, kind, result, commands = [] }: Operation): boolean {
   const hasResult = commands.some(
@@ -112,7 +115,10 @@ function viewAsWrite(operation: Mutable<ScriptOperation>, all: readonly Write[])
   return value;
 }
 
-/** Returns a function that gives the earliest time at which a write's value may vanish without a delete, for example by expiry. */
+/**
+ * Returns a function that gives the earliest time at which a write's value may vanish without a delete, for
+ * example by expiry.
+ */
 function createLossTimes(writes: readonly Write[], allowanceUs: number): (write: Write) => number {
   const expiryUs = ({ step, ttl }: Write): number =>
     step.fromUs + Math.floor((ttl?.minMs ?? Infinity) * 1000) - allowanceUs;

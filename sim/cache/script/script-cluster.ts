@@ -27,7 +27,10 @@ export interface ScriptCluster {
   /** @throws Error if no node leads the key */
   leader(key: string): string;
   findLeader(key: string): string | undefined;
-  /** The functions to call when the running incarnation of a node ends. Each incarnation has its own set, and a node that is down has none. */
+  /**
+   * The functions to call when the running incarnation of a node ends. Each incarnation has its own set, and
+   * a node that is down has none.
+   */
   crashListeners(name: string): Set<() => void> | undefined;
 }
 

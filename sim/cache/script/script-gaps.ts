@@ -48,7 +48,10 @@ export function gapsOf({ record, evidence }: Outcome, unreadable: string | null,
   return gaps;
 }
 
-/** Reports calls that the policy does not support. An application that catches errors could hide that they never did anything. */
+/**
+ * Reports calls that the policy does not support. An application that catches errors could hide that they
+ * never did anything.
+ */
 export function unsupportedCalls(calls: readonly Operation[], policy: Policy): Gap[] {
   const rejected = calls.filter(({ error }) => error === "not-supported");
   if (rejected.length === 0) return [];

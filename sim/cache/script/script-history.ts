@@ -33,11 +33,17 @@ interface WrittenKey {
   readonly firstUs: number;
   readonly tags: Set<string>;
   readonly loaded: Set<string | null>;
-  /** The loads that found no value. While such a load is in progress, calls on its node can share its result without reading the cache. */
+  /**
+   * The loads that found no value. While such a load is in progress, calls on its node can share its result
+   * without reading the cache.
+   */
   readonly emptyLoads: Pick<Operation, "machine" | "callUs" | "returnUs">[];
 }
 
-/** @param unchecked a set to which this function adds a description of each kind of call whose results are not checked */
+/**
+ * @param unchecked a set to which this function adds a description of each kind of call whose results are not
+ * checked
+ */
 export function scriptHistory(
   calls: readonly RecordedCall[],
   { nearCopies }: NodeOptions,
@@ -111,11 +117,12 @@ function operationsOf(
       operation.commands = [...commands, { type: "read", found: loaded }];
     if (isNegative && !mayShareEmptyLoad(whole, written.get(key)))
       operation.commands = [...commands, NEGATIVE_READ];
-    // Treat a failed call with a load as indeterminate, because the load may still store its value after the caller has given up.
+    // Treat a failed call with a load as indeterminate, because the load may still store its value after the
+    // caller has given up.
     if (operation.result === "fail" && commands.some(({ type }) => type === "load"))
       Object.assign(operation, { result: "indeterminate", returnUs: Infinity });
-    // A local copy can explain only a hit. In a namespace it can also explain a miss, since the node may not yet know of a
-    // `clear`.
+    // A local copy can explain only a hit. In a namespace it can also explain a miss, since the node may not
+    // yet know of a `clear`.
     const mayBeNear =
       namespace !== null || commands.some((each) => each.type === "read" && each.found !== null);
     if (nearUs > 0 && mayBeNear && NEAR_READS.has(whole.f ?? "")) operation.outdatedUs = nearUs;
@@ -130,8 +137,8 @@ function mayShareEmptyLoad({ machine, callUs, returnUs }: Operation, key: Writte
 }
 
 /**
- * Returns the effect on each key of a bulk call, such as `clear`. `importFrom` has none, since it must not change a key that
- * exists.
+ * Returns the effect on each key of a bulk call, such as `clear`. `importFrom` has none, since it must not
+ * change a key that exists.
  */
 function bulkCommands(
   { namespace, operation }: RecordedCall,
@@ -165,8 +172,8 @@ function bulkCommands(
 }
 
 /**
- * Adjusts the checks of one key's operations to its writes. `listKeys` is not checked while the key is being written. A near copy
- * must be up to date if the key has not changed recently.
+ * Adjusts the checks of one key's operations to its writes. `listKeys` is not checked while the key is being
+ * written. A near copy must be up to date if the key has not changed recently.
  */
 function allowForConcurrentWrites(operations: readonly Mutable<ScriptOperation>[]): void {
   const changes = operations.flatMap((each) => stepsOf(each, each.commands)).filter((step) => !isRead(step));

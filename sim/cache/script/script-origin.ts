@@ -106,8 +106,8 @@ export function createScriptOrigin(run: ScriptRun): SimOrigin {
 }
 
 /**
- * Whether the origin database is in an outage that makes queries fail, as opposed to hang. If an outage begins right after a
- * commit, the response to that query is lost.
+ * Whether the origin database is in an outage that makes queries fail, as opposed to hang. If an outage
+ * begins right after a commit, the response to that query is lost.
  */
 function isOriginDown({ faults, simulation }: ScriptRun): boolean {
   const nowMs = simulation.kernel.nowUs / 1000;

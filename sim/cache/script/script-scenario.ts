@@ -1,4 +1,7 @@
-/** Combines the options of `simulate()`, a deployed configuration and a background scenario. Options override the configuration, which overrides the scenario. */
+/**
+ * Combines the options of `simulate()`, a deployed configuration and a background scenario. Options override
+ * the configuration, which overrides the scenario.
+ */
 import { scenarioOf } from "../../campaign/testing/scenario-of.ts";
 import type { Scenario, ScenarioInput } from "../../engine/plan/scenario/scenario.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
@@ -9,7 +12,10 @@ import type { Deployment } from "../configuration/deployment.ts";
 export interface ClusterChoice {
   /** How many nodes, named n1, n2 and so on, or their names. Default: 3. */
   readonly nodes?: number | readonly string[] | undefined;
-  /** Nodes that run but are not members until `changeMembers` adds them: how many, named s1, s2 and so on, or their names. */
+  /**
+   * Nodes that run but are not members until `changeMembers` adds them: how many, named s1, s2 and so on, or
+   * their names.
+   */
   readonly spares?: number | readonly string[] | undefined;
   /** How many nodes store each key. Default: 3, or all if there are fewer. */
   readonly replication?: number | undefined;
@@ -23,7 +29,10 @@ export interface ClusterChoice {
   readonly origin?: ScenarioInput["origin"];
 }
 
-/** Builds the scenario for a script. It keeps every field of `base`, except the workload and those that `unappliedFields` names. */
+/**
+ * Builds the scenario for a script. It keeps every field of `base`, except the workload and those that
+ * `unappliedFields` names.
+ */
 export function scriptScenario(
   options: ClusterChoice,
   deployment: Deployment,
@@ -33,8 +42,8 @@ export function scriptScenario(
   const own = ownScenario(options, deployment, base, registry);
   const { budget, thresholds = {} } = base ?? own;
   const { clockDriftPpm = budget.clockDriftPpm } = deployment;
-  // Remove the cache's limits from the scenario's `thresholds`. The nodes already get them through `nodeOptionsOf`, like limits
-  // given in the `cache` option.
+  // Remove the cache's limits from the scenario's `thresholds`. The nodes already get them through
+  // `nodeOptionsOf`, like limits given in the `cache` option.
   const { limits } = settingsIn(base ?? own);
   const others = Object.entries(thresholds).filter(([name]) => !(name in limits));
   return {
@@ -97,7 +106,8 @@ function ownScenario(
     durability: durability ?? deployed.durability ?? base?.cluster.durability,
     transport: transport ?? base?.cluster.transport,
   };
-  // A write-ahead log needs wall-clock expiry times, so `durability: "journal"` overrides the scenario's ttlMode.
+  // A write-ahead log needs wall-clock expiry times, so `durability: "journal"` overrides the scenario's
+  // ttlMode.
   const ttlMode = deployed.ttlMode ?? (cluster.durability === "journal" ? undefined : base?.cluster.ttlMode);
   try {
     return scenarioOf(

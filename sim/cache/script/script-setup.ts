@@ -1,4 +1,7 @@
-/** Reads the options of `simulate()`, and makes the plan that gives a script its cluster, network and background faults. */
+/**
+ * Reads the options of `simulate()`, and makes the plan that gives a script its cluster, network and
+ * background faults.
+ */
 import type { Policy } from "../../../src/index.ts";
 import {
   defaultPolicyOf,
@@ -39,13 +42,22 @@ export type BuiltInPolicyName =
   | "chain";
 
 export interface SimulateOptions extends ClusterChoice, ScriptOptions {
-  /** A name such as `"quorum(read=1)"`, the path of a policy file, or a policy object. Default: the configured policy, or else `abd`. */
+  /**
+   * A name such as `"quorum(read=1)"`, the path of a policy file, or a policy object. Default: the configured
+   * policy, or else `abd`.
+   */
   readonly policy?: BuiltInPolicyName | (string & {}) | Policy | undefined;
   /** How far apart nodes assume their wall clocks to be. Default: 0. */
   readonly clockSkewMs?: number | undefined;
-  /** The server's settings: the path of its `--config` file or env file, the settings themselves, or a list of these. */
+  /**
+   * The server's settings: the path of its `--config` file or env file, the settings themselves, or a list of
+   * these.
+   */
   readonly config?: ScenarioInput["config"];
-  /** Options of `createCache` or `joinCluster` for every node. They override `config`, and the options above override both. */
+  /**
+   * Options of `createCache` or `joinCluster` for every node. They override `config`, and the options above
+   * override both.
+   */
   readonly cache?: DeployedOptions | undefined;
 }
 
@@ -64,8 +76,8 @@ const OPTIONS = {
 } as const;
 
 /**
- * The invariants that scripts check, which need only the recorded calls and the policy's reports. The others need a plan's
- * workload, or must know its faults in advance.
+ * The invariants that scripts check, which need only the recorded calls and the policy's reports. The others
+ * need a plan's workload, or must know its faults in advance.
  */
 const CHECKED = [
   "linearizable",
@@ -155,7 +167,10 @@ function readOptions(
   }
 }
 
-/** Selects the policy. As with `--policy`, the `policy` option replaces a configured policy together with its parameters. */
+/**
+ * Selects the policy. As with `--policy`, the `policy` option replaces a configured policy together with its
+ * parameters.
+ */
 function policyOf(
   options: SimulateOptions,
   { options: deployed }: Deployment,

@@ -3,13 +3,15 @@ import type { Cache } from "../../../src/index.ts";
 import type { BaseSim } from "../../campaign/script/sim.ts";
 
 export interface QueryOptions {
-  /** Aborts the query. The origin's `abandoned` setting decides whether the origin still finishes the work. */
+  /**
+   * Aborts the query. The origin's `abandoned` setting decides whether the origin still finishes the work.
+   */
   readonly signal?: AbortSignal | undefined;
 }
 
 /**
- * The simulated database behind the cache. Failed queries reject with an error whose `code` is `origin-overloaded` or
- * `origin-down`. After `origin-down`, a write may have committed.
+ * The simulated database behind the cache. Failed queries reject with an error whose `code` is
+ * `origin-overloaded` or `origin-down`. After `origin-down`, a write may have committed.
  */
 export interface SimOrigin {
   /** Returns a copy of the value that the key had when the origin began to serve the query. */
@@ -25,13 +27,13 @@ export interface SimOrigin {
 
 export interface Sim extends BaseSim {
   /**
-   * The cache on a node. The object stays valid across restarts. Calls reject with `UnavailableError` while the node is down, and with
-   * `IndeterminateError` if it crashes before it responds.
+   * The cache on a node. The object stays valid across restarts. Calls reject with `UnavailableError` while
+   * the node is down, and with `IndeterminateError` if it crashes before it responds.
    */
   node(name: string): Cache;
   /**
-   * The running node that leads a key: the Multi-Paxos leader, the primary, or the head of the chain. If several claim to, the one
-   * with the latest term.
+   * The running node that leads a key: the Multi-Paxos leader, the primary, or the head of the chain. If
+   * several claim to, the one with the latest term.
    *
    * @throws Error if the policy has no leaders, or the key has none now
    */

@@ -1,10 +1,11 @@
 /**
- * The checkers need to know which write a read has seen, but a script may write one value many times. So each write of a key gets a
- * unique label, and a read gets the label of the only write that can explain it.
+ * The checkers need to know which write a read has seen, but a script may write one value many times. So each
+ * write of a key gets a unique label, and a read gets the label of the only write that can explain it.
  *
- * With `set a; set b; set a; get -> a` in sequence, the first write was overwritten before the read began, so the read has seen
- * the third. With `set a; set a; set b; get -> a` both were overwritten: the read is stale whichever it saw, and gets the later one.
- * If two writes of `a` overlap, either may be the source. A guess could raise a false alarm, so only the specification judges the read.
+ * With `set a; set b; set a; get -> a` in sequence, the first write was overwritten before the read began, so
+ * the read has seen the third. With `set a; set a; set b; get -> a` both were overwritten: the read is stale
+ * whichever it saw, and gets the later one. If two writes of `a` overlap, either may be the source. A guess
+ * could raise a false alarm, so only the specification judges the read.
  */
 import { runningBest } from "../../engine/check/register/running-best.ts";
 import { countBelow, countUpTo } from "../../engine/check/register/sorted-search.ts";
@@ -17,7 +18,10 @@ export interface WriteIndex {
   add(write: Operation, text: string): string;
   /** The label of the write that a read has seen, or undefined if several are possible. */
   sourceOf(read: Operation, text: string): string | undefined;
-  /** Returns a cutoff time for a read: every write that took effect before the cutoff had been overwritten when the read began. */
+  /**
+   * Returns a cutoff time for a read: every write that took effect before the cutoff had been overwritten
+   * when the read began.
+   */
   overwrittenUs(read: Operation): number;
 }
 

@@ -60,7 +60,10 @@ function explain(key: string, steps: readonly Step[], isIllegal: IsIllegal): Cou
   };
 }
 
-/** Bisects for the earliest response after which no legal order exists. Writes still pending at that time become optional. */
+/**
+ * Bisects for the earliest response after which no legal order exists. Writes still pending at that time
+ * become optional.
+ */
 function shortestPrefix(steps: readonly Step[], isIllegal: IsIllegal): { wrong: Step; prefix: Step[] } {
   const byEnd = steps.filter(({ untilUs }) => untilUs < Infinity).sort((a, b) => a.untilUs - b.untilUs);
   function upTo(index: number): Step[] {
@@ -75,8 +78,8 @@ function shortestPrefix(steps: readonly Step[], isIllegal: IsIllegal): { wrong: 
 }
 
 /**
- * Drops the steps that ended before the last set or delete that overlaps no other acknowledged step. They cannot affect later
- * results.
+ * Drops the steps that ended before the last set or delete that overlaps no other acknowledged step. They
+ * cannot affect later results.
  */
 function sinceLastOverwrite(steps: readonly Step[], wrong: Step): Step[] {
   const isApart = (a: Step, b: Step): boolean => a.untilUs < b.fromUs || b.untilUs < a.fromUs;

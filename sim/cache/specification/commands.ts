@@ -9,8 +9,8 @@ type Loader = Extract<KeyCommand, { type: "load" }>["loader"];
 const UNKNOWN_LOADER: Loader = { fromUs: Infinity, untilUs: Infinity };
 
 /**
- * Returns a function that gives the key commands that an operation performed. Runs of test scripts record these commands. For
- * runs of plans they are derived afterwards, which keeps those runs fast.
+ * Returns a function that gives the key commands that an operation performed. Runs of test scripts record
+ * these commands. For runs of plans they are derived afterwards, which keeps those runs fast.
  */
 export function createCommandReader({
   plan,
@@ -19,7 +19,8 @@ export function createCommandReader({
 }: RunRecord): (operation: Operation) => readonly KeyCommand[] {
   const loaders = new Map(loads.map((load) => [load.operation, load]));
   const { ttlJitter = 0 } = plan.nodeOptions ?? {};
-  // Finds when an operation's loader ran. That is unknown in runs against real processes, which record no `keyEvents`.
+  // Finds when an operation's loader ran. That is unknown in runs against real processes, which record no
+  // `keyEvents`.
   const loaderOf = ({ id, startedBy, effect }: Operation): Loader | undefined =>
     keyEvents === undefined
       ? UNKNOWN_LOADER
@@ -28,8 +29,8 @@ export function createCommandReader({
 }
 
 /**
- * Derives the key commands that a planned operation performs. Each written value is unique, so it also serves as the version.
- * TTLs get no upper bound here, because the `no-expired-hit` invariant checks expiry.
+ * Derives the key commands that a planned operation performs. Each written value is unique, so it also serves
+ * as the version. TTLs get no upper bound here, because the `no-expired-hit` invariant checks expiry.
  */
 function plannedCommands(
   operation: Operation,
@@ -81,7 +82,10 @@ export function possibleWrites(command: KeyCommand): readonly PossibleWrite[] {
   }
 }
 
-/** Returns the value that a successful command observed: null for no value, or undefined if its result does not reveal it. */
+/**
+ * Returns the value that a successful command observed: null for no value, or undefined if its result does
+ * not reveal it.
+ */
 export function foundBy(command: KeyCommand): string | null | undefined {
   if (command.type === "read") return command.found;
   if (command.type === "touch") return command.isTouched === false ? null : undefined;
@@ -89,8 +93,8 @@ export function foundBy(command: KeyCommand): string | null | undefined {
     return command.isSet !== false && command.expected === null ? null : command.found;
   if (command.type === "increment") {
     const { sum = NaN, by } = command;
-    // The value before the increment is `sum - by`. Return undefined (unknown) if that is 0, since the key may have been absent,
-    // or if fractions make it inexact.
+    // The value before the increment is `sum - by`. Return undefined (unknown) if that is 0, since the key
+    // may have been absent, or if fractions make it inexact.
     return sum !== by && Number.isInteger(sum) && Number.isInteger(by) ? String(sum - by) : undefined;
   }
   if (command.type !== "update") return undefined;

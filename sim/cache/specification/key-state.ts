@@ -1,6 +1,6 @@
 /**
- * The sequential specification of the cache: the state of one key, and what each command may return and change in that state.
- * docs/cache/operations.md gives the same rules in prose.
+ * The sequential specification of the cache: the state of one key, and what each command may return and
+ * change in that state. docs/cache/operations.md gives the same rules in prose.
  */
 import type { Operation } from "../../engine/contract/history.ts";
 import type { KeyCommand, Ttl, UpdateAttempt } from "../../engine/contract/key-command.ts";
@@ -22,12 +22,19 @@ export interface KeyContext {
   readonly allowanceUs: number;
   /** How long after its TTL a value may still be served, because clocks were wrong. */
   readonly lateUs: number;
-  /** Whether an expired value must stay missing once a client has missed it. With clock skew or touches, it can reappear. */
+  /**
+   * Whether an expired value must stay missing once a client has missed it. With clock skew or touches, it
+   * can reappear.
+   */
   readonly isExpiryFinal: boolean;
   readonly isEvictionFinal: boolean;
-  /** Whether loads are ordered against other nodes' writes. False for a policy that does not implement `fill`. */
+  /**
+   * Whether loads are ordered against other nodes' writes. False for a policy that does not implement `fill`.
+   */
   readonly ordersLoads: boolean;
-  /** The value of each version, and when a client first received it. Empty if no compareAndSet needs versions. */
+  /**
+   * The value of each version, and when a client first received it. Empty if no compareAndSet needs versions.
+   */
   readonly versions: ReadonlyMap<string, { readonly value: string; readonly seenUs: number }>;
   /** Whether a value's text is also used as its version, until a `touch` changes the value's TTL. */
   readonly areValuesVersions: boolean;
@@ -53,13 +60,19 @@ interface Entry {
   readonly isLoaded: boolean;
   /** Whether a client has missed the value, after which no client may find it again. */
   readonly isGone: boolean;
-  /** Whether one of the value's tags was deleted. Only `touch`, listings and a `compareAndSet` with its version can still find it. */
+  /**
+   * Whether one of the value's tags was deleted. Only `touch`, listings and a `compareAndSet` with its
+   * version can still find it.
+   */
   readonly isInvalidated: boolean;
 }
 
 export interface KeyState {
   readonly entry: Entry | null;
-  /** The latest start time of any applied write or delete. A loader that started before this time has an outdated value. */
+  /**
+   * The latest start time of any applied write or delete. A loader that started before this time has an
+   * outdated value.
+   */
   readonly changedUs: number;
   /** For each deleted tag, the latest start time of its deletions. */
   readonly deletedTags: readonly (readonly [tag: string, us: number])[];
@@ -73,7 +86,10 @@ const ROUNDING_US = 1000;
 type Command<Type> = Extract<KeyCommand, { type: Type }>;
 type States = readonly KeyState[];
 
-/** Returns the states that can follow a step. The list is empty if the step's result is impossible in this state. */
+/**
+ * Returns the states that can follow a step. The list is empty if the step's result is impossible in this
+ * state.
+ */
 export function nextStates(state: KeyState, step: Step, context: KeyContext): States {
   const { command } = step;
   const { entry } = state;
@@ -125,7 +141,10 @@ function hasLeft(entry: Entry, { fromUs, untilUs }: Step, remainingMs: number | 
   );
 }
 
-/** Returns the states after a miss. Only expiry or eviction can explain missing a stored value, and neither reveals an older value. */
+/**
+ * Returns the states after a miss. Only expiry or eviction can explain missing a stored value, and neither
+ * reveals an older value.
+ */
 function miss(state: KeyState, { untilUs }: Step, context: KeyContext): States {
   const { entry } = state;
   if (entry === null || entry.isInvalidated) return [state];
@@ -183,7 +202,9 @@ function write(
   });
 }
 
-/** Tags the new value. If the write overlaps a deletion of one of its tags, the value may already be invalid. */
+/**
+ * Tags the new value. If the write overlaps a deletion of one of its tags, the value may already be invalid.
+ */
 function withTags(state: KeyState, step: Step, context: KeyContext, tags: readonly string[] = []): States {
   if (tags.length === 0) return [state];
   const tagged = amended(state, { tags });
@@ -202,8 +223,8 @@ function touch(state: KeyState, step: Step, context: KeyContext, { ttlMs }: Comm
   const { entry } = state;
   if (!isStored(entry, step)) return [];
   const { expiresFromUs, expiresByUs, staleUs } = entry;
-  // The new expiry is guaranteed only if the value cannot have expired during the touch. Otherwise a load may miss it and replace
-  // it.
+  // The new expiry is guaranteed only if the value cannot have expired during the touch. Otherwise a load may
+  // miss it and replace it.
   const sureUs =
     step.untilUs <= expiresFromUs ? context.touchedUntilUs(step) - context.allowanceUs : -Infinity;
   return [
@@ -242,7 +263,10 @@ function compareAndSet(
   return [version === null ? written : amended(written, { version })];
 }
 
-/** Whether the entry can have this version. A version identifies one write, so a later write of the same value has a different one. */
+/**
+ * Whether the entry can have this version. A version identifies one write, so a later write of the same value
+ * has a different one.
+ */
 function mayHaveVersion(entry: Entry, version: string, { versions }: KeyContext): boolean {
   if (entry.version !== null && entry.version !== version) return false;
   const known = versions.get(version);

@@ -17,8 +17,8 @@ export function stepsOf(operation: Operation, commands: readonly KeyCommand[]): 
     if (command.type === "load") {
       const { loader } = command;
       const isStored = result === "ok" && command.isStored === true;
-      // If a load stored its value, the lookup before it must have missed. That does not follow for other loads, since a loader
-      // also runs when the cache cannot be read.
+      // If a load stored its value, the lookup before it must have missed. That does not follow for other
+      // loads, since a loader also runs when the cache cannot be read.
       if (isStored && loader.fromUs < Infinity) add({ type: "read", found: null }, loader.fromUs);
       add(command, isStored ? returnUs : Infinity, loader.untilUs);
     } else if (result === "ok") add(command, returnUs);
@@ -30,7 +30,10 @@ export function stepsOf(operation: Operation, commands: readonly KeyCommand[]): 
   return steps;
 }
 
-/** Removes a command's result. In a truncated history, pending operations still carry the results that they got later. */
+/**
+ * Removes a command's result. In a truncated history, pending operations still carry the results that they
+ * got later.
+ */
 function withoutResult(command: KeyCommand): KeyCommand {
   const { type } = command;
   if (type === "touch") return { type, ttlMs: command.ttlMs };
@@ -46,8 +49,8 @@ const overlap = (a: Step, b: Step): boolean => a.fromUs <= b.untilUs && b.fromUs
 export function contextOf(run: RunRecord, key: string, steps: readonly Step[]): KeyContext {
   const { evictionAfter, ordersLoads } = storeEventsOf(run);
   const { plan, clockErrorUs = 0 } = run;
-  // The run's tolerance for early expiry includes the random TTL jitter. Leave the jitter out here, because each command's TTL
-  // bounds already include it.
+  // The run's tolerance for early expiry includes the random TTL jitter. Leave the jitter out here, because
+  // each command's TTL bounds already include it.
   const isForJitter =
     plan.nodeOptions?.ttlJitter !== undefined &&
     plan.application?.staleMs === undefined &&
@@ -69,7 +72,8 @@ export function contextOf(run: RunRecord, key: string, steps: readonly Step[]): 
     allowanceUs,
     lateUs: clockErrorUs,
     isExpiryFinal: allowanceUs === 0 && touches.length === 0,
-    // An evicted value stays gone, unless the plan runs earlier releases, in which it could return from another replica.
+    // An evicted value stays gone, unless the plan runs earlier releases, in which it could return from
+    // another replica.
     isEvictionFinal: plan.releases === undefined,
     ordersLoads,
     areValuesVersions: steps[0]?.operation.commands === undefined,

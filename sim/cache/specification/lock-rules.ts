@@ -1,6 +1,6 @@
 /**
- * The lock specification: there is one holder at a time, each holder gets a higher fencing token, and a free lock is granted. The
- * tokens determine the order of the holders, so these rules need no search.
+ * The lock specification: there is one holder at a time, each holder gets a higher fencing token, and a free
+ * lock is granted. The tokens determine the order of the holders, so these rules need no search.
  */
 import { inTimeOrder } from "../../engine/check/certificate.ts";
 import type { Counterexample } from "../../engine/check/counterexample.ts";
@@ -37,8 +37,8 @@ export function findSecondHolder(holdings: readonly Holding[]): Counterexample |
 export type LockCall = LockCommand & { readonly operation: Operation };
 
 /**
- * Finds a call that was denied a free lock. A lock counts as held until its release is acknowledged, since only a caller that has
- * waited out its TTL may take it over.
+ * Finds a call that was denied a free lock. A lock counts as held until its release is acknowledged, since
+ * only a caller that has waited out its TTL may take it over.
  */
 export function findNeedlessDenial(calls: readonly LockCall[]): Counterexample | null {
   // A slow call may have acquired the lock and lost it again before returning.

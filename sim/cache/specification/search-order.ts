@@ -1,6 +1,7 @@
 /**
- * Searches for an order of one key's steps that respects real time and the specification. This is the depth-first search of Wing and
- * Gong with Lowe's memory of visited states (see `linearization.ts`). Four rules keep it near linear, and none loses a legal order:
+ * Searches for an order of one key's steps that respects real time and the specification. This is the
+ * depth-first search of Wing and Gong with Lowe's memory of visited states (see `linearization.ts`). Four
+ * rules keep it near linear, and none loses a legal order:
  *
  * 1. A read that fits the state, and changes nothing, is taken at once.
  * 2. A state is skipped if the search has been there with a subset of the optional steps used.
@@ -21,7 +22,10 @@ interface Position {
   readonly skipped: readonly number[];
   /** A bit set of the optional steps that have been applied. */
   readonly used: bigint;
-  /** How many optional steps have just been applied in a row. A set or delete is not tried next, since it would undo their effect. */
+  /**
+   * How many optional steps have just been applied in a row. A set or delete is not tried next, since it
+   * would undo their effect.
+   */
   readonly optionalInRow: number;
 }
 
@@ -33,7 +37,10 @@ interface OptionalStep {
   readonly previous: bigint;
 }
 
-/** The effort charged to a new position for each step that is ready there, since its time and memory grow with that number. */
+/**
+ * The effort charged to a new position for each step that is ready there, since its time and memory grow with
+ * that number.
+ */
 const EFFORT_PER_READY_STEP = 1 / 16;
 
 interface Breadth {
@@ -45,8 +52,9 @@ interface Breadth {
 const COMPLETE: Breadth = { isQueued: false, optionalInRowMax: Infinity };
 
 /**
- * Restricted searches, tried when a short complete search is undecided. Nodes usually execute a key's calls in order, and few
- * calls without a response take effect, so these often find a legal order quickly. They cannot prove that none exists.
+ * Restricted searches, tried when a short complete search is undecided. Nodes usually execute a key's calls
+ * in order, and few calls without a response take effect, so these often find a legal order quickly. They
+ * cannot prove that none exists.
  */
 const NARROW: readonly Breadth[] = [
   { isQueued: true, optionalInRowMax: 2 },
@@ -99,8 +107,8 @@ function search(steps: readonly Step[], context: KeyContext, breadth: Breadth, e
       }
     }
     if (optionalInRow >= breadth.optionalInRowMax) return undefined;
-    // Mark all successors as visited before exploring any, so that longer paths to the same states are skipped (rule 2 in the
-    // header).
+    // Mark all successors as visited before exploring any, so that longer paths to the same states are
+    // skipped (rule 2 in the header).
     yield* optional
       .filter(({ fromUs, bit, previous }) => fromUs <= limitUs && (used & (bit | previous)) === previous)
       .flatMap(({ step, bit }) =>
@@ -151,8 +159,8 @@ function firstOfEachMachine(required: readonly Step[], ready: readonly number[])
 }
 
 /**
- * Groups the optional steps into chains that must be applied in order: identical steps or, in a queued search, calls ended by one
- * crash.
+ * Groups the optional steps into chains that must be applied in order: identical steps or, in a queued
+ * search, calls ended by one crash.
  */
 function optionalSteps(steps: readonly Step[], { isQueued }: Breadth): OptionalStep[] {
   const chains = groupBy(
@@ -171,9 +179,9 @@ function optionalSteps(steps: readonly Step[], { isQueued }: Breadth): OptionalS
 }
 
 /**
- * Returns one step that can replace any of these identical steps. Its TTL may start at any time between the first call and the
- * last response. That can only make the check accept more histories, and only if a write was repeated with an unknown outcome
- * each time.
+ * Returns one step that can replace any of these identical steps. Its TTL may start at any time between the
+ * first call and the last response. That can only make the check accept more histories, and only if a write
+ * was repeated with an unknown outcome each time.
  */
 function representativeOf(identical: readonly Step[]): Step {
   return {
@@ -183,8 +191,8 @@ function representativeOf(identical: readonly Step[]): Step {
 }
 
 /**
- * Returns a function that records a search position. The function returns false if the search has already reached the same state
- * with a subset of these optional steps.
+ * Returns a function that records a search position. The function returns false if the search has already
+ * reached the same state with a subset of these optional steps.
  */
 function createMemory(): (position: Position) => boolean {
   const visited = new Map<string | undefined, Map<string, bigint[]>>();
@@ -199,7 +207,9 @@ function createMemory(): (position: Position) => boolean {
   };
 }
 
-/** Implements rule 4 of this file's header. Without it, a read after n concurrent writes could take 2^n steps. */
+/**
+ * Implements rule 4 of this file's header. Without it, a read after n concurrent writes could take 2^n steps.
+ */
 function createLookahead(
   required: readonly Step[],
   optional: readonly OptionalStep[],
@@ -209,7 +219,10 @@ function createLookahead(
   const readers = new Map<Value, number[]>();
   const writers = new Map<Value, number[]>();
   const optionalWriters = new Map<Value, OptionalStep[]>();
-  /** The earliest time at which a value can be missed without a removal, because of expiry, eviction or a tag deletion. */
+  /**
+   * The earliest time at which a value can be missed without a removal, because of expiry, eviction or a tag
+   * deletion.
+   */
   let lossUs = context.evictionAfter(0);
   function valuesOf({ command, fromUs }: Step): Value[] {
     return possibleWrites(command).map(({ value, ttl, tags = [] }) => {

@@ -1,4 +1,7 @@
-/** Summarizes the evictions and capacity events that a run's nodes reported. Only such events relax a check, never a setting alone. */
+/**
+ * Summarizes the evictions and capacity events that a run's nodes reported. Only such events relax a check,
+ * never a setting alone.
+ */
 import { namedKeyOf } from "../../../src/base/key-names.ts";
 import { countBelow } from "../../engine/check/register/sorted-search.ts";
 import type { RunRecord } from "../../engine/contract/invariant.ts";
@@ -22,8 +25,8 @@ export function historyKeyOf(namespace: string | null, key: string): string {
 const summaries = new WeakMap<object, StoreEvents>();
 
 export function storeEventsOf({ plan, keyEvents }: Pick<RunRecord, "plan" | "keyEvents">): StoreEvents {
-  // Real processes and other releases report no evictions or rejections. Assume that they happened whenever the settings allow
-  // them.
+  // Real processes and other releases report no evictions or rejections. Assume that they happened whenever
+  // the settings allow them.
   if (keyEvents === undefined || plan.releases !== undefined) {
     return {
       hasEvicted: evicts(plan),
@@ -37,8 +40,8 @@ export function storeEventsOf({ plan, keyEvents }: Pick<RunRecord, "plan" | "key
     for (const { event, key, atUs } of keyEvents) {
       const named = event === "evicted" ? namedKeyOf(key) : null;
       if (named === null) continue;
-      // Ignore the namespace if clients use a `protocol`. It may store the plan's keys in a namespace, but the history records
-      // them without one.
+      // Ignore the namespace if clients use a `protocol`. It may store the plan's keys in a namespace, but
+      // the history records them without one.
       const namespace = plan.protocol === undefined ? (named.namespace ?? null) : null;
       pushTo(evictionsUs, historyKeyOf(namespace, named.key), atUs);
     }

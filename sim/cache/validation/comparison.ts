@@ -1,6 +1,9 @@
 import { normalQuantile } from "../../engine/world/network/normal.ts";
 
-/** The two-sided confidence level. With a hundred correct comparisons, about one table in ten shows a spurious difference. */
+/**
+ * The two-sided confidence level. With a hundred correct comparisons, about one table in ten shows a spurious
+ * difference.
+ */
 export const CONFIDENCE = 0.999;
 
 /** Converts a two-sided confidence level to a number of standard deviations. */
@@ -15,8 +18,8 @@ export interface Interval {
 }
 
 /**
- * Returns a confidence interval for a sample's quantile, based on the binomial distribution of ranks. Given `otherSize`, it
- * returns the interval in which the quantile of another sample of that size should lie.
+ * Returns a confidence interval for a sample's quantile, based on the binomial distribution of ranks. Given
+ * `otherSize`, it returns the interval in which the quantile of another sample of that size should lie.
  *
  * Nothing is known above the largest value, so for a small sample the upper bound is `Infinity`.
  *
@@ -49,7 +52,10 @@ function isWithin({ low, high }: Interval, value: number, slack = 0): boolean {
   return value >= low - slack && value <= high + slack;
 }
 
-/** Returns the probability of at most `most` successes in `size` trials with success probability `share`, by Poisson approximation. */
+/**
+ * Returns the probability of at most `most` successes in `size` trials with success probability `share`, by
+ * Poisson approximation.
+ */
 export function atMost(most: number, size: number, share: number): number {
   const mean = size * share;
   let term = Math.exp(-mean);
@@ -67,8 +73,8 @@ export interface Comparison {
   readonly published: number;
   readonly ours: number;
   /**
-   * The interval in which the published number must lie if it agrees with our result. It is a single point if our result is
-   * deterministic.
+   * The interval in which the published number must lie if it agrees with our result. It is a single point if
+   * our result is deterministic.
    */
   readonly interval: Interval;
   /** The source of the simulated number: the cache itself or its placement, or a separate simulation. */

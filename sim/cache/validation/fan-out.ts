@@ -18,7 +18,10 @@ const FAN_OUTS: readonly FanOut[] = [
 ];
 const SLOW_MS = 1000;
 
-/** Measures how often a request that reads `width` keys in parallel is slow. Each key is on one machine, which is sometimes slow. */
+/**
+ * Measures how often a request that reads `width` keys in parallel is slow. Each key is on one machine, which
+ * is sometimes slow.
+ */
 export async function validateFanOut(system: System): Promise<Comparison[]> {
   const findings: Comparison[] = [];
   for (const fanOut of FAN_OUTS) {

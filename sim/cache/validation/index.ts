@@ -34,7 +34,10 @@ const WHOLE_TABLES = {
   metastable: validateMetastable,
 };
 
-/** Splits the tables into parts. The slowest parts come first, so that no worker is left running one at the end. */
+/**
+ * Splits the tables into parts. The slowest parts come first, so that no worker is left running one at the
+ * end.
+ */
 export function validationParts(tables: readonly ValidationTable[]): ValidationPart[] {
   return tables.flatMap((table): ValidationPart[] => {
     if (table !== "pbs") return [{ table }];

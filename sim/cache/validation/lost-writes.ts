@@ -7,13 +7,14 @@ import { namesFrom } from "../../engine/plan/scenario/scenario-names.ts";
 import { type Comparison, shareInterval } from "./comparison.ts";
 
 /**
- * Reproduces the losses of acknowledged writes that Jepsen's analyses found. Clients add elements to a set one after the other,
- * and the set is read at the end. Only the mechanisms and their ranking must agree, not the exact figures.
+ * Reproduces the losses of acknowledged writes that Jepsen's analyses found. Clients add elements to a set
+ * one after the other, and the set is read at the end. Only the mechanisms and their ranking must agree, not
+ * the exact figures.
  *
- * For two thirds of the time, a partition separates the first replica of the set's key and one other machine from the other
- * three. Each machine has a client. If the set is stored in one key, a client replaces the value that it has read. It uses either
- * compareAndSet, which an asynchronous primary decides alone even after another has taken over, or a get and a set, so that the
- * last write wins.
+ * For two thirds of the time, a partition separates the first replica of the set's key and one other machine
+ * from the other three. Each machine has a client. If the set is stored in one key, a client replaces the
+ * value that it has read. It uses either compareAndSet, which an asynchronous primary decides alone even
+ * after another has taken over, or a get and a set, so that the last write wins.
  */
 interface Mechanism {
   readonly what: string;
@@ -169,10 +170,10 @@ export interface AddedElements {
 }
 
 /**
- * Evaluates a set that clients keep in one key. To add an element, a client reads the set and writes it back with the new
- * element, using a get and a set or compareAndSet. A written value therefore represents its own element plus everything that its
- * client had read. The final elements are found by following these reads backwards from the last value. A client whose read fails
- * continues with the last value that it knows.
+ * Evaluates a set that clients keep in one key. To add an element, a client reads the set and writes it back
+ * with the new element, using a get and a set or compareAndSet. A written value therefore represents its own
+ * element plus everything that its client had read. The final elements are found by following these reads
+ * backwards from the last value. A client whose read fails continues with the last value that it knows.
  *
  * @param settleUs reads from this time on show the final value; the last one that found a value counts
  */

@@ -1,6 +1,6 @@
 /**
- * The look-aside cache of N. Bronson et al., "Metastable Failures in Distributed Systems" (HotOS 2021): a database that serves 300
- * queries a second, behind a hit ratio of 90%.
+ * The look-aside cache of N. Bronson et al., "Metastable Failures in Distributed Systems" (HotOS 2021): a
+ * database that serves 300 queries a second, behind a hit ratio of 90%.
  */
 import { neverRecovers } from "../../engine/check/measures/time-to-recover.ts";
 import { isAnswered, isHit, workloadOperations } from "../../engine/check/measures/workload-operations.ts";
@@ -15,7 +15,10 @@ import { originPlan } from "./origin-plan.ts";
 
 const table = "metastable";
 const HIT_RATIO = 0.9;
-/** The number of keys, which the paper does not give. With only a few hundred, the cache would refill before the first timeout. */
+/**
+ * The number of keys, which the paper does not give. With only a few hundred, the cache would refill before
+ * the first timeout.
+ */
 const HOT_KEYS = 10_000;
 const BEGINS_MS = 1000;
 
@@ -48,7 +51,10 @@ export async function validateMetastable(system: System): Promise<Comparison[]> 
   return comparisons;
 }
 
-/** Simulates the cache, whose node restarts without its data at `lossS`. Times are in seconds after the first request. */
+/**
+ * Simulates the cache, whose node restarts without its data at `lossS`. Times are in seconds after the first
+ * request.
+ */
 function simulate(
   system: System,
   { perSecond, lossS, untilS }: { perSecond: number; lossS?: number; untilS: number },

@@ -59,8 +59,8 @@ export async function validateCell(system: System, cell: PbsCell, trialCount: nu
 }
 
 /**
- * Compares the published t-visibility (the wait until a write is readable) with two simulated figures. One uses the authors'
- * estimator, which is biased low, and the other is the true quantile.
+ * Compares the published t-visibility (the wait until a write is readable) with two simulated figures. One
+ * uses the authors' estimator, which is biased low, and the other is the true quantile.
  */
 function visible(
   name: string,
@@ -95,15 +95,18 @@ function visible(
   ];
 }
 
-/** Returns every trial's required wait in ascending order. Waits below `fromMs` were not measured, and count as `fromMs`. */
+/**
+ * Returns every trial's required wait in ascending order. Waits below `fromMs` were not measured, and count
+ * as `fromMs`.
+ */
 function paddedRising({ longestMs, trialCount, fromMs }: Visibility): number[] {
   const others = Array.from({ length: trialCount - longestMs.length }, () => fromMs);
   return [...others, ...longestMs.toReversed()];
 }
 
 /**
- * Returns the wait by which the authors' search has ended with the given probability. That search tries increasing waits, each
- * with new trials, and stops at the first at which 99.9% are consistent.
+ * Returns the wait by which the authors' search has ended with the given probability. That search tries
+ * increasing waits, each with new trials, and stops at the first at which 99.9% are consistent.
  */
 function firstPassage(visibility: Visibility, gridMs: number, probability: number, factor: number): number {
   const staleMost = Math.floor(SHARE * PUBLISHED_TRIALS + 1e-9);

@@ -2,9 +2,10 @@ import type { LatencyModel } from "../../engine/world/network/latency.ts";
 import type { NetworkOptions } from "../../engine/world/network/network-settings.ts";
 
 /**
- * Latencies of production stores, as fitted by P. Bailis, S. Venkataraman, M. Franklin, J. Hellerstein and I. Stoica,
- * "Probabilistically Bounded Staleness for Practical Partial Quorums" (VLDB 2012). They are one-way and in milliseconds: W for a
- * write to a replica, A for its acknowledgement, R for a read request, and S for its response.
+ * Latencies of production stores, as fitted by P. Bailis, S. Venkataraman, M. Franklin, J. Hellerstein and I.
+ * Stoica, "Probabilistically Bounded Staleness for Practical Partial Quorums" (VLDB 2012). They are one-way
+ * and in milliseconds: W for a write to a replica, A for its acknowledgement, R for a read request, and S for
+ * its response.
  */
 export interface PbsModel {
   readonly name: string;
@@ -47,7 +48,10 @@ export const pbsModels: readonly PbsModel[] = [
   { name: "WAN", remark: "", write: disk, other: ssd, awayMs: 75 },
 ];
 
-/** The latency model of Yammer (YMMR) with the Pareto exponent that the paper prints. The authors' code uses a different one. */
+/**
+ * The latency model of Yammer (YMMR) with the Pareto exponent that the paper prints. The authors' code uses a
+ * different one.
+ */
 export const ymmrAsPrinted: PbsModel = {
   name: "YMMR, as printed",
   remark: "α 3.35 for W",

@@ -7,11 +7,11 @@ import { type PbsModel, pbsNetwork } from "./pbs-models.ts";
 import { groupBy, sumOf } from "../../engine/kernel/collections.ts";
 
 /**
- * Runs write-then-read trials against the real cache code. A client on a non-replica machine sets a new key, and reads it some
- * time after the acknowledgement. The read is consistent if it finds the value.
+ * Runs write-then-read trials against the real cache code. A client on a non-replica machine sets a new key,
+ * and reads it some time after the acknowledgement. The read is consistent if it finds the value.
  *
- * A trial's delays depend only on its seed and operations, so it can be repeated with a different wait and nothing else changed.
- * Consistency is then a step function of the wait, and a binary search finds the step.
+ * A trial's delays depend only on its seed and operations, so it can be repeated with a different wait and
+ * nothing else changed. Consistency is then a step function of the wait, and a binary search finds the step.
  */
 export interface PbsSetting {
   readonly model: PbsModel;
@@ -28,13 +28,19 @@ export interface PbsTrials {
 
 const REPLICAS = ["n2", "n3", "n4"] as const;
 const TRIALS_PER_RUN = 1000;
-/** The time allowed per trial, which far exceeds the 99.9th percentile of a write plus a read. An unfinished operation is an error. */
+/**
+ * The time allowed per trial, which far exceeds the 99.9th percentile of a write plus a read. An unfinished
+ * operation is an error.
+ */
 const TRIAL_MS = 1000;
 const FEW = 30;
 /** When the first operation starts. By then, the nodes have connected and can vote. */
 const FIRST_MS = 1000;
 
-/** Runs the trials with these ascending numbers. `waitMs` gives each trial's wait between the end of its set and its get. */
+/**
+ * Runs the trials with these ascending numbers. `waitMs` gives each trial's wait between the end of its set
+ * and its get.
+ */
 export async function runTrials(
   system: System,
   setting: PbsSetting,

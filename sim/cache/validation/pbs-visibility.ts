@@ -12,8 +12,8 @@ export interface Visibility {
 }
 
 /**
- * The exact wait is measured for more of the slowest trials than the quantile needs, by this factor, so that the quantile's
- * confidence interval can be computed.
+ * The exact wait is measured for more of the slowest trials than the quantile needs, by this factor, so that
+ * the quantile's confidence interval can be computed.
  */
 const TAIL_FACTOR = 3;
 const STEP_FACTOR = 4;
@@ -55,7 +55,10 @@ export async function findVisibility(
   return { trialCount, longestMs: longestMs.sort((a, b) => b - a), fromMs, consistentAtOnce };
 }
 
-/** Finds the wait at which each trial changes from stale to consistent. All the binary searches share the same runs. */
+/**
+ * Finds the wait at which each trial changes from stale to consistent. All the binary searches share the same
+ * runs.
+ */
 async function edges(
   trials: readonly number[],
   fromMs: number,

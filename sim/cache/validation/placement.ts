@@ -8,9 +8,9 @@ const KEYS = 20_000;
 const NODES = [3, 10, 30];
 
 /**
- * Checks rendezvous hashing. Each key is equally likely to belong to any of n nodes, so with K keys the nodes' loads are
- * multinomial, with a coefficient of variation of √((n-1)/K). A hash ring with V virtual nodes would add about 1/√V. A node that
- * joins n others takes 1/(n+1) of the keys.
+ * Checks rendezvous hashing. Each key is equally likely to belong to any of n nodes, so with K keys the
+ * nodes' loads are multinomial, with a coefficient of variation of √((n-1)/K). A hash ring with V virtual
+ * nodes would add about 1/√V. A node that joins n others takes 1/(n+1) of the keys.
  */
 export function validatePlacement(system: System): Comparison[] {
   return NODES.flatMap((nodes) => {
@@ -35,8 +35,8 @@ function balance(nodes: number, replicas: readonly string[]): Comparison {
   }, 0);
   const published = Math.sqrt((nodes - 1) / KEYS);
   const ours = Math.sqrt(squares / nodes) / mean;
-  // The sum of squares has a chi-square distribution with n - 1 degrees of freedom. Allow its square root four standard
-  // deviations around its mean.
+  // The sum of squares has a chi-square distribution with n - 1 degrees of freedom. Allow its square root
+  // four standard deviations around its mean.
   const spread = 4 * (ours / Math.sqrt(2 * (nodes - 1)));
   const interval = { low: Math.max(0, ours - spread), high: ours + spread };
   const what = `coefficient of variation of the load of ${nodes} nodes, ${KEYS} keys`;

@@ -23,14 +23,20 @@ const QUEUES: readonly Queue[] = [
 ];
 const SERVICE_MS = 10;
 /**
- * The runs for one estimate. Waits within a run are correlated, so confidence intervals come from independent runs. `t` is
- * Student's t for 99.9% and 19 degrees of freedom.
+ * The runs for one estimate. Waits within a run are correlated, so confidence intervals come from independent
+ * runs. `t` is Student's t for 99.9% and 19 degrees of freedom.
  */
 const RUNS = { count: 20, t: 3.883, warmUpRequests: 200, requests: 2000 };
-/** The queue length that approximates an unbounded queue. At these loads, a longer queue has a probability below 1e-90. */
+/**
+ * The queue length that approximates an unbounded queue. At these loads, a longer queue has a probability
+ * below 1e-90.
+ */
 const UNLIMITED = 1000;
 
-/** Solves the birth-death chain of the number of queries in the origin. Little's law then gives the mean response time. */
+/**
+ * Solves the birth-death chain of the number of queries in the origin. Little's law then gives the mean
+ * response time.
+ */
 export function steadyState({ servers, load, queueMax = UNLIMITED }: Queue): {
   responseMs: number;
   rejectedShare: number;

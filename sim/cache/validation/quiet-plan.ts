@@ -41,7 +41,10 @@ export function quietPlan(system: System, changes: Partial<Plan> & Pick<Plan, "p
   };
 }
 
-/** Returns `count` keys that the coordinator does not own, so that its operations on them must use the network. */
+/**
+ * Returns `count` keys that the coordinator does not own, so that its operations on them must use the
+ * network.
+ */
 export function foreignKeys(system: System, plan: Plan, count: number, prefix = "k"): string[] {
   const keys: string[] = [];
   for (let attempt = 0; keys.length < count; attempt++) {

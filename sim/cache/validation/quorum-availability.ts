@@ -18,8 +18,8 @@ const DEADLINE_MS = 1000;
 const FAILS_MS = 100;
 
 /**
- * Computes unavailability exactly, by trying every set of failed nodes and weighting it by its probability. The failed nodes are
- * partitioned, and a client on another node then attempts a write.
+ * Computes unavailability exactly, by trying every set of failed nodes and weighting it by its probability.
+ * The failed nodes are partitioned, and a client on another node then attempts a write.
  */
 export async function validateAvailability(system: System): Promise<Comparison[]> {
   const findings: Comparison[] = [];

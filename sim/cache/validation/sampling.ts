@@ -20,7 +20,10 @@ const TOLERANCE = 0.1;
 
 type Setup = Partial<ScenarioInput>;
 
-/** The cache of studies/production.yaml at one tenth of its size. It loses one of its three nodes for ten seconds. */
+/**
+ * The cache of studies/production.yaml at one tenth of its size. It loses one of its three nodes for ten
+ * seconds.
+ */
 const NODE_LOSS: Setup = {
   cluster: { machines: 3, replication: 1 },
   thresholds: { recordsMax: 6667, stubsMax: 1_000_000 },
@@ -46,8 +49,8 @@ const restartAt = (rate: number): Setup => ({
   phases: { safety: "28s", settle: "2s" },
 });
 /**
- * The search range for the rate at which the system collapses: from the origin's capacity to a rate that overloads even a warm
- * cache.
+ * The search range for the rate at which the system collapses: from the origin's capacity to a rate that
+ * overloads even a warm cache.
  */
 const SEARCH = { low: 250, high: 650, steps: 4 };
 

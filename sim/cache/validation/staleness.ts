@@ -12,7 +12,10 @@ import { foreignKeys, QUIET_NETWORK, quietPlan } from "./quiet-plan.ts";
 
 const ROUNDS = 2000;
 const WITHIN = [1, 2, 3, 5, 10];
-/** The delay to far replicas. It is longer than a round, so that a write reaches no further replica before the read. */
+/**
+ * The delay to far replicas. It is longer than a round, so that a write reaches no further replica before the
+ * read.
+ */
 const AWAY_MS = 10_000;
 
 /**
@@ -53,9 +56,9 @@ async function countFresh(system: System, k: number): Promise<number> {
 }
 
 /**
- * Checks the measure t-visibility with N = 3, R = W = 1, and independent delays of 50 to 150 ms between replicas. A write is
- * acknowledged at once, and a read asks only its own replica. One read in three is at the writer's replica, and the others
- * find the write if its message has arrived.
+ * Checks the measure t-visibility with N = 3, R = W = 1, and independent delays of 50 to 150 ms between
+ * replicas. A write is acknowledged at once, and a read asks only its own replica. One read in three is at
+ * the writer's replica, and the others find the write if its message has arrived.
  */
 export async function validateVisibility(system: System): Promise<Comparison[]> {
   const scenario = scenarioSchema.parse({

@@ -33,9 +33,9 @@ export const API_NAMES = [
 export type ApiName = (typeof API_NAMES)[number];
 
 /**
- * The relative frequency of each operation in `API_NAMES`, when a scenario's mix asks for `others`. Reads of near copies are
- * frequent, because only a repeated read uses a copy. Operations with weight 0 need longer runs, so a scenario must ask for them
- * by name.
+ * The relative frequency of each operation in `API_NAMES`, when a scenario's mix asks for `others`. Reads of
+ * near copies are frequent, because only a repeated read uses a copy. Operations with weight 0 need longer
+ * runs, so a scenario must ask for them by name.
  */
 export const API_WEIGHTS = [
   6, 3, 2, 2, 1, 1, 1, 1, 1, 3, 0, 2, 0, 0, 0, 2, 6, 2, 2, 1, 1, 0, 0, 0, 0,

@@ -19,8 +19,8 @@ export const INPUTS = {
   set: z.strictObject(written),
   delete: z.strictObject({}),
   /**
-   * Replaces the value that the client last saw, if the key still has it. A client that has seen no value only reads the key,
-   * unless `orIfAbsent` is set, in which case it expects the key to be absent.
+   * Replaces the value that the client last saw, if the key still has it. A client that has seen no value
+   * only reads the key, unless `orIfAbsent` is set, in which case it expects the key to be absent.
    */
   compareAndSet: z.strictObject({ ...written, orIfAbsent: z.literal(true).optional() }),
   /** Extends the TTL of the current value. */
@@ -34,7 +34,9 @@ export const INPUTS = {
   }),
 } as const;
 
-/** The input of the API operations in `api-names.ts`: a unique string that determines the operation's choices. */
+/**
+ * The input of the API operations in `api-names.ts`: a unique string that determines the operation's choices.
+ */
 export const API_INPUT = z.strictObject({ value: written.value });
 
 /** The input of an `edge` operation, which may name the fuzzer to run. */
@@ -57,8 +59,8 @@ export interface CacheRequest extends OperationRequest {
   readonly value: string | null;
   readonly ttlMs: number | null;
   /**
-   * The version that a compareAndSet replaces, from an earlier response to this client. If it is null, the node looks the key up
-   * and returns its version, unless `expectsAbsent` is set.
+   * The version that a compareAndSet replaces, from an earlier response to this client. If it is null, the
+   * node looks the key up and returns its version, unless `expectsAbsent` is set.
    */
   readonly expected?: string | null;
   /** Whether a compareAndSet writes only if the key has no value. */
@@ -87,7 +89,10 @@ export interface Loader {
 }
 
 export interface CacheAnswer extends OperationAnswer {
-  /** The value that the operation read: the result of a get, or the existing value if `effect` is `found`. Otherwise null. */
+  /**
+   * The value that the operation read: the result of a get, or the existing value if `effect` is `found`.
+   * Otherwise null.
+   */
   readonly value: string | null;
   /** The operation's effect, if it succeeded and its kind has several possible effects. */
   readonly effect?: OperationEffect;

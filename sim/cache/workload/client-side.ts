@@ -94,8 +94,8 @@ export function createClientSide(operations: readonly PlanOperation[], nowUs: ()
 }
 
 /**
- * Returns an indeterminate operation for each background refresh of a stale value, because no client learns whether the new value
- * was stored.
+ * Returns an indeterminate operation for each background refresh of a stale value, because no client learns
+ * whether the new value was stored.
  */
 function refreshesOf(calls: readonly Operation[], loads: readonly Load[]): Operation[] {
   if (loads.length === 0) return [];
@@ -144,8 +144,8 @@ interface Known {
 }
 
 /**
- * Tracks the value and version that each client last read or wrote for each key. A compareAndSet tries to replace that value, as
- * a real program would after a read.
+ * Tracks the value and version that each client last read or wrote for each key. A compareAndSet tries to
+ * replace that value, as a real program would after a read.
  */
 interface ClientKnowledge {
   /** Returns the value that the client last saw in the key, or undefined if it has seen none. */

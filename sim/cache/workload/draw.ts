@@ -9,8 +9,8 @@ import { drawRedisOperation } from "./redis-input.ts";
 type Words = Pick<Scenario["workload"], "mix" | "ttl" | "valueLength" | "loads" | "waitForOthersMs">;
 
 /**
- * The probability that a compareAndSet by a client that has seen no value expects the key to be absent. Otherwise it reads the
- * key.
+ * The probability that a compareAndSet by a client that has seen no value expects the key to be absent.
+ * Otherwise it reads the key.
  */
 const IF_ABSENT_SHARE = 0.5;
 
@@ -46,7 +46,10 @@ export function drawOperation(turn: Turn): OperationChoice {
   return { f, input };
 }
 
-/** The entry of a workload's `mix` that stands for all API operations other than the basic reads and writes of a single key. */
+/**
+ * The entry of a workload's `mix` that stands for all API operations other than the basic reads and writes of
+ * a single key.
+ */
 const OTHERS = "others";
 const SEVERAL = "several";
 const CHANGE = "change";
@@ -71,7 +74,10 @@ function isName(kind: string): kind is (typeof NAMES)[number] {
   return (NAMES as readonly string[]).includes(kind);
 }
 
-/** Draws an API operation. The label "errand" seeds the draw, so renaming it would change the plan of every seed. */
+/**
+ * Draws an API operation. The label "errand" seeds the draw, so renaming it would change the plan of every
+ * seed.
+ */
 function drawApiName(f: (typeof NAMES)[number], draw: Turn["draw"]): ApiName {
   if (f === SEVERAL) return draw.pick("errand", SEVERAL_OPERATIONS);
   if (f === CHANGE) return draw.pick("errand", CHANGE_OPERATIONS);
@@ -79,14 +85,15 @@ function drawApiName(f: (typeof NAMES)[number], draw: Turn["draw"]): ApiName {
 }
 
 /**
- * The number of possible values of each random number in an operation ID. It has many divisors, so that choices made with `% n`
- * are uniform.
+ * The number of possible values of each random number in an operation ID. It has many divisors, so that
+ * choices made with `% n` are uniform.
  */
 const VARIANTS = 5040;
 
 /**
- * Draws the ID from which an API operation derives all its random choices (see `ApiCall`). The ID ends with two random numbers,
- * because some choices use the last number and others the sum of the numbers, and the two kinds must be independent.
+ * Draws the ID from which an API operation derives all its random choices (see `ApiCall`). The ID ends with
+ * two random numbers, because some choices use the last number and others the sum of the numbers, and the two
+ * kinds must be independent.
  */
 function drawCallId({ draw, client, number }: Turn): string {
   const [one, other] = ["choice", "variant"].map((name) => draw.int(name, 0, VARIANTS - 1));
@@ -104,7 +111,10 @@ function drawKind(mix: Words["mix"], draw: Turn["draw"]): Drawn {
   ] as Drawn;
 }
 
-/** Draws a TTL. Some values expire at a random time, and the others during a later burst, when all clients are active. */
+/**
+ * Draws a TTL. Some values expire at a random time, and the others during a later burst, when all clients are
+ * active.
+ */
 function drawTtlMs(
   { lasts, aimed }: NonNullable<Words["ttl"]>,
   { draw, atMs, rounds, number }: Turn,

@@ -5,7 +5,10 @@ import type { ResultKind } from "../../engine/contract/history.ts";
 
 const value = z.string().regex(/^\S{1,100}$/, "expected up to 100 characters without a space");
 const FORMS = ["multi", "multi", "script", "rename"] as const;
-/** These transaction forms increment a counter, and also read the clock or publish a message. They ignore `steps`. */
+/**
+ * These transaction forms increment a counter, and also read the clock or publish a message. They ignore
+ * `steps`.
+ */
 const EFFECT_FORMS = ["timed-multi", "timed-script", "publish"] as const;
 const LISTS = ["a", "b", "c"] as const;
 
@@ -19,11 +22,14 @@ export const REDIS_INPUTS = {
       .max(1000),
   }),
   /**
-   * Reads the keys of a pipeline in reverse order. It picks a pipeline that is in flight or was interrupted, after skipping the
-   * newest `skips` of those. If there is none, it picks the latest pipeline.
+   * Reads the keys of a pipeline in reverse order. It picks a pipeline that is in flight or was interrupted,
+   * after skipping the newest `skips` of those. If there is none, it picks the latest pipeline.
    */
   readPipeline: z.strictObject({ skips: z.int().min(0) }),
-  /** A transaction that reads lists and appends to them. The `rename` form instead sets a key, renames it and reads it back. */
+  /**
+   * A transaction that reads lists and appends to them. The `rename` form instead sets a key, renames it and
+   * reads it back.
+   */
   transaction: z.strictObject({
     value,
     as: z.enum([...FORMS, ...EFFECT_FORMS]),
@@ -38,15 +44,18 @@ export type PipelineInput = z.infer<typeof REDIS_INPUTS.pipeline>;
 export type TransactionInput = z.infer<typeof REDIS_INPUTS.transaction>;
 
 /**
- * The outcome of one pipeline command. `cut` means that the server crashed before replying, and had not failed any command. The
- * write may then be lost, but only if the pipeline's later writes are lost too.
+ * The outcome of one pipeline command. `cut` means that the server crashed before replying, and had not
+ * failed any command. The write may then be lost, but only if the pipeline's later writes are lost too.
  */
 export type CommandResult = ResultKind | "cut";
 
 /** The output of `readPipeline`: the pipeline's `value`, and which of its keys were found. */
 export type PipelineRead = { readonly of: string; readonly found: readonly boolean[] };
 
-/** The output of a timed transaction: the counter, the result of `TIME`, and the expiry time produced by a fixed TTL. */
+/**
+ * The output of a timed transaction: the counter, the result of `TIME`, and the expiry time produced by a
+ * fixed TTL.
+ */
 export type TimedOutput = { readonly count: number; readonly timeMs: number; readonly expiryMs: number };
 
 export const isRedisOperation = (f: string): boolean => Object.hasOwn(REDIS_INPUTS, f);

@@ -2,7 +2,10 @@ import { counted } from "../../engine/check/wording.ts";
 
 const LENGTH_MAX = 170;
 
-/** Formats JSON data for a single line, such as `{view=2 log=[3 items]}`. The deepest levels are abbreviated first. */
+/**
+ * Formats JSON data for a single line, such as `{view=2 log=[3 items]}`. The deepest levels are abbreviated
+ * first.
+ */
 export function briefData(data: unknown): string {
   let text = "";
   for (const depth of [4, 3, 2, 1]) {

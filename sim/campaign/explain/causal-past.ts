@@ -15,11 +15,20 @@ export interface StoryStep extends Omit<TraceEvent, "index" | "cause"> {
   /** The step's role in the violation's data flow, if it has one. `DataFlow` describes the roles. */
   readonly role?: "decisive" | "input" | "cause";
   readonly isAfterTimer?: boolean;
-  /** The state changes that the step made on its machine. A change without a trace event gets its own step of kind `state.change`. */
+  /**
+   * The state changes that the step made on its machine. A change without a trace event gets its own step of
+   * kind `state.change`.
+   */
   readonly changes?: readonly ReplicaChange[];
-  /** The step's priority for the short explanation, where lower numbers are shown first. Absent if the step was not ranked. */
+  /**
+   * The step's priority for the short explanation, where lower numbers are shown first. Absent if the step
+   * was not ranked.
+   */
   readonly priority?: number;
-  /** True if the short explanation always shows the step: a necessary fault, or the origin of the value that was read. */
+  /**
+   * True if the short explanation always shows the step: a necessary fault, or the origin of the value that
+   * was read.
+   */
   readonly isRequired?: boolean;
   /** Why the step matters, such as "wrong result" or "data lost". */
   readonly label?: string;
@@ -28,12 +37,13 @@ export interface StoryStep extends Omit<TraceEvent, "index" | "cause"> {
 }
 
 /**
- * Returns the causal past of a violation, in time order: the events of the counterexample's operations until the last one ended,
- * their causes, the lost messages, and the faults that had started.
+ * Returns the causal past of a violation, in time order: the events of the counterexample's operations until
+ * the last one ended, their causes, the lost messages, and the faults that had started.
  *
- * Every event has a single cause, so its past is a chain. The chain stops at the operation's call, because the client's earlier
- * operations explain nothing. A lost message causes no event, yet lost messages are behind most failures, so they are included if
- * their send is. If the violation involves no operation, as with a wrong failure detector, all lost messages are included.
+ * Every event has a single cause, so its past is a chain. The chain stops at the operation's call, because
+ * the client's earlier operations explain nothing. A lost message causes no event, yet lost messages are
+ * behind most failures, so they are included if their send is. If the violation involves no operation, as
+ * with a wrong failure detector, all lost messages are included.
  *
  * @param alsoNecessary operations that the failure needs, but that are not in the counterexample
  * @param flow adds the replicas' state changes, and their causes
@@ -117,13 +127,18 @@ function withChanges(
   return [...recorded, ...silent].sort((a, b) => a.event - b.event);
 }
 
-/** Whether the event comes from the environment, like a fault. Such an event may have influenced any operation. */
+/**
+ * Whether the event comes from the environment, like a fault. Such an event may have influenced any
+ * operation.
+ */
 function isOfWorld({ kind, timeUs }: TraceEvent): boolean {
   if (kind === "machine.boot") return timeUs > 0;
   return /^(fault\.|machine\.crash|operator\.|process\.|disk\.(loss|rot|full|failure))/.test(kind);
 }
 
-/** The ids of the violation's operations. If it names only a key, these are all the operations on that key. */
+/**
+ * The ids of the violation's operations. If it names only a key, these are all the operations on that key.
+ */
 function ownActivities(events: readonly TraceEvent[], { operations, key }: Violation): ReadonlySet<string> {
   if (operations.length > 0) return new Set(operations.map(({ id }) => id));
   const calls = events.filter(({ kind, data }) => {
@@ -136,8 +151,8 @@ function stepOf(events: readonly TraceEvent[], index: number): StoryStep | null 
   const event = events[index];
   if (event === undefined) return null;
   const { timeUs, machine, kind, data } = event;
-  // When an operation returns, list the machines that its messages reached. Skip this if another activity completed the
-  // operation, because the messages then carry that activity's id.
+  // When an operation returns, list the machines that its messages reached. Skip this if another activity
+  // completed the operation, because the messages then carry that activity's id.
   const reached =
     kind === "client.return" && ownerOf(event) === event.activity ? reachedBy(events, event) : null;
   return { event: index, timeUs, machine, kind, activity: ownerOf(event), data, reached };

@@ -1,7 +1,7 @@
 /**
- * Traces the data flow behind a violation. In the trace, a read is not caused by the write whose value it returns: only the
- * replica's state links them. So the failing operations' events alone would miss an overwrite by a retry, a repair or a new
- * leader.
+ * Traces the data flow behind a violation. In the trace, a read is not caused by the write whose value it
+ * returns: only the replica's state links them. So the failing operations' events alone would miss an
+ * overwrite by a retry, a repair or a new leader.
  */
 import type { Violation } from "../../engine/contract/invariant.ts";
 import type { TraceEvent } from "../../engine/kernel/trace-sink.ts";
@@ -13,26 +13,34 @@ import { ownerOf } from "../../engine/trace/causality.ts";
 export interface DataFlow {
   /** The replica changes made while the operations ran, and each replica's last changes before they began. */
   readonly changes: readonly ReplicaChange[];
-  /** The indexes of the events that produced `changes` or the operations' responses, and of the events that caused those. */
+  /**
+   * The indexes of the events that produced `changes` or the operations' responses, and of the events that
+   * caused those.
+   */
   readonly causes: ReadonlySet<number>;
-  /** The messages that the responses depended on, such as a quorum's acknowledgements or the votes for a leader. */
+  /**
+   * The messages that the responses depended on, such as a quorum's acknowledgements or the votes for a
+   * leader.
+   */
   readonly inputs: ReadonlySet<number>;
   /** The events that last changed the key on the nodes that responded, with their nearest causes. */
   readonly decisive: ReadonlySet<number>;
 }
 
 /**
- * How many messages back a chain of causes is followed. Without a limit, two nodes that reply to each other could fill the whole
- * run.
+ * How many messages back a chain of causes is followed. Without a limit, two nodes that reply to each other
+ * could fill the whole run.
  */
 const HOPS_MAX = 4;
 /**
- * How many of the last responses are traced to their writes. Tracing all of a long counterexample would mark every write as
- * important.
+ * How many of the last responses are traced to their writes. Tracing all of a long counterexample would mark
+ * every write as important.
  */
 const RESPONSES_MAX = 3;
 
-/** @param alsoNecessary operations that the failure needs, although the counterexample does not contain them */
+/**
+ * @param alsoNecessary operations that the failure needs, although the counterexample does not contain them
+ */
 export function dataFlow(
   events: readonly TraceEvent[],
   states: States,
@@ -61,8 +69,8 @@ export function dataFlow(
     operations.some(({ id, kind }) => id === ownerOf(response) && kind === "get"),
   );
   const readers = (reads.length > 0 ? reads : responses).slice(-RESPONSES_MAX).flatMap((response) => {
-    // Also follow the replica whose reply the coordinator has just received, because the response may contain that replica's
-    // value.
+    // Also follow the replica whose reply the coordinator has just received, because the response may contain
+    // that replica's value.
     const reply = nearestCauses(events, response.index).find(
       ({ kind, machine }) => kind === "net.send" && machine !== response.machine,
     );
@@ -113,8 +121,8 @@ function stillInEffect(changes: readonly ReplicaChange[]): Set<ReplicaChange> {
 }
 
 /**
- * The last protocol message of each kind that a node received from each peer. This is the best evidence when a policy does not
- * expose its data.
+ * The last protocol message of each kind that a node received from each peer. This is the best evidence when
+ * a policy does not expose its data.
  */
 export function lastInputs(events: readonly TraceEvent[], machine: string | null): TraceEvent[] {
   const lastOfKind = new Map<string, TraceEvent>();
@@ -137,8 +145,8 @@ export function originOf(
   { event, isSilent, machine, activity, timeUs }: ReplicaChange,
 ): TraceEvent[] {
   if (isSilent) {
-    // A change without a trace event comes from deferred work, such as a node's message to itself. Attribute it to the latest
-    // event of the same machine and activity at the same instant.
+    // A change without a trace event comes from deferred work, such as a node's message to itself. Attribute
+    // it to the latest event of the same machine and activity at the same instant.
     for (let index = event; events[index]?.timeUs === timeUs; index--) {
       if (events[index]?.machine === machine && events[index]?.activity === activity)
         return nearestCauses(events, index);
@@ -149,8 +157,8 @@ export function originOf(
 }
 
 /**
- * An event and its chain of causes, latest first. The chain ends at a client's call, a boot or a timer, or after `HOPS_MAX`
- * messages.
+ * An event and its chain of causes, latest first. The chain ends at a client's call, a boot or a timer, or
+ * after `HOPS_MAX` messages.
  */
 export function nearestCauses(events: readonly TraceEvent[], index: number): TraceEvent[] {
   const chain: TraceEvent[] = [];
@@ -163,7 +171,10 @@ export function nearestCauses(events: readonly TraceEvent[], index: number): Tra
   return chain;
 }
 
-/** Whether a timer triggered the event. Timers are not traced, so this is inferred from the event being later than its cause. */
+/**
+ * Whether a timer triggered the event. Timers are not traced, so this is inferred from the event being later
+ * than its cause.
+ */
 export function isAfterTimer(events: readonly TraceEvent[], { kind, cause, timeUs }: TraceEvent): boolean {
   return (kind === "net.send" || kind === "disk.append") && (events[cause]?.timeUs ?? timeUs) < timeUs;
 }

@@ -1,7 +1,7 @@
 /**
- * Ranks the events that best explain a violation. Most violations are two contradictory outcomes, such as an acknowledged write
- * and a read that misses it. The cause is usually in the messages that either outcome depended on, or in what happened to the
- * data and the leadership between them.
+ * Ranks the events that best explain a violation. Most violations are two contradictory outcomes, such as an
+ * acknowledged write and a read that misses it. The cause is usually in the messages that either outcome
+ * depended on, or in what happened to the data and the leadership between them.
  */
 import { isDeepStrictEqual } from "node:util";
 import type { Operation } from "../../engine/contract/history.ts";
@@ -22,7 +22,10 @@ export interface DecisiveEvent {
   readonly label?: string;
   /** The protocol milestone that the node reported at this event, such as becoming leader. */
   readonly claim?: string;
-  /** True if the short explanation must show the event, however many others there are. Such an entry has no rank. */
+  /**
+   * True if the short explanation must show the event, however many others there are. Such an entry has no
+   * rank.
+   */
   readonly isRequired?: boolean;
 }
 
@@ -41,11 +44,15 @@ export interface FailedRun {
 
 const OUTCOMES_MAX = 4;
 
-/** Returns the decisive events: the ranked ones, most important first, and then the required ones. An event may appear more than once. */
+/**
+ * Returns the decisive events: the ranked ones, most important first, and then the required ones. An event
+ * may appear more than once.
+ */
 export function decisiveEvents(run: FailedRun): DecisiveEvent[] {
   const { events, changes, operations, faults = [] } = run;
   const outcomes = outcomesOf(run).slice(0, OUTCOMES_MAX);
-  // A violation such as diverged replicas shows only at the end of the run, so faults after the last outcome count too.
+  // A violation such as diverged replicas shows only at the end of the run, so faults after the last outcome
+  // count too.
   const isProven = operations.length > 0 || outcomes[0]?.label === "conflict";
   const relevant = isProven ? events.slice(0, Math.max(0, ...outcomes.map(({ event }) => event))) : events;
   const ofFaults = faults.flatMap((fault) => faultEvents(relevant, fault)).map(required);
@@ -104,7 +111,8 @@ const CRASHES_MAX = 2;
 
 /** The events that show a fault: its start, its later crashes, and the restarts that follow its crashes. */
 function faultEvents(events: readonly TraceEvent[], fault: Plan["faults"][number]): TraceEvent[] {
-  // The trace has the fault as it happened: a term with its real times, and a fault at the leader with the leader's name.
+  // The trace has the fault as it happened: a term with its real times, and a fault at the leader with the
+  // leader's name.
   const fields =
     fault.kind === "term" ? ["kind", "id"] : ["kind", "startMs", "endMs", "effect", "target", "number"];
   const starts = events.filter(
@@ -128,8 +136,8 @@ function faultEvents(events: readonly TraceEvent[], fault: Plan["faults"][number
 }
 
 /**
- * Finds the earlier result that contradicts the result `last`, preferring the latest write's acknowledgement. Also returns the
- * event at which that earlier operation was called.
+ * Finds the earlier result that contradicts the result `last`, preferring the latest write's acknowledgement.
+ * Also returns the event at which that earlier operation was called.
  */
 function contradicted(
   { events, operations }: FailedRun,
@@ -157,7 +165,10 @@ function required({ index }: TraceEvent): DecisiveEvent {
   return { event: index, isRequired: true };
 }
 
-/** The results that contradict each other: the wrong one first, and then the others from the latest to the earliest. */
+/**
+ * The results that contradict each other: the wrong one first, and then the others from the latest to the
+ * earliest.
+ */
 function outcomesOf({ events, claims, operations, wrong, necessary }: FailedRun): DecisiveEvent[] {
   const conflicts = [...(claims ?? [])].flatMap(([kind, compared]) =>
     compared.conflicts
@@ -180,8 +191,8 @@ function outcomesOf({ events, claims, operations, wrong, necessary }: FailedRun)
 }
 
 /**
- * Finds the event at which to show that a node became leader or committed an entry. The trace has no such event, so this is the
- * input that the node handled at that moment, or else the node's last event.
+ * Finds the event at which to show that a node became leader or committed an entry. The trace has no such
+ * event, so this is the input that the node handled at that moment, or else the node's last event.
  */
 function claimEvent(
   events: readonly TraceEvent[],
@@ -208,8 +219,8 @@ function electionsUntil({ events, claims }: FailedRun, { timeUs }: TraceEvent): 
 }
 
 /**
- * Returns the messages that an outcome depended on, latest first. If a timer or the disk completed the outcome, returns the last
- * protocol message that the node received, and its causes.
+ * Returns the messages that an outcome depended on, latest first. If a timer or the disk completed the
+ * outcome, returns the last protocol message that the node received, and its causes.
  */
 function exchangeBefore(events: readonly TraceEvent[], outcome: TraceEvent): TraceEvent[] {
   const chain = nearestCauses(events, outcome.index);
@@ -233,8 +244,9 @@ function lastCopyChanges(changes: readonly ReplicaChange[]): DecisiveEvent[] {
 }
 
 /**
- * The last change of the value that an outcome returned, the message that brought it, and the call, timer or restart that started
- * the exchange. The change is the one on the machine that responded, or else the latest on a machine that it asked.
+ * The last change of the value that an outcome returned, the message that brought it, and the call, timer or
+ * restart that started the exchange. The change is the one on the machine that responded, or else the latest
+ * on a machine that it asked.
  */
 function lastChangeOfValue(
   events: readonly TraceEvent[],
@@ -248,7 +260,10 @@ function lastChangeOfValue(
   return chain.filter((event) => event === chain[0] || event === message || event === chain.at(-1));
 }
 
-/** Ranks changes by how rarely their variables change. A new view number says more than a counter that changes with every write. */
+/**
+ * Ranks changes by how rarely their variables change. A new view number says more than a counter that changes
+ * with every write.
+ */
 function rarestChanges(changes: readonly ReplicaChange[], afterEvent: number): DecisiveEvent[] {
   const nameOf = (variable: string): string => variable.slice(0, variable.indexOf("="));
   const changeCounts = countEach(changes.flatMap(({ variables }) => variables.map(nameOf)));
@@ -260,7 +275,10 @@ function rarestChanges(changes: readonly ReplicaChange[], afterEvent: number): D
     .map(({ event, isSilent }) => ({ event, isSilent }));
 }
 
-/** Finds the first message that changed a node's state after its crash. It shows what the node recovered, and from which peer. */
+/**
+ * Finds the first message that changed a node's state after its crash. It shows what the node recovered, and
+ * from which peer.
+ */
 function recoveryAfter(crash: TraceEvent | undefined, received: readonly ReplicaChange[]): DecisiveEvent[] {
   const change = received.find(({ machine, event }) => machine === crash?.machine && event > crash.index);
   return change === undefined ? [] : [{ event: change.event }];

@@ -8,7 +8,10 @@ import {
 } from "../../engine/shrink/trial.ts";
 import { redrawnAfter } from "./taken-choices.ts";
 
-/** A trial run that may redraw some random choices. It is plain data, so that it can be sent to a worker thread. */
+/**
+ * A trial run that may redraw some random choices. It is plain data, so that it can be sent to a worker
+ * thread.
+ */
 export interface Experiment extends CandidateTask {
   /** Keeps the first `choiceCount` choices, and draws all later ones from `seed`. */
   readonly redraw?: { readonly choiceCount: number; readonly seed: number } | undefined;

@@ -36,12 +36,15 @@ import { expiryAllowanceUs } from "../../engine/check/operation-times.ts";
 import { wrongOperation } from "../../engine/check/wrong-operation.ts";
 
 /**
- * Explains why a plan fails: the events that led to the failure, when it became inevitable, and which parts of the plan it needs.
- * Contains only plain data.
+ * Explains why a plan fails: the events that led to the failure, when it became inevitable, and which parts
+ * of the plan it needs. Contains only plain data.
  */
 export interface FailureExplanation {
   readonly plan: Plan;
-  /** Set if the failure is a crossed bound or an error. `violation` then describes that, and has no operations. */
+  /**
+   * Set if the failure is a crossed bound or an error. `violation` then describes that, and has no
+   * operations.
+   */
   readonly kind?: FailureKind;
   readonly violation: Violation;
   readonly fingerprint: Fingerprint;
@@ -49,7 +52,10 @@ export interface FailureExplanation {
   readonly story: readonly StoryStep[];
   /** How the violation's key and the policy's variables changed on each replica. */
   readonly replicaChanges?: readonly ReplicaChange[];
-  /** The key that `replicaChanges` follows. If the violation names none, this is the key that all the necessary operations share. */
+  /**
+   * The key that `replicaChanges` follows. If the violation names none, this is the key that all the
+   * necessary operations share.
+   */
   readonly followedKey?: string | null;
   /** Maps incarnation numbers to short display names, such as `n4@2`. */
   readonly incarnations?: Readonly<Record<string, string>>;
@@ -57,13 +63,16 @@ export interface FailureExplanation {
   readonly callStory?: CallStory;
   readonly noReturn: NoReturn;
   /**
-   * The event at which the failure became inevitable, or null if there is none. If one random choice decided the failure, this is
-   * the event that it affected. Otherwise it is the first event at the deciding moment.
+   * The event at which the failure became inevitable, or null if there is none. If one random choice decided
+   * the failure, this is the event that it affected. Otherwise it is the first event at the deciding moment.
    */
   readonly jumpEvent: StoryStep | null;
   /** The effect of the decisive random choice, if a single choice determines the failure. */
   readonly jumpEffect?: ChoiceEffect;
-  /** Each removable part of the plan, such as a fault, a membership change or an operation, and whether the failure needs it. */
+  /**
+   * Each removable part of the plan, such as a fault, a membership change or an operation, and whether the
+   * failure needs it.
+   */
   readonly parts: readonly PlanPart[];
 }
 
@@ -75,8 +84,9 @@ export interface ExplainOptions {
   /** Which violations to consider. Default: all. The first of them is explained. */
   readonly isMeant?: (violation: Violation) => boolean;
   /**
-   * How often to rerun the plan from each moment that is examined. By default, the moment that decides the failure gets 50 reruns,
-   * and the others 10. Node.js programs are slower, and get 8 reruns at that moment, and 3 at a few others.
+   * How often to rerun the plan from each moment that is examined. By default, the moment that decides the
+   * failure gets 50 reruns, and the others 10. Node.js programs are slower, and get 8 reruns at that moment,
+   * and 3 at a few others.
    */
   readonly runs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
@@ -91,8 +101,8 @@ export interface ExplainOptions {
 const RUNS = 50;
 const PROBES = 10;
 /**
- * How many reruns test each point in time when the system consists of Node.js programs, whose runs take about 100 times as long.
- * A few suffice, because all points are tested with the same seeds.
+ * How many reruns test each point in time when the system consists of Node.js programs, whose runs take about
+ * 100 times as long. A few suffice, because all points are tested with the same seeds.
  */
 const RUNS_OF_PROGRAMS = 8;
 const PROBES_OF_PROGRAMS = 3;
@@ -120,7 +130,8 @@ export async function explain(
   const limitMs = limitMsAfter(performance.now() - startedMs);
   const { plan, outcome, kind, violation, fingerprint, events, taken } = traced;
   if (options.onSteps !== undefined) {
-    // No experiment has shown yet which parts the failure needs. A small plan has usually been shrunk, and needs all of them.
+    // No experiment has shown yet which parts the failure needs. A small plan has usually been shrunk, and
+    // needs all of them.
     const needed = partCount(plan) <= SMALL_PARTS_MAX ? plan : { operations: [], faults: [] };
     const steps = await stepsOf(traced, needed, null);
     options.onSteps(steps);
@@ -230,7 +241,9 @@ function effortOf(
   return { runs: RUNS_OF_PROGRAMS, probing: { runs: PROBES_OF_PROGRAMS, isSuspect } };
 }
 
-/** The choices that the run makes until its verdict is final. Redrawing a later one cannot undo the failure. */
+/**
+ * The choices that the run makes until its verdict is final. Redrawing a later one cannot undo the failure.
+ */
 async function openChoices(
   { system, plan, kind, taken }: TracedRun,
   registry: Registry,
@@ -241,7 +254,9 @@ async function openChoices(
   return taken.filter(({ timeUs }) => timeUs <= record.endUs);
 }
 
-/** Describes the failing run without its secrets. @param needed the parts of the plan without which it passes */
+/**
+ * Describes the failing run without its secrets. @param needed the parts of the plan without which it passes
+ */
 async function stepsOf(
   traced: TracedRun,
   needed: Pick<Plan, "operations" | "faults">,
@@ -312,8 +327,8 @@ function storyOf(
 }
 
 /**
- * Finds the event at which the failure became inevitable. The trace records it just before or just after the deciding random
- * choice.
+ * Finds the event at which the failure became inevitable. The trace records it just before or just after the
+ * deciding random choice.
  */
 function jumpEventOf(events: readonly TraceEvent[], { jump }: NoReturn): StoryStep | null {
   if (jump === null) return null;
@@ -326,9 +341,9 @@ function jumpEventOf(events: readonly TraceEvent[], { jump }: NoReturn): StorySt
 }
 
 /**
- * Corrects the machine of a client's call or response. The trace names the machine that the plan assigned, but a program may call
- * any machine. This substitutes the machine that was called first or responded last, and lists the others that received the
- * operation.
+ * Corrects the machine of a client's call or response. The trace names the machine that the plan assigned,
+ * but a program may call any machine. This substitutes the machine that was called first or responded last,
+ * and lists the others that received the operation.
  */
 export function asServed(step: StoryStep, calls: readonly Call[]): StoryStep {
   if (!step.kind.startsWith("client.")) return step;

@@ -2,8 +2,8 @@ import type { TraceEvent } from "../../engine/kernel/trace-sink.ts";
 import { valueAt } from "../../engine/plan/load/load-issues.ts";
 
 /**
- * Gives short names to the 16-digit incarnation numbers that nodes derive from their clocks: `n4@2` is the second boot of n4. A
- * new incarnation without a reboot gets a prime, as in `n4@2'`.
+ * Gives short names to the 16-digit incarnation numbers that nodes derive from their clocks: `n4@2` is the
+ * second boot of n4. A new incarnation without a reboot gets a prime, as in `n4@2'`.
  */
 export function incarnationNames(events: readonly TraceEvent[]): Record<string, string> {
   const names: Record<string, string> = {};

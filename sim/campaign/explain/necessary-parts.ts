@@ -5,7 +5,10 @@ import type { ChoiceEffect } from "./choice-effect.ts";
 /** A part of the plan that can be removed alone, and whether the failure needs it. */
 export interface PlanPart {
   readonly part: "operation" | "fault" | "change" | "detour" | "choice";
-  /** The part's index in the plan's list. For `detours` and `choices`, which are objects, this is the index of the part's key. */
+  /**
+   * The part's index in the plan's list. For `detours` and `choices`, which are objects, this is the index of
+   * the part's key.
+   */
   readonly index: number;
   /** True if the plan passes without this part. */
   readonly isNecessary: boolean;
@@ -14,8 +17,9 @@ export interface PlanPart {
 }
 
 /**
- * Finds which parts of a plan the failure needs, by rerunning the plan without each entry of its `faults`, `changes`, `detours`,
- * `choices` and `operations` in turn. A removed choice is drawn at random, or takes its mildest value if the plan says so.
+ * Finds which parts of a plan the failure needs, by rerunning the plan without each entry of its `faults`,
+ * `changes`, `detours`, `choices` and `operations` in turn. A removed choice is drawn at random, or takes its
+ * mildest value if the plan says so.
  */
 export async function necessaryParts(
   plan: Plan,

@@ -11,28 +11,40 @@ export interface FailureOdds {
 /** The moment at which the failure rate changes the most. */
 export interface Jump {
   readonly atUs: number;
-  /** The failure rate if the random choices from this moment on are redrawn. `after` is the rate if only later choices are redrawn. */
+  /**
+   * The failure rate if the random choices from this moment on are redrawn. `after` is the rate if only later
+   * choices are redrawn.
+   */
   readonly before: FailureOdds;
   readonly after: FailureOdds;
   /** The random choices made at this moment, in order. */
   readonly choices: readonly TakenChoice[];
-  /** The single choice that accounts for most of the change in the failure rate, or null if several are needed. */
+  /**
+   * The single choice that accounts for most of the change in the failure rate, or null if several are
+   * needed.
+   */
   readonly decisive: TakenChoice | null;
 }
 
 export interface NoReturn {
   /** Failure rates in time order, sampled across the whole run and more densely near the largest change. */
   readonly odds: readonly FailureOdds[];
-  /** The moment that decides the failure, or null if no moment changes the failure rate by more than random noise would. */
+  /**
+   * The moment that decides the failure, or null if no moment changes the failure rate by more than random
+   * noise would.
+   */
   readonly jump: Jump | null;
 }
 
-/** Reruns the plan with its first `choiceCount` choices kept and the rest drawn from `seed`. Returns whether it fails. */
+/**
+ * Reruns the plan with its first `choiceCount` choices kept and the rest drawn from `seed`. Returns whether
+ * it fails.
+ */
 export type Redraw = (choiceCount: number, seed: number) => Promise<boolean>;
 
 /**
- * Options for a cheaper search for the moment that decides a failure. It uses the full number of reruns only at the start of the
- * run, and just before and after that moment.
+ * Options for a cheaper search for the moment that decides a failure. It uses the full number of reruns only
+ * at the start of the run, and just before and after that moment.
  */
 export interface Probing {
   /** The number of runs at all other positions. */
@@ -45,13 +57,16 @@ const POINTS = 12;
 /** The smallest change in the failure rate that counts. A smaller one may be random noise. */
 const JUMP_MIN = 0.2;
 
-/** Maps an index in the list of choices to the failure rate when all choices from that index on are redrawn. */
+/**
+ * Maps an index in the list of choices to the failure rate when all choices from that index on are redrawn.
+ */
 type OddsByChoice = Map<number, FailureOdds>;
 
 /**
- * Finds the "point of no return": the moment, and then the random choice at that moment, that decides whether the run fails. It
- * does a binary search, rerunning with all choices after a position drawn anew. For a given seed, a redrawn choice gets the same
- * value wherever the redrawing starts, so neighbouring positions differ only by the choices between them.
+ * Finds the "point of no return": the moment, and then the random choice at that moment, that decides whether
+ * the run fails. It does a binary search, rerunning with all choices after a position drawn anew. For a given
+ * seed, a redrawn choice gets the same value wherever the redrawing starts, so neighbouring positions differ
+ * only by the choices between them.
  * @param taken the run's choices, in order
  * @param runs the number of runs per position; 50 gives an accuracy of about 15%
  */
@@ -70,7 +85,10 @@ export async function noReturn(
   const suspects = taken.flatMap((choice, place) => (probing?.isSuspect?.(choice) === true ? [place] : []));
 
   const stopsWhenClear = probing !== undefined && probing.isSuspect === undefined;
-  /** If all reruns agree, half of them measure the rate as accurately as the full number does for a rate of 50%. */
+  /**
+   * If all reruns agree, half of them measure the rate as accurately as the full number does for a rate of
+   * 50%.
+   */
   const isAccurate = (failures: number, done: number): boolean =>
     done >= runs || (stopsWhenClear && 2 * done >= runs && (failures === 0 || failures === done));
 
@@ -109,11 +127,12 @@ export async function noReturn(
     { length: probing?.isSuspect === undefined ? POINTS : 1 },
     (_, point) => moments[Math.round((last * point) / POINTS)] ?? 0,
   );
-  // If all choices are kept, every seed repeats the failing run. So record a 100% failure rate for the last position without
-  // running it.
+  // If all choices are kept, every seed repeats the failing run. So record a 100% failure rate for the last
+  // position without running it.
   known.set(taken.length, { fromUs: Number.POSITIVE_INFINITY, failures: runs, runs });
   for (const place of samples.filter((_, point) => point % 2 === 0)) await oddsAt(place, probes);
-  // All positions use the same seeds, so equal rates on both sides of a sample mean that the choices around it hardly matter.
+  // All positions use the same seeds, so equal rates on both sides of a sample mean that the choices around
+  // it hardly matter.
   for (let point = 1; point < samples.length; point += 2) {
     const [before = 0, place = 0, after = taken.length] = samples.slice(point - 1);
     if (!stopsWhenClear || changeOf(known, before, after) > 0) await oddsAt(place, probes);
@@ -139,8 +158,8 @@ export async function noReturn(
 }
 
 /**
- * Picks the position at which the binary search splits next. It prefers one beside a random choice that is suspected of causing
- * the failure, and otherwise takes the middle.
+ * Picks the position at which the binary search splits next. It prefers one beside a random choice that is
+ * suspected of causing the failure, and otherwise takes the middle.
  */
 function pivotOf(places: readonly number[], suspects: readonly number[]): number {
   const beside = places
@@ -151,7 +170,10 @@ function pivotOf(places: readonly number[], suspects: readonly number[]): number
   return beside[beside.length >> 1] ?? (places[(places.length - 1) >> 1] as number);
 }
 
-/** The two adjacent measured positions with the largest change in failure rate, or null if no change exceeds `changeMin`. */
+/**
+ * The two adjacent measured positions with the largest change in failure rate, or null if no change exceeds
+ * `changeMin`.
+ */
 function largestJump(
   places: readonly number[],
   known: OddsByChoice,

@@ -8,28 +8,36 @@ export interface ReplicaChange {
   readonly machine: string;
   readonly timeUs: number;
   readonly activity: string;
-  /** The index of the event that made the change or, if the change has no trace event, of the last event before it. */
+  /**
+   * The index of the event that made the change or, if the change has no trace event, of the last event
+   * before it.
+   */
   readonly event: number;
   /** True if the trace has no event for this change, as when a timer only modifies memory. */
   readonly isSilent: boolean;
   readonly isDown: boolean;
   /** True if this is the replica's state at its first start. */
   readonly isInitial: boolean;
-  /** The new value and version, or null if the replica no longer has the key. Absent if its copy is unchanged. */
+  /**
+   * The new value and version, or null if the replica no longer has the key. Absent if its copy is unchanged.
+   */
   readonly copy?: string | null;
   /** The variables that changed, such as `view=2`. */
   readonly variables: readonly string[];
 }
 
-/** Finds changes by comparing state snapshots, so it works for any policy. With a null `key`, it follows only variables. */
+/**
+ * Finds changes by comparing state snapshots, so it works for any policy. With a null `key`, it follows only
+ * variables.
+ */
 export function replicaChanges(
   events: readonly TraceEvent[],
   { transitions = [] }: States,
   key: string | null,
 ): ReplicaChange[] {
   const known = new Map<string, { readonly snapshot: Snapshot | null; readonly copy: string | null }>();
-  // Whether any snapshot shows a copy of the key. If none does, the policy may not expose its data, so a missing copy after a
-  // restart is not reported.
+  // Whether any snapshot shows a copy of the key. If none does, the policy may not expose its data, so a
+  // missing copy after a restart is not reported.
   const isKeyVisible =
     key !== null && transitions.some(({ snapshot }) => typeof snapshot?.copyOf?.(key) === "string");
   const changes: ReplicaChange[] = [];

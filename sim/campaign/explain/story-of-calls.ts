@@ -6,13 +6,16 @@ import type { TraceEvent } from "../../engine/kernel/trace-sink.ts";
 export interface Pattern {
   readonly kind: "repeat" | "race";
   /**
-   * The calls that form the pattern. For a repeated call, these are its attempts. For a race, they are a read, another request's
-   * write, and then the reader's own write.
+   * The calls that form the pattern. For a repeated call, these are its attempts. For a race, they are a
+   * read, another request's write, and then the reader's own write.
    */
   readonly calls: readonly Call[];
   /** Other calls that are needed to understand the pattern. */
   readonly context: readonly Call[];
-  /** How likely this pattern of calls is to indicate a bug, from 0 to 1, regardless of the violation being explained. */
+  /**
+   * How likely this pattern of calls is to indicate a bug, from 0 to 1, regardless of the violation being
+   * explained.
+   */
   readonly weight: number;
 }
 

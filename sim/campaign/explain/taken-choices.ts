@@ -9,7 +9,10 @@ export interface TakenChoice {
   readonly activity: string;
   readonly quantile: number;
   readonly timeUs: number;
-  /** The number of trace events recorded before the choice. The choice was usually made while handling the last of those events. */
+  /**
+   * The number of trace events recorded before the choice. The choice was usually made while handling the
+   * last of those events.
+   */
   readonly eventCount: number;
 }
 

@@ -16,13 +16,13 @@ export interface SimulationCoverage {
   /** A phrase such as "31 of 33 single faults". */
   readonly summary: string;
   /**
-   * How many of the faults, injected one per run, had their intended effect in a run that passed: the call failed, lost its
-   * response or was late.
+   * How many of the faults, injected one per run, had their intended effect in a run that passed: the call
+   * failed, lost its response or was late.
    */
   readonly covered: number;
   /**
-   * The number of faults to try, one per run: three for each call and query, and one for each timer. It includes those that could
-   * not be injected.
+   * The number of faults to try, one per run: three for each call and query, and one for each timer. It
+   * includes those that could not be injected.
    */
   readonly total: number;
   readonly untried: readonly UntriedFault[];
@@ -42,7 +42,10 @@ export const NO_SUCH_FAULT: Readonly<Record<UntriedFault["outcome"], string>> = 
   "is late": "the scenario has no fault that can delay the call",
 };
 
-/** Replaces those messages for a call that waits for no other machine, because the scenario may well have faults of the network. */
+/**
+ * Replaces those messages for a call that waits for no other machine, because the scenario may well have
+ * faults of the network.
+ */
 export const NO_LOCAL_FAULT = "the call waits for no message, and no other fault of the scenario fits";
 
 const PLACES_SHOWN = 5;
@@ -58,8 +61,8 @@ export function coverageOf(total: number, untried: readonly UntriedFault[]): Sim
 }
 
 /**
- * Removes from `untried` the outcomes that no fault of the scenario can cause. The user chose the scenario, so these gaps must
- * not fail a test.
+ * Removes from `untried` the outcomes that no fault of the scenario can cause. The user chose the scenario,
+ * so these gaps must not fail a test.
  */
 export function withinScenario(coverage: SimulationCoverage): SimulationCoverage {
   const untried = coverage.untried.filter(
@@ -69,8 +72,8 @@ export function withinScenario(coverage: SimulationCoverage): SimulationCoverage
 }
 
 /**
- * Returns one warning for each reason why faults were not tried. Each warning completes the sentence "simulate() did not check
- * ...".
+ * Returns one warning for each reason why faults were not tried. Each warning completes the sentence
+ * "simulate() did not check ...".
  */
 export function coverageWarnings({ total, untried }: SimulationCoverage): string[] {
   return [...groupBy(untried, ({ reason }) => reason)].map(([reason, faults]) => {

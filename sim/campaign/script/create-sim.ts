@@ -11,7 +11,9 @@ import type { ScriptRun, ScriptTarget } from "./script-target.ts";
 import type { BaseSim, LinkOptions } from "./sim.ts";
 
 const POLL_MS_MAX = 500;
-/** How long `sim.calm()` waits for restarts, so that a machine that cannot start does not block it forever. */
+/**
+ * How long `sim.calm()` waits for restarts, so that a machine that cannot start does not block it forever.
+ */
 const CALM_RESTART_MS_MAX = 60_000;
 
 type NetworkCommands = Pick<BaseSim, "partition" | "delay" | "drop" | "hold" | "release" | "heal">;
@@ -58,7 +60,10 @@ export function createSim(run: ScriptRun, target: ScriptTarget<unknown>): BaseSi
   return rejectingExtraOptions({ ...base, ...target.extend?.(base) });
 }
 
-/** Makes the commands reject options where they take no argument. Waits are not wrapped, since they must see their caller's frame. */
+/**
+ * Makes the commands reject options where they take no argument. Waits are not wrapped, since they must see
+ * their caller's frame.
+ */
 function rejectingExtraOptions(sim: BaseSim): BaseSim {
   const members = Object.entries(sim).map(([name, member]: [string, unknown]) => {
     if (typeof member !== "function" || /^(?:sleep|eventually|wait)/.test(name)) return [name, member];
@@ -134,7 +139,10 @@ function machineCommands(run: ScriptRun, target: ScriptTarget<unknown>): Machine
   const stopOn = (name: string, kind: Fault["kind"], problem?: string): void =>
     faults.stopWhere((fault) => fault.kind === kind && "machine" in fault && fault.machine === name, problem);
 
-  /** Whether each node will be up after its pending crashes and restarts, which take effect only when the script next waits. */
+  /**
+   * Whether each node will be up after its pending crashes and restarts, which take effect only when the
+   * script next waits.
+   */
   const willBeUp = new Map<string, boolean>();
   function expectUp(name: string, isUp: boolean): void {
     willBeUp.set(name, isUp);
@@ -191,7 +199,8 @@ function machineCommands(run: ScriptRun, target: ScriptTarget<unknown>): Machine
     async calm() {
       calls.requireOpen("sim.calm");
       scenarioFaults.calm();
-      // Always wait at least once. If the script tests a user's services, faults end only while the script is waiting.
+      // Always wait at least once. If the script tests a user's services, faults end only while the script is
+      // waiting.
       await waitUntil("sim.calm()", (waitedMs) => waitedMs > 0 && scenarioFaults.isQuiet);
       await waitUntil(
         "sim.calm()",
@@ -234,7 +243,10 @@ export function duration(method: string, ms: number): number {
   throw new RangeError(`${method}: expected a number of milliseconds, from 0 to 30 days, got ${shown(ms)}`);
 }
 
-/** Whether a fault affects the network. `impairsNetwork` is also true for disk and CPU faults, so those are excluded here. */
+/**
+ * Whether a fault affects the network. `impairsNetwork` is also true for disk and CPU faults, so those are
+ * excluded here.
+ */
 function isNetworkFault(fault: Fault): boolean {
   const kind = kindOfFault(fault);
   const isOfProcessor = ["pause", "slow-cpu", "kill-process"].includes(fault.kind);

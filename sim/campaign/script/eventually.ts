@@ -6,12 +6,15 @@ export interface Polling {
   readonly intervalMs: number;
 }
 
-/** The bounds on how long an attempt may take before it counts as hanging. The minimum exceeds the usual deadlines of calls. */
+/**
+ * The bounds on how long an attempt may take before it counts as hanging. The minimum exceeds the usual
+ * deadlines of calls.
+ */
 const HANGING_AFTER_MS = { min: 5000, max: 60_000 };
 
 /**
- * Repeats a check until it passes. A hanging attempt cannot be cancelled, so the next one runs beside it, and the first to pass
- * wins.
+ * Repeats a check until it passes. A hanging attempt cannot be cancelled, so the next one runs beside it, and
+ * the first to pass wins.
  */
 export async function pollUntilPassed<T>(
   loop: ScriptLoop,
@@ -50,7 +53,8 @@ export async function pollUntilPassed<T>(
       }
       function abandon(): void {
         if (!isWaiting) return;
-        // Mark this attempt's open calls as abandoned on purpose, so that they are not reported as a missing `await`.
+        // Mark this attempt's open calls as abandoned on purpose, so that they are not reported as a missing
+        // `await`.
         for (const step of loop.openSteps()) step.isRaced ||= !openBefore.has(step);
         stopWaiting(false);
       }

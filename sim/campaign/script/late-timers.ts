@@ -1,6 +1,7 @@
 /**
- * Keeps delayed timers in order. A script simulates several processes, so one late timer does not delay all the others. But code
- * may rely on the order of timers that were set at the same time or with the same delay, so those wait for each other.
+ * Keeps delayed timers in order. A script simulates several processes, so one late timer does not delay all
+ * the others. But code may rely on the order of timers that were set at the same time or with the same delay,
+ * so those wait for each other.
  */
 import type { DueTimer } from "../../engine/run/script/script-loop.ts";
 

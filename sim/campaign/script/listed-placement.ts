@@ -1,6 +1,6 @@
 /**
- * Starts exactly the faults of a list. The list comes from the search of single faults, from shrinking, or from the `faults`
- * option.
+ * Starts exactly the faults of a list. The list comes from the search of single faults, from shrinking, or
+ * from the `faults` option.
  */
 import { groupBy } from "../../engine/kernel/collections.ts";
 import type { Outgoing } from "../../engine/world/moments.ts";

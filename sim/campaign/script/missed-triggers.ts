@@ -7,7 +7,9 @@ import { siteLines } from "./timeline.ts";
 type Tally = { problem: string; runs: number; missedRuns: number; miss?: string; isFatal?: boolean };
 
 export class MissedTriggers {
-  /** By source line and pattern, because the names of machines may differ between seeds, as a leader's does. */
+  /**
+   * By source line and pattern, because the names of machines may differ between seeds, as a leader's does.
+   */
   private readonly tallies = new Map<string, Tally>();
 
   addRun(triggers: readonly FaultTrigger[]): void {
@@ -25,7 +27,9 @@ export class MissedTriggers {
     }
   }
 
-  /** @param hasOtherFaults whether the runs had a scenario's faults, which are expected to prevent some hits */
+  /**
+   * @param hasOtherFaults whether the runs had a scenario's faults, which are expected to prevent some hits
+   */
   gaps(hasOtherFaults: boolean, omitsHarmless: boolean): Gap[] {
     return [...this.tallies.values()].flatMap(({ problem, runs, missedRuns, miss, isFatal }): Gap | [] => {
       const unchecked = `${miss ?? "a fault that hit nothing"} in ${missedRuns} of ${runs} runs: ${problem}`;

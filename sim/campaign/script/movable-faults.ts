@@ -1,4 +1,7 @@
-/** Decides which of a scenario's faults may move to a script's calls, and whether the fault budget allows one at its new time. */
+/**
+ * Decides which of a scenario's faults may move to a script's calls, and whether the fault budget allows one
+ * at its new time.
+ */
 import { clusterOf, type Plan } from "../../engine/contract/plan.ts";
 import { withinLimits } from "../../engine/plan/draw/draw-plan-faults.ts";
 import type { FaultSpec } from "../../engine/plan/scenario/scenario-faults.ts";
@@ -11,8 +14,8 @@ import { type Range, wholeMicros } from "../../engine/world/quantities/quantity-
 import { waitsForStep } from "../report/run/fault-times.ts";
 
 /**
- * How long a past fault still counts towards the limits on faults, after the time that machines get to recover from it. Older
- * faults are ignored because the check takes quadratic time.
+ * How long a past fault still counts towards the limits on faults, after the time that machines get to
+ * recover from it. Older faults are ignored because the check takes quadratic time.
  */
 const RECENT_MS = 60_000;
 
@@ -20,8 +23,8 @@ const downBy = (fault: Fault, plan: Plan): string[] =>
   outagesOf(kindOfFault(fault), fault, clusterOf(plan)).map(({ machine }) => machine);
 
 /**
- * Returns the period in which the user wants a fault to begin. A built-in scenario's `between` is ignored, since it only fits
- * that scenario's own workload.
+ * Returns the period in which the user wants a fault to begin. A built-in scenario's `between` is ignored,
+ * since it only fits that scenario's own workload.
  */
 export function userTimesOf({ at, between }: FaultSpec, { isShipped }: Scenario): Range | undefined {
   return at ?? (isShipped === true ? undefined : between);
@@ -35,15 +38,15 @@ export function isTimedByUser(fault: Fault, scenario: Scenario): boolean {
 }
 
 /**
- * Whether a fault may be moved to a call. It may not if the user chose its time, or if other parts of the plan depend on that
- * time.
+ * Whether a fault may be moved to a call. It may not if the user chose its time, or if other parts of the
+ * plan depend on that time.
  */
 export function isMovable(fault: Fault, plan: Plan, scenario: Scenario): boolean {
   const definition = kindOfFault(fault);
   if (waitsForStep(fault) || definition.clockFault !== undefined || definition.needsDiscovery === true)
     return false;
-  // Do not reschedule a fault that takes machines down if the plan has `aimed` faults, which time their crashes to avoid the
-  // planned downtimes.
+  // Do not reschedule a fault that takes machines down if the plan has `aimed` faults, which time their
+  // crashes to avoid the planned downtimes.
   if (downBy(fault, plan).length > 0 && plan.faults.some(({ kind }) => kind === "aimed")) return false;
   return !isTimedByUser(fault, scenario);
 }
@@ -63,7 +66,10 @@ function victimsOf(fault: Fault): readonly string[] {
   return fault.right.length > 0 && fault.right.length < fault.left.length ? fault.right : fault.left;
 }
 
-/** Makes the fault hit `machine` instead of its planned machine, unless the scenario says where faults of this kind happen. */
+/**
+ * Makes the fault hit `machine` instead of its planned machine, unless the scenario says where faults of this
+ * kind happen.
+ */
 export function redirected(fault: Fault, machine: string, { faults }: Scenario): Fault {
   const [placeholder] = victimsOf(fault);
   const isPlaced =
@@ -79,8 +85,8 @@ export function redirected(fault: Fault, machine: string, { faults }: Scenario):
 }
 
 /**
- * Whether the scenario's limits on simultaneous faults allow this fault now. Uses the same rules as generating a plan, and also
- * counts the machines that currently lack their data.
+ * Whether the scenario's limits on simultaneous faults allow this fault now. Uses the same rules as
+ * generating a plan, and also counts the machines that currently lack their data.
  */
 export function fitsBudget(
   fault: Fault,
@@ -93,8 +99,8 @@ export function fitsBudget(
   const victims = budget.victimsOf(fault);
   const isKnown = system.tellsRecovery === true && mayBeExceeded !== true;
   const lacking = isKnown && victims.length > 0 ? budget.lacking() : [];
-  // Reject the fault if too many machines would lack their data, counting those that already do. A rolling restart affects so
-  // many machines that it may begin only if none lacks its data.
+  // Reject the fault if too many machines would lack their data, counting those that already do. A rolling
+  // restart affects so many machines that it may begin only if none lacks its data.
   if (lacking.length > 0 && new Set([...lacking, ...victims]).size > forgetting) return false;
   const recent = others.filter(({ endMs }) => endMs + catchUpMs + RECENT_MS >= fault.startMs);
   const allowedCount = (faults: readonly Fault[]): number =>

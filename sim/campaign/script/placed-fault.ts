@@ -1,4 +1,7 @@
-/** Describes a fault by the call at which it begins. A failure prints a list of these, and the `faults` option replays that list. */
+/**
+ * Describes a fault by the call at which it begins. A failure prints a list of these, and the `faults` option
+ * replays that list.
+ */
 import type { Plan } from "../../engine/contract/plan.ts";
 import { findingsOf } from "../../engine/plan/load/load-issues.ts";
 import { checkFault } from "../../engine/plan/load/load-plan-check.ts";
@@ -14,9 +17,15 @@ export type Moment = (typeof MOMENTS)[number];
 
 /** One entry of the option `faults`. Copy it from the message of a failure. */
 export interface PlacedFault {
-  /** The call, query or timer at which the fault begins. Without it, `afterMs` counts from the start of the script. */
+  /**
+   * The call, query or timer at which the fault begins. Without it, `afterMs` counts from the start of the
+   * script.
+   */
   readonly call?: string | undefined;
-  /** Which of the calls with this name is meant, counted from 1. Default: the first one from each source line, in turn. */
+  /**
+   * Which of the calls with this name is meant, counted from 1. Default: the first one from each source line,
+   * in turn.
+   */
   readonly nth?: number | undefined;
   /**
    * When the fault begins, relative to the call:
@@ -29,12 +38,15 @@ export interface PlacedFault {
   readonly moment?: Moment | undefined;
   /** How long after that moment the fault begins. Default: 0. */
   readonly afterMs?: number | undefined;
-  /** A kind of fault, `late` for a timer or the result of a query, or `provider-trouble` for the random failures of external providers. */
+  /**
+   * A kind of fault, `late` for a timer or the result of a query, or `provider-trouble` for the random
+   * failures of external providers.
+   */
   readonly kind: string;
   readonly lastsMs?: number | undefined;
   /**
-   * The other fields of this kind of fault, as written in a plan. A fault that has `startMs` and `endMs` happens at those times
-   * instead of being timed relative to a call.
+   * The other fields of this kind of fault, as written in a plan. A fault that has `startMs` and `endMs`
+   * happens at those times instead of being timed relative to a call.
    */
   readonly [field: string]: unknown;
 }

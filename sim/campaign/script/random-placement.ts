@@ -1,6 +1,7 @@
 /**
- * Starts a seed's faults at random calls, to find failures that need several faults. A plan spreads its faults over many seconds,
- * longer than a short script runs, so any call may trigger one of them early. The others begin at their planned times.
+ * Starts a seed's faults at random calls, to find failures that need several faults. A plan spreads its
+ * faults over many seconds, longer than a short script runs, so any call may trigger one of them early. The
+ * others begin at their planned times.
  */
 import { createDraw, type Draw } from "../../engine/kernel/draw.ts";
 import type { Fault } from "../../engine/world/faults/index.ts";
@@ -10,9 +11,15 @@ import { type FaultPlace, type Moment, placedAt, withoutTimes } from "./placed-f
 import type { Placement, ScenarioFaults } from "./scenario-faults.ts";
 import type { TrackedCall } from "./tracked-call.ts";
 
-/** The probability that a call triggers a fault. Each seed picks one value. Low values save faults for a long script's later calls. */
+/**
+ * The probability that a call triggers a fault. Each seed picks one value. Low values save faults for a long
+ * script's later calls.
+ */
 const CHANCES = [0.75, 0.5, 0.25, 0.05];
-/** The probability that a timer is late. Each seed picks one value per timer name, so one job can be slow while others run on time. */
+/**
+ * The probability that a timer is late. Each seed picks one value per timer name, so one job can be slow
+ * while others run on time.
+ */
 const LATE_CHANCES = [0, 0.5];
 const MOMENTS = ["before", "during", "response", "after"] as const;
 
@@ -24,8 +31,8 @@ export class RandomPlacement implements Placement {
   private unused: Set<Fault>;
   private beginMs = 0;
   /**
-   * The time at which faults that were already injected may be injected again. This matters if a script runs longer than the
-   * plan's fault phase.
+   * The time at which faults that were already injected may be injected again. This matters if a script runs
+   * longer than the plan's fault phase.
    */
   private refillAtMs = Infinity;
   /** How long the latest successful call took, as an estimate for the next one. */
@@ -57,8 +64,8 @@ export class RandomPlacement implements Placement {
       this.durationMs = (call.end.atUs - call.startUs) / 1000;
     const draw = this.drawFor(call);
     const drawn = draw.pick("moment", MOMENTS);
-    // If the machines run user programs, random runs do not decode their messages and cannot tell when a response is sent. Start
-    // the fault at a random time during the call instead.
+    // If the machines run user programs, random runs do not decode their messages and cannot tell when a
+    // response is sent. Start the fault at a random time during the call instead.
     const chosen = drawn === "response" && this.hasPrograms ? "during" : drawn;
     const isNow = moment === (chosen === "during" ? "before" : chosen);
     if (!isNow || draw.uniform("hit") >= this.draw.pick("chance", CHANCES)) return false;
@@ -91,8 +98,8 @@ export class RandomPlacement implements Placement {
       this.refillAtMs = this.faults.nowMs + scenario.phases.safetyMs;
     }
     const draw = this.drawFor(call);
-    // Move half of the faults to the machine that handles the call. Skip this if the machines run user programs, because then
-    // only some of them may be able to lose a disk.
+    // Move half of the faults to the machine that handles the call. Skip this if the machines run user
+    // programs, because then only some of them may be able to lose a disk.
     const isRedirected = !this.hasPrograms && draw.uniform("direct") < 0.5;
     const victim = isRedirected ? call.machine : undefined;
     const taken = draw

@@ -1,4 +1,7 @@
-/** Decides which runs a script gets: each single fault in turn and then random faults, or only the faults that the user has listed. */
+/**
+ * Decides which runs a script gets: each single fault in turn and then random faults, or only the faults that
+ * the user has listed.
+ */
 import { missingEvidence, withRequested } from "../../engine/contract/run-evidence.ts";
 import { outputText } from "../../engine/files/output.ts";
 import { groupBy, without } from "../../engine/kernel/collections.ts";
@@ -38,7 +41,8 @@ export async function runScript<Api>(
   } else await runListedFaults(runner, options.faults);
 
   const missing = missingEvidence(withRequested(runner.evidence, { invariants: required, isShipped }));
-  // Property tests without a `system` generate idle faults, and often fail on anything that their `onUnchecked` receives.
+  // Property tests without a `system` generate idle faults, and often fail on anything that their
+  // `onUnchecked` receives.
   const omitsHarmless = options.onUnchecked !== undefined && !("system" in options);
   const missedTriggers = runner.triggers.gaps(scenario.faults.length > 0, omitsHarmless);
   const [gap] = runner.reportGaps([...(setup.gaps?.() ?? []), ...missedTriggers]);
@@ -47,7 +51,10 @@ export async function runScript<Api>(
   return coverage;
 }
 
-/** Tries each single fault in turn. All these runs use the first seed, so that the `seed` option can repeat their failures. */
+/**
+ * Tries each single fault in turn. All these runs use the first seed, so that the `seed` option can repeat
+ * their failures.
+ */
 async function sweep<Api>(runner: ScriptRunner<Api>): Promise<SimulationCoverage> {
   const { setup } = runner;
   const { sweepRunsMax } = setup.options;
@@ -64,8 +71,8 @@ async function sweep<Api>(runner: ScriptRunner<Api>): Promise<SimulationCoverage
 }
 
 /**
- * Runs the script with the faults that the user has listed. Fails if a listed fault is never injected, even if `onUnchecked` is
- * set, because the script then tests nothing.
+ * Runs the script with the faults that the user has listed. Fails if a listed fault is never injected, even
+ * if `onUnchecked` is set, because the script then tests nothing.
  */
 async function runListedFaults<Api>(
   runner: ScriptRunner<Api>,
@@ -97,8 +104,9 @@ async function runListedFaults<Api>(
 }
 
 /**
- * A fault without `nth` hits the first call with a given name, so editing the script could silently move it to an earlier call.
- * To guard against that, it is also tried on the first such call from every other line of code.
+ * A fault without `nth` hits the first call with a given name, so editing the script could silently move it
+ * to an earlier call. To guard against that, it is also tried on the first such call from every other line of
+ * code.
  * @returns the list of faults for each extra run
  */
 function movedToOtherLines(faults: readonly PlacedFault[], calls: readonly TrackedCall[]): PlacedFault[][] {

@@ -1,6 +1,7 @@
 /**
- * The faults of one run that the script does not start itself. This class tracks the calls, starts faults within the budget, and
- * records where each one began. A `Placement` decides which faults begin at which calls.
+ * The faults of one run that the script does not start itself. This class tracks the calls, starts faults
+ * within the budget, and records where each one began. A `Placement` decides which faults begin at which
+ * calls.
  */
 import { backgroundCause } from "../../engine/kernel/cause.ts";
 import { type Scheduled, WORLD_LANE } from "../../engine/kernel/kernel.ts";
@@ -22,8 +23,8 @@ import type { CallDescription, TrackedCall } from "./tracked-call.ts";
 
 export interface Placement {
   /**
-   * The plan's faults that this strategy reschedules to start at one of the script's calls. The other faults keep their planned
-   * times.
+   * The plan's faults that this strategy reschedules to start at one of the script's calls. The other faults
+   * keep their planned times.
    */
   readonly moved: readonly Fault[];
   begin(): void;
@@ -52,8 +53,8 @@ export class ScenarioFaults {
   /** The calls that were made before the script ended or called `sim.calm()`. */
   readonly calls: TrackedCall[] = [];
   /**
-   * The writes made after `sim.calm()`. They are recorded only if the application still had unfinished work at that call, since
-   * that work may have made them.
+   * The writes made after `sim.calm()`. They are recorded only if the application still had unfinished work
+   * at that call, since that work may have made them.
    */
   readonly writesAfterCalm: TrackedCall[] = [];
   isCalm = false;
@@ -76,7 +77,8 @@ export class ScenarioFaults {
     const { simulation, loop, faults, timeline } = (this.run = run);
     this.placement = createPlacement(this);
     const fixed = simulation.plan.faults.filter((fault) => !this.placement.moved.includes(fault));
-    // The engine starts the faults that are triggered by a protocol step. This class starts all other faults itself.
+    // The engine starts the faults that are triggered by a protocol step. This class starts all other faults
+    // itself.
     const waiting = fixed.filter(waitsForStep);
     faults.all.push(...waiting);
     const { gate } = simulation;
@@ -93,14 +95,17 @@ export class ScenarioFaults {
   }
 
   /**
-   * Called when the script begins. Rescheduled faults count their times from now, so that they are not spent during a slow
-   * startup.
+   * Called when the script begins. Rescheduled faults count their times from now, so that they are not spent
+   * during a slow startup.
    */
   begin(): void {
     this.placement.begin();
   }
 
-  /** Advances time until all faults have ended. Faults after the end of the script still test whether its writes survive. */
+  /**
+   * Advances time until all faults have ended. Faults after the end of the script still test whether its
+   * writes survive.
+   */
   async finish(): Promise<void> {
     const { simulation, faults } = this.run;
     const runTo = (us: number): Promise<unknown> =>
@@ -124,7 +129,10 @@ export class ScenarioFaults {
     }
   }
 
-  /** Whether no fault is active and no timer is late. `calm` cannot cut short a late timer, a held message or a termination. */
+  /**
+   * Whether no fault is active and no timer is late. `calm` cannot cut short a late timer, a held message or
+   * a termination.
+   */
   get isQuiet(): boolean {
     return this.active.size === 0 && this.run.simulation.kernel.nowUs >= this.lateUntilUs;
   }
@@ -133,7 +141,10 @@ export class ScenarioFaults {
     return this.run.simulation.kernel.nowUs / 1000;
   }
 
-  /** The faults that have happened, in a form that the option `faults` accepts. Those whose time the user chose are not listed. */
+  /**
+   * The faults that have happened, in a form that the option `faults` accepts. Those whose time the user
+   * chose are not listed.
+   */
   happened(): PlacedFault[] {
     const { simulation, scenario } = this.run;
     const { hits, triggered } = simulation.observed;
@@ -187,8 +198,8 @@ export class ScenarioFaults {
     } else {
       const others = [...faults.all, ...this.upcoming];
       if (!fitsBudget(fault, others, simulation, scenario) || !simulation.gate.take(fault)) return false;
-      // The fault begins only after the current event, so block the response now. A machine that crashes or pauses must not send
-      // it.
+      // The fault begins only after the current event, so block the response now. A machine that crashes or
+      // pauses must not send it.
       if (placed.moment === "response" && "machine" in fault && fault.machine === this.senderOf(placed)) {
         if (kindOfFault(fault).isOneCrash === true) message?.lose();
         if (fault.kind === "pause" && message !== undefined) {
@@ -238,8 +249,8 @@ export class ScenarioFaults {
     const { step, delayMs } = timer;
     const { nowUs } = this.run.simulation.kernel;
     if (delayMs === 0) return 0;
-    // Inject no delay into the test's own waits, such as `sim.sleep`. They fire late only if they must stay behind a delayed
-    // timer of the application.
+    // Inject no delay into the test's own waits, such as `sim.sleep`. They fire late only if they must stay
+    // behind a delayed timer of the application.
     const call = step.what.startsWith("sim.")
       ? undefined
       : this.track({ kind: "timer", call: step.what, at: step });

@@ -11,7 +11,8 @@ export interface CallProgress {
   readonly tracked: TrackedCall;
   /**
    * Reports that the call has taken effect.
-   * @returns true if a fault may begin in the next event, in which case the response must be delayed until then
+   * @returns true if a fault may begin in the next event, in which case the response must be delayed until
+   * then
    */
   readonly beforeResponse: () => boolean;
   /** @param isRejected whether the call is known to have had no effect */
@@ -46,7 +47,9 @@ export class ScriptCalls {
     this.faults = faults;
   }
 
-  /** Adds a call or query that is about to be sent to the timeline, and lets a fault of the scenario hit it. */
+  /**
+   * Adds a call or query that is about to be sent to the timeline, and lets a fault of the scenario hit it.
+   */
   announce(
     step: ScriptStep,
     details: string,
@@ -68,7 +71,10 @@ export class ScriptCalls {
     };
   }
 
-  /** Returns how many microseconds to delay the result of a query that has just ended, as a busy process would. */
+  /**
+   * Returns how many microseconds to delay the result of a query that has just ended, as a busy process
+   * would.
+   */
   lateResultUs(step: ScriptStep, { tracked }: CallProgress): number {
     const lateUs = this.faults.lateUs(tracked);
     if (lateUs > 0) this.timeline.lateTimer(step, lateUs);

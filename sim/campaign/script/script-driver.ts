@@ -1,4 +1,7 @@
-/** Drives a simulation with a script: boots the system, runs the script, ends all faults, and makes the final reads. */
+/**
+ * Drives a simulation with a script: boots the system, runs the script, ends all faults, and makes the final
+ * reads.
+ */
 import type { Plan } from "../../engine/contract/plan.ts";
 import { setSubstitutes } from "../../engine/kernel/guard.ts";
 import { createQuiescence } from "../../engine/kernel/quiescence.ts";

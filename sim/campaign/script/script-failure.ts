@@ -81,7 +81,10 @@ function regressionText(seed: number, faults: readonly PlacedFault[]): string {
   return `${subject} the failure. To replay it, or to keep it as a regression test, add these options:\nseed: ${seed}, faults: ${faultListText(faults)},`;
 }
 
-/** Runs record no trace by default, so this repeats the failing run with tracing on. @returns the path of the report */
+/**
+ * Runs record no trace by default, so this repeats the failing run with tracing on. @returns the path of the
+ * report
+ */
 async function writeReport<Api>(
   runner: ScriptRunner<Api>,
   { request, outcome: first, notes: { failure, timeline } }: FinishedRun,
@@ -119,7 +122,10 @@ async function writeReport<Api>(
   return path;
 }
 
-/** Builds the test's failure by extending the original error, so that a test runner still shows its diff and its line. */
+/**
+ * Builds the test's failure by extending the original error, so that a test runner still shows its diff and
+ * its line.
+ */
 function failureOf(
   thrown: unknown,
   lines: readonly string[],

@@ -10,34 +10,54 @@ import type { ScriptLimits } from "../../engine/run/script/script-loop.ts";
 import type { PlacedFault } from "./placed-fault.ts";
 
 export interface ScriptOptions extends ScriptLimits {
-  /** A scenario whose faults are placed at the script's calls. Its cluster, network and settings become the defaults. Its workload is not used. */
+  /**
+   * A scenario whose faults are placed at the script's calls. Its cluster, network and settings become the
+   * defaults. Its workload is not used.
+   */
   readonly scenario?: ScenarioGiven | undefined;
   /**
-   * The most runs to spend on trying each single fault in turn. 0 skips those runs. Default: seven for each call and timer, at
-   * least 70 and at most 150.
+   * The most runs to spend on trying each single fault in turn. 0 skips those runs. Default: seven for each
+   * call and timer, at least 70 and at most 150.
    */
   readonly sweepRunsMax?: number | undefined;
   /**
-   * The list of faults that a failure has printed. Only these faults are injected. The test fails as untested if one no longer
-   * happens.
+   * The list of faults that a failure has printed. Only these faults are injected. The test fails as untested
+   * if one no longer happens.
    */
   readonly faults?: readonly PlacedFault[] | undefined;
-  /** How late the timers of code in the script may fire. Default: 2000 if the scenario has faults, and otherwise 0. */
+  /**
+   * How late the timers of code in the script may fire. Default: 2000 if the scenario has faults, and
+   * otherwise 0.
+   */
   readonly timerLateMsMax?: number | undefined;
-  /** The number of seeds, from seed 1 on, or a range. Default: 20. The environment variables `CACHE_SIM_SEED` and `CACHE_SIM_SEEDS` override it. */
+  /**
+   * The number of seeds, from seed 1 on, or a range. Default: 20. The environment variables `CACHE_SIM_SEED`
+   * and `CACHE_SIM_SEEDS` override it.
+   */
   readonly seeds?: number | SeedRange | undefined;
   /**
-   * Uses only this seed, for the runs with single faults and for one run with random faults. Overrides `seeds` and the
-   * environment.
+   * Uses only this seed, for the runs with single faults and for one run with random faults. Overrides
+   * `seeds` and the environment.
    */
   readonly seed?: number | undefined;
-  /** Invariants that must hold besides the policy's guarantees: objects, built-in names, or paths of files. */
+  /**
+   * Invariants that must hold besides the policy's guarantees: objects, built-in names, or paths of files.
+   */
   readonly invariants?: readonly GivenInvariant[] | undefined;
-  /** Called at the end for each kind of call that the built-in checks could not judge. Default: a warning, but a failure for a missing `await` or a cluster that does not recover. */
+  /**
+   * Called at the end for each kind of call that the built-in checks could not judge. Default: a warning, but
+   * a failure for a missing `await` or a cluster that does not recover.
+   */
   readonly onUnchecked?: ((calls: string) => void) | undefined;
-  /** The folder for the HTML report of a failure, or `false` for no report. Default: `node_modules/.cache/cache-sim-scripts`. */
+  /**
+   * The folder for the HTML report of a failure, or `false` for no report. Default:
+   * `node_modules/.cache/cache-sim-scripts`.
+   */
   readonly report?: string | false | undefined;
-  /** Once this signal is aborted, no further run starts. Pass the signal of your test, so that its timeout stops the runs. */
+  /**
+   * Once this signal is aborted, no further run starts. Pass the signal of your test, so that its timeout
+   * stops the runs.
+   */
   readonly signal?: AbortSignal | undefined;
 }
 

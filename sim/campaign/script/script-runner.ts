@@ -33,7 +33,10 @@ export interface FinishedRun {
 
 /** The invariant name under which a report lists the script's own error. */
 export const SCRIPT = "script";
-/** How long before a call's end to start a `last-message` fault. That message arrives one microsecond before the end. */
+/**
+ * How long before a call's end to start a `last-message` fault. That message arrives one microsecond before
+ * the end.
+ */
 const LAST_MESSAGE_LEAD_US = 2;
 
 export class ScriptRunner<Api = unknown> {
@@ -45,8 +48,8 @@ export class ScriptRunner<Api = unknown> {
   private readonly script: Script<Api>;
   private readonly unchecked: Set<string>;
   /**
-   * The plan of the latest run that was given an explicit list of faults. It is kept because the next run with such a list
-   * usually has the same seed.
+   * The plan of the latest run that was given an explicit list of faults. It is kept because the next run
+   * with such a list usually has the same seed.
    */
   private listPlan: Plan | undefined;
 
@@ -94,8 +97,9 @@ export class ScriptRunner<Api = unknown> {
   }
 
   /**
-   * Gives each `last-message` fault an exact time. A run cannot know in advance which message completes a call, so this first
-   * runs the script without the fault. A stored time would become wrong after any edit that changes the network's delays.
+   * Gives each `last-message` fault an exact time. A run cannot know in advance which message completes a
+   * call, so this first runs the script without the fault. A stored time would become wrong after any edit
+   * that changes the network's delays.
    */
   async withExactTimes(request: RunRequest): Promise<RunRequest> {
     if (request.faults === undefined) return request;
@@ -147,8 +151,8 @@ export class ScriptRunner<Api = unknown> {
   }
 
   /**
-   * Builds a run's plan. If the request lists faults, they replace those generated from the seed. Faults whose time the user
-   * chose are kept, because the script may rely on them.
+   * Builds a run's plan. If the request lists faults, they replace those generated from the seed. Faults
+   * whose time the user chose are kept, because the script may rely on them.
    */
   private planFor({ seed, faults: list }: RunRequest): Plan {
     if (list === undefined) return this.setup.planFor(seed);
@@ -159,7 +163,8 @@ export class ScriptRunner<Api = unknown> {
       ...plan.faults.filter((fault) => isTimedByUser(fault, this.setup.scenario)),
       ...list.filter(keepsItsTimes),
     ]);
-    // If the seed's clock faults were removed, also remove the note that they exceed the budget, so that it excuses no violation.
+    // If the seed's clock faults were removed, also remove the note that they exceed the budget, so that it
+    // excuses no violation.
     if (plan.overBudget === undefined || faults.some((fault) => kindOfFault(fault).clockFault !== undefined))
       return { ...plan, faults };
     return { ...plan, faults, overBudget: without(plan.overBudget, "clocksFromMs") };
@@ -167,8 +172,8 @@ export class ScriptRunner<Api = unknown> {
 }
 
 /**
- * Converts a fault that begins just before a call's last message (`last-message`) into one with a fixed delay from the start of
- * the call.
+ * Converts a fault that begins just before a call's last message (`last-message`) into one with a fixed delay
+ * from the start of the call.
  * @param rehearsed the same call, as observed in a run without this fault
  */
 export function withExactTime(placed: PlacedFault, rehearsed: TrackedCall | undefined): PlacedFault {

@@ -35,7 +35,9 @@ export interface ScriptSetup<Api = unknown> {
   /** The name of the policy or machine file, for messages. */
   readonly subject: string;
   readonly seeds: SeedRange;
-  /** The invariants that the user has asked for. They must hold even if the policy does not guarantee them. */
+  /**
+   * The invariants that the user has asked for. They must hold even if the policy does not guarantee them.
+   */
   readonly required: readonly string[];
   /** Whether the scenario is a built-in one. */
   readonly isShipped: boolean;
@@ -57,7 +59,10 @@ export interface ScriptSystem<Api> {
   gaps(outcome: Outcome): Gap[];
   /** Messages for failures that no invariant reports. */
   problems?(outcome: Outcome): string[];
-  /** Adapts an invariant that was written for scenario runs, so that it can check the record of a script's run. */
+  /**
+   * Adapts an invariant that was written for scenario runs, so that it can check the record of a script's
+   * run.
+   */
   adaptInvariant?(invariant: Invariant): Invariant;
 }
 

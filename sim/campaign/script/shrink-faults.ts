@@ -39,7 +39,8 @@ export async function shrinkFaults<Api>(
       };
       return true;
     } catch {
-      // A run that throws does not count as reproducing the failure. Ignore the error, unless the test was aborted.
+      // A run that throws does not count as reproducing the failure. Ignore the error, unless the test was
+      // aborted.
       runner.setup.options.signal?.throwIfAborted();
       return false;
     }
@@ -70,7 +71,10 @@ function rounded(placed: PlacedFault): PlacedFault {
   };
 }
 
-/** Returns a key that is equal for failures that violate the same invariants, and throw the same kind of error at the same line. */
+/**
+ * Returns a key that is equal for failures that violate the same invariants, and throw the same kind of error
+ * at the same line.
+ */
 function signatureOf({ notes, violations }: FinishedRun): string {
   const invariants = [...new Set(violations.map(({ invariant }) => invariant))].sort();
   const error = notes.failure?.error;

@@ -20,9 +20,9 @@ export interface BaseSim {
   readonly clock: Clock;
   sleep(ms: number): Promise<void>;
   /**
-   * Repeats `check` until it neither throws nor returns `false`, and returns its result. After `timeoutMs` of virtual time
-   * (default: 60,000) it rejects with the last error. Attempts are `intervalMs` apart (default: 100). If an attempt hangs, another
-   * one starts beside it.
+   * Repeats `check` until it neither throws nor returns `false`, and returns its result. After `timeoutMs` of
+   * virtual time (default: 60,000) it rejects with the last error. Attempts are `intervalMs` apart (default:
+   * 100). If an attempt hangs, another one starts beside it.
    */
   eventually<T>(
     check: () => T | Promise<T>,
@@ -42,16 +42,25 @@ export interface BaseSim {
   /** Ends all network faults that the script has started. Crashed nodes stay down. */
   heal(): void;
   /**
-   * Ends all faults, both the scenario's and the script's, and restarts the machines that are down. From then on, the scenario starts
-   * no faults and no timer is late. Resolves when the machines have restarted.
+   * Ends all faults, both the scenario's and the script's, and restarts the machines that are down. From then
+   * on, the scenario starts no faults and no timer is late. Resolves when the machines have restarted.
    */
   calm(): Promise<void>;
 
-  /** Stops a node at once. It loses its memory, and keeps what it has synced to disk unless `disk` is `"lost"`. */
+  /**
+   * Stops a node at once. It loses its memory, and keeps what it has synced to disk unless `disk` is
+   * `"lost"`.
+   */
   crash(name: string, options?: { readonly disk?: "kept" | "lost" | undefined }): void;
-  /** Kills only the process of a node, as SIGKILL does. All that it has written survives, and it stays down until `restart`. */
+  /**
+   * Kills only the process of a node, as SIGKILL does. All that it has written survives, and it stays down
+   * until `restart`.
+   */
   kill(name: string): void;
-  /** Starts a node, after crashing it if it is up. Resolves when it has caught up, or 5 s after its start if it cannot. */
+  /**
+   * Starts a node, after crashing it if it is up. Resolves when it has caught up, or 5 s after its start if
+   * it cannot.
+   */
   restart(name: string): Promise<void>;
   /** Freezes a node for `ms`, or until `resume`. Its messages, timers and calls wait. */
   pause(name: string, ms?: number): ActiveFault;

@@ -1,6 +1,6 @@
 /**
- * Finds the faults of a scenario that may make a call fail, lose its response or be late. Only a run shows whether one really
- * does.
+ * Finds the faults of a scenario that may make a call fail, lose its response or be late. Only a run shows
+ * whether one really does.
  */
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -25,7 +25,10 @@ export interface Candidate {
   readonly source: Pick<FaultSpec, "count"> | undefined;
   readonly lasts: Range;
   readonly lastsMs: number;
-  /** Builds the fault with this duration. Returns undefined if it does not fit the cluster or the fault budget. */
+  /**
+   * Builds the fault with this duration. Returns undefined if it does not fit the cluster or the fault
+   * budget.
+   */
   readonly place: (lastsMs: number) => PlacedFault | undefined;
 }
 
@@ -42,8 +45,8 @@ const KINDS = {
 };
 
 /**
- * An `aimed` fault strikes at a chosen step of a program. This maps each of its effects to the ordinary fault that does the same
- * to a machine.
+ * An `aimed` fault strikes at a chosen step of a program. This maps each of its effects to the ordinary fault
+ * that does the same to a machine.
  */
 const AIMED: Readonly<Record<string, object>> = {
   crash: { kind: "crash", stops: "process" },
@@ -79,7 +82,8 @@ export class SingleFaults {
   }
 
   /**
-   * An outcome can have several variants, which are all tried: a call can be late before or after its effect, for example.
+   * An outcome can have several variants, which are all tried: a call can be late before or after its effect,
+   * for example.
    *
    * @returns for each variant, the candidates to try in turn until one has the outcome
    */
@@ -110,8 +114,9 @@ export class SingleFaults {
   }
 
   /**
-   * Returns the faults to try on a call, by outcome. The script runs on the node that it calls, so the network cannot lose the
-   * response. To get the same result, a fault loses the last message that the node waits for.
+   * Returns the faults to try on a call, by outcome. The script runs on the node that it calls, so the
+   * network cannot lose the response. To get the same result, a fault loses the last message that the node
+   * waits for.
    */
   private forCall(call: TrackedCall): Record<CallOutcome, () => Candidate[][]> {
     const isLocal = isLocalCall(call);
@@ -159,16 +164,16 @@ export class SingleFaults {
   }
 
   /**
-   * Returns faults that partition or stop the leader during a call. They cause a failover, in which an isolated leader may accept
-   * writes that its successor never sees.
+   * Returns faults that partition or stop the leader during a call. They cause a failover, in which an
+   * isolated leader may accept writes that its successor never sees.
    */
   private atLeaderOf(call: TrackedCall): Candidate[] {
     if (call.leader === undefined) return [];
     const cuts = this.onMachine("cut", call.leader, call).slice(0, 1);
     const stops = this.onMachine("stop", call.leader, call).slice(0, 1);
     if (call.leader !== call.machine) return [...cuts, ...stops];
-    // The leader is the node that the script called. Another run already stops that node, or partitions it if the scenario cannot
-    // stop it. So add the partition only if that other run uses a stop.
+    // The leader is the node that the script called. Another run already stops that node, or partitions it if
+    // the scenario cannot stop it. So add the partition only if that other run uses a stop.
     return stops.length > 0 ? cuts : [];
   }
 
@@ -296,7 +301,10 @@ export const clamped = (ms: number, { min, max }: Range): number => Math.min(max
 const aimedEffectsOf = (spec: Spec): readonly string[] =>
   spec.kind === "aimed" ? (spec["effect"] as string[]) : [];
 
-/** Prefers the longest allowed duration, which is the most likely to outlast a timeout, a lease or a series of retries. */
+/**
+ * Prefers the longest allowed duration, which is the most likely to outlast a timeout, a lease or a series of
+ * retries.
+ */
 function longest(source: Candidate["source"], lasts: Range, place: Candidate["place"]): Candidate {
   return { source, lasts, lastsMs: lasts.max, place };
 }

@@ -1,7 +1,7 @@
 /**
- * Tries every single fault in turn (a "sweep"). A run without faults lists the calls. Each call is then made to fail, lose its
- * response and be late, in separate runs. Calls that appear only after a fault are tried too, with a second fault on top of the
- * first.
+ * Tries every single fault in turn (a "sweep"). A run without faults lists the calls. Each call is then made
+ * to fail, lose its response and be late, in separate runs. Calls that appear only after a fault are tried
+ * too, with a second fault on top of the first.
  */
 import { countEach, memoized } from "../../engine/kernel/collections.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
@@ -15,8 +15,8 @@ import { siteLines, userLines } from "./timeline.ts";
 import { anchorText, type CallEnd, findCall, isLocalCall, type TrackedCall } from "./tracked-call.ts";
 
 /**
- * A fault to inject in one run. `placed` may be timed by an event (`last-message`), and `exact` is the same fault with a fixed
- * time instead.
+ * A fault to inject in one run. `placed` may be timed by an event (`last-message`), and `exact` is the same
+ * fault with a fixed time instead.
  */
 export interface SweptFault {
   readonly placed: PlacedFault;
@@ -32,11 +32,16 @@ interface Case {
   readonly earlier: readonly SweptFault[];
   /** How many calls each source location made in the run without this fault. */
   readonly siteCounts: ReadonlyMap<string, number>;
-  /** The reason why this combination of call and failure has not been tested. Null once it has been tested. */
+  /**
+   * The reason why this combination of call and failure has not been tested. Null once it has been tested.
+   */
   reason: string | null;
 }
 
-/** One run to make. If the first candidate fault does not have the intended effect, the others are tried in turn. */
+/**
+ * One run to make. If the first candidate fault does not have the intended effect, the others are tried in
+ * turn.
+ */
 interface Attempt {
   readonly of: Case;
   readonly candidates: readonly Candidate[];
@@ -48,7 +53,10 @@ interface Attempt {
 /** The default limit of runs. A call takes up to four runs, and its retry up to three. */
 const RUNS = { perCall: 7, min: 70, max: 150 };
 const CANDIDATES_MAX = 3;
-/** How much longer than usual a call must take to count as late. For a short fault, half its duration is enough. */
+/**
+ * How much longer than usual a call must take to count as late. For a short fault, half its duration is
+ * enough.
+ */
 const LATE_MS_MIN = 50;
 const OUTCOMES: readonly CallOutcome[] = ["fails", "loses its response", "is late"];
 
@@ -69,9 +77,13 @@ export class Sweep {
   private readonly firstCalls: Attempt[] = [];
   /** The first call from each place in the code that runs only after a fault. */
   private readonly recoveryCalls: Attempt[] = [];
-  /** The calls of the fault-free run that were not the first from their place in the code, in random order. */
+  /**
+   * The calls of the fault-free run that were not the first from their place in the code, in random order.
+   */
   private readonly repeatedCalls: Attempt[] = [];
-  /** Further runs of delayed calls with shorter delays, chosen to end between the steps of concurrent code. */
+  /**
+   * Further runs of delayed calls with shorter delays, chosen to end between the steps of concurrent code.
+   */
   private readonly shorterDelays: Attempt[] = [];
   private turns = [this.recoveryCalls, this.shorterDelays, this.repeatedCalls];
   private readonly knownPaths = new Set<string>();
@@ -94,7 +106,8 @@ export class Sweep {
     for (const call of repeated) this.addCases({ call, earlier: [], siteCounts }, this.repeatedCalls);
 
     const runsMax = givenRunsMax ?? clamped(RUNS.perCall * listed.length, RUNS);
-    // Sort by outcome, so that if the runs are limited, every call site is tested with one outcome before any gets a second.
+    // Sort by outcome, so that if the runs are limited, every call site is tested with one outcome before any
+    // gets a second.
     this.firstCalls.sort((a, b) => OUTCOMES.indexOf(a.of.outcome) - OUTCOMES.indexOf(b.of.outcome));
     for (let runCount = 1; runCount < runsMax; runCount++) {
       const attempt = this.nextAttempt();
@@ -102,8 +115,8 @@ export class Sweep {
       await this.attempt(attempt);
     }
     this.addWritesAfterCalm(notes.faults?.writesAfterCalm ?? [], siteCounts);
-    // Finds a call's source line. Only the fault-free run records the source lines of programs, so a retry falls back to the line
-    // of that run's first call with the same name.
+    // Finds a call's source line. Only the fault-free run records the source lines of programs, so a retry
+    // falls back to the line of that run's first call with the same name.
     const sourceOf = (call: TrackedCall): string =>
       call.programLine ?? userLines(call.at)[0] ?? findCall(calls, { call: call.call })?.programLine ?? "";
     const untried = this.cases.flatMap(({ call, outcome, reason }) =>
@@ -113,8 +126,8 @@ export class Sweep {
   }
 
   /**
-   * Records the writes that happened after faults were switched off. No fault can hit them, so each of their call sites is
-   * reported as untested unless another call from it was tested.
+   * Records the writes that happened after faults were switched off. No fault can hit them, so each of their
+   * call sites is reported as untested unless another call from it was tested.
    */
   private addWritesAfterCalm(writes: readonly TrackedCall[], siteCounts: Case["siteCounts"]): void {
     const sites = new Set(this.cases.map(({ call }) => this.siteOf(call)));
@@ -126,7 +139,10 @@ export class Sweep {
     }
   }
 
-  /** Returns the next run to make. The first call from each call site has priority, and after those the other queues take turns. */
+  /**
+   * Returns the next run to make. The first call from each call site has priority, and after those the other
+   * queues take turns.
+   */
   private nextAttempt(): Attempt | undefined {
     for (;;) {
       const queue =
@@ -139,7 +155,10 @@ export class Sweep {
     }
   }
 
-  /** Whether to try faults on a call. Only successful calls qualify, because a failed one has no effect or response to lose. */
+  /**
+   * Whether to try faults on a call. Only successful calls qualify, because a failed one has no effect or
+   * response to lose.
+   */
   private isListed({ kind, end, isTrackedOnWire }: TrackedCall): boolean {
     return end?.result === "ok" && isTrackedOnWire !== true && (kind !== "timer" || this.faults.delaysTimers);
   }
@@ -160,7 +179,8 @@ export class Sweep {
       const lacking = call.isExport === true && isLocalCall(call) ? "local" : outcome;
       const reason = REASONS[allowed.length > 0 ? "runs" : variants.length > 0 ? "budget" : lacking];
       const of: Case = { ...fields, outcome, reason };
-      // To save runs, try further faults on a retry only if the first one did not produce the intended outcome.
+      // To save runs, try further faults on a retry only if the first one did not produce the intended
+      // outcome.
       for (const candidates of allowed) queue.push({ of, candidates, queue, isFallback: isRetry });
       return of;
     });
@@ -192,8 +212,8 @@ export class Sweep {
   }
 
   /**
-   * Queues further tests for the calls that ran after the fault: those from places in the code not seen before, and the retry of
-   * the call that the fault hit.
+   * Queues further tests for the calls that ran after the fault: those from places in the code not seen
+   * before, and the retry of the call that the fault hit.
    */
   private addRecoveryCalls(
     of: Case,
@@ -222,9 +242,9 @@ export class Sweep {
   }
 
   /**
-   * Adds runs in which a call is delayed for a shorter time. The longest delay lets all concurrent code finish, but a race may
-   * need the call to arrive in the middle of that code, for example to release another holder's lock. So one delay ends right
-   * after each distinct step that ran during the longest delay.
+   * Adds runs in which a call is delayed for a shorter time. The longest delay lets all concurrent code
+   * finish, but a race may need the call to arrive in the middle of that code, for example to release another
+   * holder's lock. So one delay ends right after each distinct step that ran during the longest delay.
    */
   private addShorterDelays(
     of: Case,
@@ -248,12 +268,15 @@ export class Sweep {
         this.shorterDelays.push({ of, candidates: [{ ...candidate, lastsMs }], queue: this.shorterDelays });
   }
 
-  /** Identifies the source location that made a call. A call between programs has no stack, so its name is used instead. */
+  /**
+   * Identifies the source location that made a call. A call between programs has no stack, so its name is
+   * used instead.
+   */
   private siteOf(call: TrackedCall): string {
     return memoized(this.sites, call, () => {
       const lines = siteLines(call.at);
-      // Identify a script's call by its source lines and method name only. One line may make calls with many different keys and
-      // nodes.
+      // Identify a script's call by its source lines and method name only. One line may make calls with many
+      // different keys and nodes.
       const isByLine = call.caller === undefined && lines.length > 0;
       const name = isByLine ? call.call.replace(/[( ].*/s, "") : namelessText(call.call);
       return [name, ...lines].join(" ");
@@ -261,8 +284,8 @@ export class Sweep {
   }
 
   /**
-   * Identifies a call by its location and its kind of result, because the code continues differently after a granted or denied
-   * lock.
+   * Identifies a call by its location and its kind of result, because the code continues differently after a
+   * granted or denied lock.
    */
   private pathOf(call: TrackedCall): string {
     return `${this.siteOf(call)} ${namelessText(call.end?.text ?? "")}`;
@@ -299,7 +322,8 @@ function whyMissed({ outcome, call: usual }: Case, call: TrackedCall, fault: Pla
   }
   if (end === undefined) return "the call never ended under the scenario's faults";
   if (result === "ok") return "the call still succeeded under the scenario's faults";
-  // A fault that loses the response begins only after the call took effect, so any failure is the intended outcome.
+  // A fault that loses the response begins only after the call took effect, so any failure is the intended
+  // outcome.
   if (outcome === "loses its response" || result === "rejected" || isRead === true) return null;
   return "the scenario's faults made the call fail only in a way that may have left an effect";
 }

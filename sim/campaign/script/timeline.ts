@@ -12,7 +12,10 @@ import type { TimelineRow } from "../report/run/script-timeline.ts";
 
 export type Settled = { readonly value: unknown } | { readonly error: unknown };
 
-/** One timeline entry. It keeps the object that carries its stack trace, because formatting is slow and only a failure needs it. */
+/**
+ * One timeline entry. It keeps the object that carries its stack trace, because formatting is slow and only a
+ * failure needs it.
+ */
 type Entry = Omit<TimelineRow, "source"> & {
   readonly at?: { readonly stack?: string | undefined } | undefined;
 };
@@ -64,8 +67,8 @@ export class Timeline {
       what: failure === null ? "the script returns" : "the script fails",
       at,
     });
-    // Show the faults that came after the script's end only if the script passed. They can explain a failure of the final reads,
-    // but not a failure of the script.
+    // Show the faults that came after the script's end only if the script passed. They can explain a failure
+    // of the final reads, but not a failure of the script.
     if (failure === null) this.entries.push(...later);
   }
 
@@ -104,12 +107,18 @@ export function userLines(at: Entry["at"]): string[] {
   });
 }
 
-/** The lines that identify a place in the code. Two frames tell apart the callers of a helper function, such as a wrapper of `setTimeout`. */
+/**
+ * The lines that identify a place in the code. Two frames tell apart the callers of a helper function, such
+ * as a wrapper of `setTimeout`.
+ */
 export function siteLines(at: Entry["at"]): string[] {
   return [...new Set(userLines(at))].slice(0, 2);
 }
 
-/** Formats a value immediately, because the script may change it later. Strings are not truncated, so that secrets in them can still be redacted. */
+/**
+ * Formats a value immediately, because the script may change it later. Strings are not truncated, so that
+ * secrets in them can still be redacted.
+ */
 export function valueText(value: unknown): string {
   if (typeof value === "string") return `"${value}"`;
   if (typeof value === "function") return "function";

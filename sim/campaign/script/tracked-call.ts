@@ -1,6 +1,10 @@
-/** Describes the calls, queries and timers of one run, which are the points at which faults can be started. */
+/**
+ * Describes the calls, queries and timers of one run, which are the points at which faults can be started.
+ */
 
-/** Identifies a call across runs. It has no line number or time, so it survives unrelated edits of the script. */
+/**
+ * Identifies a call across runs. It has no line number or time, so it survives unrelated edits of the script.
+ */
 export interface CallAnchor {
   /** The name of a call, query or timer, such as `delete("price") on n1` or `setTimeout(300 ms)`. */
   readonly call: string;
@@ -8,7 +12,9 @@ export interface CallAnchor {
   readonly nth?: number | undefined;
 }
 
-/** The faults that act on a single message between programs. `fail` makes the receiver respond with an error. */
+/**
+ * The faults that act on a single message between programs. `fail` makes the receiver respond with an error.
+ */
 export type MessageEffect = "fail" | "lose" | "delay";
 
 export interface CallDescription {
@@ -18,15 +24,17 @@ export interface CallDescription {
   readonly machine?: string;
   /** The machine that sends the call. Only set for a call over a connection between programs. */
   readonly caller?: string;
-  /** Whether the caller is the machine of the clients or an external provider. Neither ever crashes or pauses. */
+  /**
+   * Whether the caller is the machine of the clients or an external provider. Neither ever crashes or pauses.
+   */
   readonly isCallerExternal?: boolean;
   /** Whether the call changes nothing, so that a failure never leaves an effect. */
   readonly isRead?: boolean;
   /** Whether the simulator can make the receiver respond with an error. */
   readonly canBeRejected?: boolean;
   /**
-   * For a call to a simulated third-party service: the faults that its `trouble` settings allow on the request and on the
-   * response. The machine of such a service never crashes.
+   * For a call to a simulated third-party service: the faults that its `trouble` settings allow on the
+   * request and on the response. The machine of such a service never crashes.
    */
   readonly providerEffects?: { readonly request: MessageEffect[]; readonly response: MessageEffect[] };
   /** Carries the stack trace of the script's code that made the call. */
@@ -41,13 +49,16 @@ export interface TrackedCall extends CallDescription {
   end?: CallEnd | undefined;
   /** The node that led the key when a write succeeded, under a policy with leaders. */
   leader?: string | undefined;
-  /** Set if a call for several keys returned, but reported failures of keys. It is `rejected` only if every key was rejected. */
+  /**
+   * Set if a call for several keys returned, but reported failures of keys. It is `rejected` only if every
+   * key was rejected.
+   */
   keysResult?: "rejected" | "indeterminate" | undefined;
   /** The line of a program that made the call, as `file:line`. */
   programLine?: string | undefined;
   /**
-   * True for a script's request whose network messages are tracked as calls of their own. Faults are then injected into those
-   * messages instead of this call.
+   * True for a script's request whose network messages are tracked as calls of their own. Faults are then
+   * injected into those messages instead of this call.
    */
   isTrackedOnWire?: boolean;
   /** True for a call of a program's export. */
@@ -56,7 +67,10 @@ export interface TrackedCall extends CallDescription {
 
 export interface CallEnd {
   readonly atUs: number;
-  /** A `rejected` call is known to have had no effect. An `indeterminate` one has failed, but may have had one. */
+  /**
+   * A `rejected` call is known to have had no effect. An `indeterminate` one has failed, but may have had
+   * one.
+   */
   readonly result: "ok" | "rejected" | "indeterminate";
   /** Whether the caller stopped waiting, as after a timeout. */
   readonly isAbandoned?: boolean;

@@ -3,9 +3,9 @@ import type { Outcome } from "../../engine/run/outcome.ts";
 import { barOf, lowerEndOf } from "./histogram.ts";
 
 /**
- * The total of one quantity, such as bytes sent, over many runs: the sum of the runs' histogram bucket indices, and the sum of
- * their squares. The buckets are logarithmic, so a few extreme runs do not dominate. All values are integers, so merging is
- * exact.
+ * The total of one quantity, such as bytes sent, over many runs: the sum of the runs' histogram bucket
+ * indices, and the sum of their squares. The buckets are logarithmic, so a few extreme runs do not dominate.
+ * All values are integers, so merging is exact.
  */
 export type AmountTally = readonly [name: string, sum: number, squares: number];
 

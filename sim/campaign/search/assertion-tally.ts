@@ -1,7 +1,8 @@
 /**
- * Encodes a program's assertion as a coverage feature, such as `watch/sometimes "a retry": happened`. It is then merged across
- * workers, shards and resumed campaigns like any other feature. When there are too many features, those that sort last are
- * dropped. These names sort late, so assertions never displace real coverage.
+ * Encodes a program's assertion as a coverage feature, such as `watch/sometimes "a retry": happened`. It is
+ * then merged across workers, shards and resumed campaigns like any other feature. When there are too many
+ * features, those that sort last are dropped. These names sort late, so assertions never displace real
+ * coverage.
  */
 import type { Assertion } from "../../engine/contract/program-reports.ts";
 import { WATCH, watchFeature } from "../../engine/contract/program-steps.ts";

@@ -20,8 +20,8 @@ export interface BatchTask {
   /** Whether every violation is a failure, even if the policy does not guarantee the invariant. */
   readonly isStrict: boolean;
   /**
-   * Identifies the failures that the baseline report already has. They do not stop the campaign, since only their final rate
-   * matters.
+   * Identifies the failures that the baseline report already has. They do not stop the campaign, since only
+   * their final rate matters.
    */
   readonly known?: ReadonlySet<string> | undefined;
   readonly failsFast?: boolean | undefined;

@@ -6,9 +6,15 @@ export interface Batch {
   readonly seeds: SeedRange;
 }
 
-/** The largest batch. Sending a task to a worker costs about a tenth of one run, which is negligible for this many seeds. */
+/**
+ * The largest batch. Sending a task to a worker costs about a tenth of one run, which is negligible for this
+ * many seeds.
+ */
 const BATCH_SEEDS_MAX = 100;
-/** Each worker's share of a job is split into this many batches, so that workers finish at about the same time. */
+/**
+ * Each worker's share of a job is split into this many batches, so that workers finish at about the same
+ * time.
+ */
 const BATCHES_PER_SHARE = 4;
 
 /** Generates every batch of a campaign in order. Batches get smaller towards the end of a job. */
@@ -35,14 +41,18 @@ export function without({ jobIndex, seeds }: Batch, seed: number): Batch[] {
   ].flatMap((part) => (countSeeds(part) > 0 ? [{ jobIndex, seeds: part }] : []));
 }
 
-/** The number of request pairs that one run searches. It is fixed, so results do not depend on workers or shards. */
+/**
+ * The number of request pairs that one run searches. It is fixed, so results do not depend on workers or
+ * shards.
+ */
 export const PAIRS_PER_RUN = 16;
 
 type Pairs = NonNullable<Job["trials"]>;
 
 /**
- * The size of the batch that begins with this pair. The likeliest pairs, which may be searched before the others are listed, form their
- * own batch. Later batches end at a multiple of `PAIRS_PER_RUN`, and have about that many pairs that `--changed` does not skip.
+ * The size of the batch that begins with this pair. The likeliest pairs, which may be searched before the
+ * others are listed, form their own batch. Later batches end at a multiple of `PAIRS_PER_RUN`, and have about
+ * that many pairs that `--changed` does not skip.
  */
 export function pairsInBatch({ pairs, firstCount = 0 }: Pairs, first: number): number {
   if (first <= firstCount) return firstCount - first + 1;

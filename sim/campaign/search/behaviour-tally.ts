@@ -11,9 +11,10 @@ export interface BehaviourTally {
   /** Each observed feature, as `kind/name`, with the number of runs that showed it. Sorted by name. */
   readonly features: readonly (readonly [feature: string, runs: number])[];
   /**
-   * Hashes of the observed state transitions in ascending order, each with the lowest seed that showed it. Only the smallest
-   * {@link TRANSITIONS_KEPT} hashes are kept. They are as good as a random sample, and do not depend on how the seeds were split
-   * among workers (the "k minimum values" of Bar-Yossef et al., RANDOM 2002).
+   * Hashes of the observed state transitions in ascending order, each with the lowest seed that showed it.
+   * Only the smallest {@link TRANSITIONS_KEPT} hashes are kept. They are as good as a random sample, and do
+   * not depend on how the seeds were split among workers (the "k minimum values" of Bar-Yossef et al., RANDOM
+   * 2002).
    */
   readonly transitions: readonly (readonly [transition: number, seed: number])[];
 }
@@ -31,15 +32,18 @@ export function tallyBehaviour(seed: number, { features, transitions }: Behaviou
   };
 }
 
-/** Adds coverage features for a user's system: requested and successful operations, unreachable hosts, and assertions. */
+/**
+ * Adds coverage features for a user's system: requested and successful operations, unreachable hosts, and
+ * assertions.
+ */
 export function withAnswers({ behaviour, record }: Pick<Outcome, "behaviour" | "record">): Behaviour {
   const answers = new Set(record.unreachable?.map(({ text }) => `unreachable/${text}`));
   for (const assertion of record.assertions ?? []) answers.add(assertionFeature(assertion));
   for (const feature of consensusFeatures(record)) answers.add(feature);
   for (const operation of record.history) {
     const { f, kind, error } = operation;
-    // Record that the policy does not support this operation. One rejection is enough, since others may fail earlier, as on a
-    // crashed node.
+    // Record that the policy does not support this operation. One rejection is enough, since others may fail
+    // earlier, as on a crashed node.
     if (f !== undefined && kind !== "call" && error === REFUSED) answers.add(`unsupported/${f}`);
     if (f === undefined || error === REFUSED || record.plan.trials?.refusals?.[f] !== undefined) continue;
     answers.add(`asked/${f}`);

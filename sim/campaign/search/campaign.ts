@@ -29,7 +29,9 @@ export interface CampaignOptions {
   readonly seeds: SeedRange;
   /** The seeds of this shard, if the campaign is split across machines. Default: all seeds. */
   readonly slice?: SeedRange | undefined;
-  /** Chooses the batches. By default the jobs run one after the other, or share the time if there is a budget. */
+  /**
+   * Chooses the batches. By default the jobs run one after the other, or share the time if there is a budget.
+   */
   readonly schedule?: Schedule | undefined;
   /** The results of these jobs from earlier seeds, which are included in the report and the progress. */
   readonly earlier?: Pick<CampaignReport, "rows" | "timings"> | undefined;
@@ -38,30 +40,47 @@ export interface CampaignOptions {
   /** Whether every violation is a failure, even if the policy does not guarantee the invariant. */
   readonly isStrict?: boolean | undefined;
   /**
-   * Ends the campaign after this many failed seeds. They are counted in job and seed order, or in order of arrival if the jobs
-   * share the time.
+   * Ends the campaign after this many failed seeds. They are counted in job and seed order, or in order of
+   * arrival if the jobs share the time.
    */
   readonly failuresMax?: number | undefined;
-  /** Identifies the failures that the baseline report already has. They do not count towards `failuresMax`. */
+  /**
+   * Identifies the failures that the baseline report already has. They do not count towards `failuresMax`.
+   */
   readonly known?: ReadonlySet<string> | undefined;
-  /** Ends the campaign after this much wall-clock time, shared by all jobs, but only once at least one run has finished. */
+  /**
+   * Ends the campaign after this much wall-clock time, shared by all jobs, but only once at least one run has
+   * finished.
+   */
   readonly timeBudgetMs?: number | undefined;
-  /** Polled a few times a second. Returning true ends the campaign like the time budget does, even if no run has finished. */
+  /**
+   * Polled a few times a second. Returning true ends the campaign like the time budget does, even if no run
+   * has finished.
+   */
   readonly mustEnd?: (() => boolean) | undefined;
-  /** Ends a run after this much CPU time, or ten times as much real time, and counts it as an error. Default: 60 s. */
+  /**
+   * Ends a run after this much CPU time, or ten times as much real time, and counts it as an error. Default:
+   * 60 s.
+   */
   readonly runLimitMs?: number | undefined;
   /** How often each worker reports its results, in wall-clock time. Default: 2 s. */
   readonly batchMs?: number | undefined;
   /**
-   * The number of worker threads. Default: one per core. With 0, everything runs in this thread, and no other code should: it
-   * would be starved, and whatever it did between two events would be attributed to the system under test.
+   * The number of worker threads. Default: one per core. With 0, everything runs in this thread, and no other
+   * code should: it would be starved, and whatever it did between two events would be attributed to the
+   * system under test.
    */
   readonly workers?: number | undefined;
   /** A module that exports `systems`, the systems under test. Default: the built-in ones. */
   readonly systemsModule?: URL | undefined;
-  /** Workers that are already running, which the campaign closes when it ends. By default it starts its own. */
+  /**
+   * Workers that are already running, which the campaign closes when it ends. By default it starts its own.
+   */
   readonly executor?: Executor | undefined;
-  /** Leaves the given workers running if they are idle at the end, so that later tasks reuse their loaded and optimized code. */
+  /**
+   * Leaves the given workers running if they are idle at the end, so that later tasks reuse their loaded and
+   * optimized code.
+   */
   readonly keepsWorkers?: boolean | undefined;
   /** Ends the campaign early, with the results so far. */
   readonly signal?: AbortSignal | undefined;
@@ -78,7 +97,10 @@ export interface CampaignOptions {
 export interface CampaignProgress {
   readonly seedsDone: number;
   readonly seedsTotal: number;
-  /** The progress of unfinished runs, as the sum of the fractions of their virtual time that they have completed. */
+  /**
+   * The progress of unfinished runs, as the sum of the fractions of their virtual time that they have
+   * completed.
+   */
   readonly seedsPartlyDone?: number;
   readonly violatingSeeds: number;
   readonly elapsedMs: number;
@@ -95,7 +117,10 @@ export function defaultRunLimitMs(operationCount: number): number {
   return Math.max(RUN_LIMIT_MS, RUN_LIMIT_MS_PER_OPERATION * operationCount);
 }
 
-/** How often workers report results. It is much shorter than the checkpoint interval, so a killed process loses little. */
+/**
+ * How often workers report results. It is much shorter than the checkpoint interval, so a killed process
+ * loses little.
+ */
 const BATCH_MS = 2000;
 /** The longest delay that Node.js timers support. A timer with a longer delay fires immediately. */
 const TIMER_MS_MAX = 2_147_483_647;
@@ -128,7 +153,10 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRep
   return campaign.report(stopper.reason);
 }
 
-/** The state of a campaign while it runs: hands batches to the workers, collects their results, and decides when to stop. */
+/**
+ * The state of a campaign while it runs: hands batches to the workers, collects their results, and decides
+ * when to stop.
+ */
 class RunningCampaign {
   readonly ledger: Ledger;
   readonly stopper: Stopper;
@@ -142,7 +170,10 @@ class RunningCampaign {
   /** The number of seeds that `options.earlier` already contains. */
   private readonly earlierSeedCount: number;
   private readonly monotonic = monotonicProgress();
-  /** Throws if the disk has filled up, because results from that period say nothing about the system under test. */
+  /**
+   * Throws if the disk has filled up, because results from that period say nothing about the system under
+   * test.
+   */
   private readonly requireDiskSpace = watchForFullDisk();
   private readonly onAbort = (): void => this.stopper.stop("signal");
   private failedSeedCount = 0;
@@ -183,7 +214,10 @@ class RunningCampaign {
     });
   }
 
-  /** Starts listening for the abort signal, and starts the timers for the time budget, progress and checkpoints. */
+  /**
+   * Starts listening for the abort signal, and starts the timers for the time budget, progress and
+   * checkpoints.
+   */
   start(): void {
     const { signal, timeBudgetMs } = this.options;
     if (signal?.aborted === true) this.onAbort();
@@ -231,8 +265,8 @@ class RunningCampaign {
   }
 
   /**
-   * Ends the results exactly at the seed that reached the failure limit. A batch that ran past that seed is discarded, and its
-   * earlier seeds are run again.
+   * Ends the results exactly at the seed that reached the failure limit. A batch that ran past that seed is
+   * discarded, and its earlier seeds are run again.
    */
   async finishAtCut(cut: CampaignEnd): Promise<void> {
     this.executor.control.resume();
@@ -247,8 +281,8 @@ class RunningCampaign {
   }
 
   /**
-   * Runs a batch as far as it gets in its time, and returns the rest to the queue. If the worker died, the seed
-   * that it was running gets an error, and the other seeds go back to the queue.
+   * Runs a batch as far as it gets in its time, and returns the rest to the queue. If the worker died, the
+   * seed that it was running gets an error, and the other seeds go back to the queue.
    */
   private async runBatch(slot: number, batch: Batch, queue: Queue): Promise<readonly SeedResults[]> {
     const { executor, watchdog } = this;
@@ -342,7 +376,8 @@ class RunningCampaign {
   private scheduleCheckpoint(): void {
     this.checkpointTimer = setTimeout(() => {
       this.scheduleCheckpoint();
-      // A checkpoint only becomes the final report if the process is killed, so mark it as stopped by a signal.
+      // A checkpoint only becomes the final report if the process is killed, so mark it as stopped by a
+      // signal.
       this.options.onCheckpoint?.(this.report("signal"));
     }, this.options.checkpointMs?.() ?? CHECKPOINT_EVERY_MS);
   }
@@ -352,8 +387,8 @@ class Stopper {
   reason: StoppedBy | null = null;
   private endWait: () => void = () => {};
   /**
-   * Resolves `STOP_TIMEOUT_MS` after the campaign was stopped. It limits the wait for workers that are too busy to notice the
-   * stop.
+   * Resolves `STOP_TIMEOUT_MS` after the campaign was stopped. It limits the wait for workers that are too
+   * busy to notice the stop.
    */
   readonly isOverdue = new Promise<void>((resolve) => (this.endWait = resolve));
   private readonly onStop: () => void;

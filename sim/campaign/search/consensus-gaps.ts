@@ -1,6 +1,6 @@
 /**
- * Warns when a campaign could not tell which node was the leader under a user's consensus policy, or could not compare the
- * commits of its nodes.
+ * Warns when a campaign could not tell which node was the leader under a user's consensus policy, or could
+ * not compare the commits of its nodes.
  */
 import type { RunRecord } from "../../engine/contract/invariant.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";

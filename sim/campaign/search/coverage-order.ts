@@ -6,8 +6,9 @@ interface Candidate {
 }
 
 /**
- * Orders candidates by greedy weighted set cover: the next one adds the most features per cost. One run does not exhaust a feature, so
- * each use halves the feature's value instead of removing it. Ties keep the given order.
+ * Orders candidates by greedy weighted set cover: the next one adds the most features per cost. One run does
+ * not exhaust a feature, so each use halves the feature's value instead of removing it. Ties keep the given
+ * order.
  *
  * @returns the names of all candidates
  */

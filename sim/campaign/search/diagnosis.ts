@@ -1,6 +1,6 @@
 /**
- * The diagnosis that `run` adds to a finding in services after the search. It depends on the time available, so it is stored
- * separately from the deterministic rows.
+ * The diagnosis that `run` adds to a finding in services after the search. It depends on the time available,
+ * so it is stored separately from the deterministic rows.
  */
 import { z } from "zod";
 import type { Violation } from "../../engine/contract/invariant.ts";
@@ -67,7 +67,10 @@ export function diagnosisOf(all: readonly Diagnosis[] | undefined, of: Example):
   );
 }
 
-/** Builds an explanation from the violation itself. Trials and built-in checks record their own steps and source line. */
+/**
+ * Builds an explanation from the violation itself. Trials and built-in checks record their own steps and
+ * source line.
+ */
 export function ownStoryOf({ source, code, rule, steps, notes }: Violation): FindingStory {
   return {
     source: source ?? null,

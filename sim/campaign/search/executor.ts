@@ -10,7 +10,10 @@ export interface Executor {
   /** The number of worker threads, or 0 if there are none. */
   readonly workerCount: number;
   readonly control: Control;
-  /** @param signal terminates the thread that runs the batch, which is the only way to stop code that never yields */
+  /**
+   * @param signal terminates the thread that runs the batch, which is the only way to stop code that never
+   * yields
+   */
   execute(task: BatchTask, signal?: AbortSignal): Promise<BatchResult>;
   /** Terminates the threads, including any batches that they are running. */
   close(): Promise<void>;

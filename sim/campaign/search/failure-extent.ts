@@ -1,11 +1,14 @@
 /**
- * Records on which routes or seeds a failure occurs, and how large it is. A job's results otherwise keep only one example of each
- * failure, which shows neither.
+ * Records on which routes or seeds a failure occurs, and how large it is. A job's results otherwise keep only
+ * one example of each failure, which shows neither.
  */
 import type { Violation } from "../../engine/contract/invariant.ts";
 import { compareTexts, groupBy } from "../../engine/kernel/collections.ts";
 
-/** A request route on which a failure was found. `seed` and `suspect` identify the plan that reproduces the failure on that route. */
+/**
+ * A request route on which a failure was found. `seed` and `suspect` identify the plan that reproduces the
+ * failure on that route.
+ */
 export interface AffectedRoute extends Pick<Violation, "suspect" | "damage" | "impact"> {
   /** A request, a pair such as `POST /fees + POST /withdrawals`, or a job. */
   readonly route: string;
@@ -16,7 +19,10 @@ export interface AffectedRoute extends Pick<Violation, "suspect" | "damage" | "i
 export interface FailureExtent {
   /** For systematic tests of a service's requests: one entry for each route and kind of damage, sorted. */
   readonly routes?: readonly AffectedRoute[] | undefined;
-  /** For seeded runs: how many violated the invariant at least 1, 2, 4, 8, ... times. Most checks report each key once. */
+  /**
+   * For seeded runs: how many violated the invariant at least 1, 2, 4, 8, ... times. Most checks report each
+   * key once.
+   */
   readonly sizeCounts?: readonly number[] | undefined;
   /** For seeded runs: the lowest failing seeds, in ascending order. */
   readonly seeds?: readonly number[] | undefined;

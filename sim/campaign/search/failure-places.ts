@@ -1,6 +1,6 @@
 /**
- * Decides whether two failures occur in the same place: the same policy, scenario and invariant, and also the same cause and HTTP
- * route if the failures have them.
+ * Decides whether two failures occur in the same place: the same policy, scenario and invariant, and also the
+ * same cause and HTTP route if the failures have them.
  */
 import { IDENTIFIED_BY_MESSAGE, trialCauseOf } from "./finding-causes.ts";
 import { routeNames } from "./failure-extent.ts";
@@ -9,10 +9,16 @@ import type { Finding } from "./findings.ts";
 
 /** The wildcard route of a failure that lists no routes. It matches every route. */
 const ANY_ROUTE = "*";
-/** A placeholder route that is added to every failure, so that failures that list no HTTP routes can still be matched by scenario. */
+/**
+ * A placeholder route that is added to every failure, so that failures that list no HTTP routes can still be
+ * matched by scenario.
+ */
 const SOME_ROUTE = "";
 
-/** Whether a finding's fingerprint identifies its cause. If not, it describes a counterexample, which changes with the seed. */
+/**
+ * Whether a finding's fingerprint identifies its cause. If not, it describes a counterexample, which changes
+ * with the seed.
+ */
 export function namesCause(finding: Finding): boolean {
   const { name, violation } = finding;
   return (
@@ -33,7 +39,10 @@ export function placesOf(failures: readonly Finding[]): ReadonlySet<string> {
   );
 }
 
-/** Whether a failure is known in its scenario and on each of these routes, according to the set that `placesOf` returned. */
+/**
+ * Whether a failure is known in its scenario and on each of these routes, according to the set that
+ * `placesOf` returned.
+ */
 export function isInPlaces(
   places: ReadonlySet<string>,
   failure: Finding,

@@ -5,9 +5,9 @@ import { isCoveredBy, splitCause } from "../trials/trial-cause.ts";
 import { isTrialCheck } from "../trials/trials.ts";
 
 /**
- * Groups findings that probably have the same cause. One bug appears in many ways: in several scenarios, with different
- * operations for each seed, and as several violated guarantees at once. A cause therefore ignores the counterexample's
- * operations. Fingerprints include them, and are used to compare campaigns.
+ * Groups findings that probably have the same cause. One bug appears in many ways: in several scenarios, with
+ * different operations for each seed, and as several violated guarantees at once. A cause therefore ignores
+ * the counterexample's operations. Fingerprints include them, and are used to compare campaigns.
  */
 
 /** Maps an invariant to the stronger invariants that are necessarily violated along with it. */
@@ -50,7 +50,10 @@ export const UNIVERSAL_CHECKS: ReadonlySet<string> = new Set([
   "no-outdated-hit",
 ]);
 
-/** Returns the strongest invariant that was violated under the same policy, and that accounts for this finding. */
+/**
+ * Returns the strongest invariant that was violated under the same policy, and that accounts for this
+ * finding.
+ */
 export type Principal = (finding: Finding) => string;
 
 export function principalsAmong(findings: readonly Finding[]): Principal {
@@ -68,8 +71,9 @@ export function trialCauseOf({ name, shape }: Pick<Finding, "name" | "shape">): 
 }
 
 /**
- * Returns the finding of the same check that damages the most data, including all that this finding damages. For example, a
- * missing transaction damages fewer tables the later the fault comes, but all those findings have one cause.
+ * Returns the finding of the same check that damages the most data, including all that this finding damages.
+ * For example, a missing transaction damages fewer tables the later the fault comes, but all those findings
+ * have one cause.
  */
 export function widestOf(finding: Finding, among: readonly Finding[]): Finding {
   const cause = trialCauseOf(finding);
@@ -93,7 +97,8 @@ export function causeOf(finding: Finding, principalOf: Principal): string {
       return JSON.stringify([kind, holdsForEverySubject(promise) ? null : subject, promise, message]);
     }
     case "error":
-      // Leave the policy out of the key, because the same error message comes from the same code under any policy.
+      // Leave the policy out of the key, because the same error message comes from the same code under any
+      // policy.
       return JSON.stringify([kind, null, name, shape]);
     case "nondeterminism":
       return JSON.stringify([kind, subject]);

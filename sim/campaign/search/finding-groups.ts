@@ -14,7 +14,10 @@ import { shortHash } from "../../engine/files/short-hash.ts";
 export interface FindingGroup {
   /** Eight hexadecimal digits of the cause's hash, short enough for the title of an issue. */
   readonly id: string;
-  /** The example to show: a diagnosed finding if there is one, or else the first with the smallest counterexample. */
+  /**
+   * The example to show: a diagnosed finding if there is one, or else the first with the smallest
+   * counterexample.
+   */
   readonly finding: Finding;
   readonly findings: readonly Finding[];
   /** The number of seeds that violated the example's invariant, across all scenarios and policies. */
@@ -22,7 +25,8 @@ export interface FindingGroup {
 }
 
 /**
- * Groups findings by cause, in the order in which the causes first occur. If trials have observed damage, the worst comes first.
+ * Groups findings by cause, in the order in which the causes first occur. If trials have observed damage, the
+ * worst comes first.
  *
  * @param among all findings of the campaign, if `findings` is a part of them; they may show which causes are
  *   the same
@@ -51,9 +55,9 @@ export function groupFindings(
 }
 
 /**
- * Merges groups of findings that point to the same bug. Two groups from trials (targeted tests of a service's requests) are never
- * merged, because a trial identifies its cause exactly. A group from a randomized run joins a trial's group only if it matches no
- * other trial.
+ * Merges groups of findings that point to the same bug. Two groups from trials (targeted tests of a service's
+ * requests) are never merged, because a trial identifies its cause exactly. A group from a randomized run
+ * joins a trial's group only if it matches no other trial.
  */
 function joinedByBug(groups: readonly FindingGroup[]): FindingGroup[] {
   const isOfTrial = ({ finding }: FindingGroup): boolean => isTrialScenario(finding.scenario);
@@ -86,15 +90,19 @@ export function groupFingerprints(findings: readonly Finding[]): FindingGroup[] 
   }));
 }
 
-/** A key that is equal for findings with the same fingerprint. For nondeterminism and missed bounds, it also includes the scenario. */
+/**
+ * A key that is equal for findings with the same fingerprint. For nondeterminism and missed bounds, it also
+ * includes the scenario.
+ */
 function fingerprintIdentity({ kind, policy, name, shape, scenario }: Fingerprinted): string {
   const isOfScenario = kind === "nondeterminism" || kind === "bound";
   return JSON.stringify([kind, subjectIdentity(policy), name, shape, ...(isOfScenario ? [scenario] : [])]);
 }
 
 /**
- * Identifies a finding across campaigns by its fingerprint, so that a known way to violate a guarantee does not hide a new one. A
- * user's invariant is identified by name alone, because the operations that it reports change with the seed.
+ * Identifies a finding across campaigns by its fingerprint, so that a known way to violate a guarantee does
+ * not hide a new one. A user's invariant is identified by name alone, because the operations that it reports
+ * change with the seed.
  */
 export function findingIdentity(finding: Fingerprinted): string {
   const isOwn = finding.kind === "violation" && isInvariantFile(finding.name);
@@ -102,8 +110,8 @@ export function findingIdentity(finding: Fingerprinted): string {
 }
 
 /**
- * Returns the identifiers by which a finding is matched across reports. A finding from a trial (a targeted test of a service's
- * requests) has one for each piece of damaged data. Any other finding has exactly one.
+ * Returns the identifiers by which a finding is matched across reports. A finding from a trial (a targeted
+ * test of a service's requests) has one for each piece of damaged data. Any other finding has exactly one.
  */
 export function damageIdentities(finding: Fingerprinted): string[] {
   const cause = trialCauseOf(finding);
@@ -112,8 +120,9 @@ export function damageIdentities(finding: Fingerprinted): string[] {
 }
 
 /**
- * Returns a finding's identifiers as each version of the report format computes them: the current version, an older one that
- * identified a trial's finding by its request route, and the oldest, which had no fingerprints.
+ * Returns a finding's identifiers as each version of the report format computes them: the current version, an
+ * older one that identified a trial's finding by its request route, and the oldest, which had no
+ * fingerprints.
  */
 export function identitiesOf(finding: Finding): string[][] {
   const shapes = new Set([finding.shape, finding.violation && formerShapeOf(finding.violation), null]);
@@ -130,8 +139,8 @@ export function isKnownIn(known: Pick<ReadonlySet<string>, "has">, finding: Find
 }
 
 /**
- * Merges the findings that have the same kind, name and `isExpected`, regardless of their fingerprints, and adds up their seed
- * counts.
+ * Merges the findings that have the same kind, name and `isExpected`, regardless of their fingerprints, and
+ * adds up their seed counts.
  */
 export function seedsByName(
   findings: readonly Finding[],

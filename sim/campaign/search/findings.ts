@@ -32,7 +32,10 @@ export interface Finding extends Omit<CampaignRow, "replication" | "tally" | "is
   readonly kind: (typeof FINDING_KINDS)[number];
   /** The name of the invariant, the bound, or the kind of error. */
   readonly name: string;
-  /** The part of the fingerprint other than the name and policy. Null if there is none, as for expected violations. */
+  /**
+   * The part of the fingerprint other than the name and policy. Null if there is none, as for expected
+   * violations.
+   */
   readonly shape: readonly string[] | null;
   /** How many seeds show the problem, and how many ran. */
   readonly seedCount: number;
@@ -44,15 +47,21 @@ export interface Finding extends Omit<CampaignRow, "replication" | "tally" | "is
   /** For services: the explanation and source line, if this finding is the example for its cause. */
   readonly diagnosis?: Diagnosis;
   /**
-   * The name of the finding's plan in the folder `findings`, if its seed cannot replay it. That is so after a survey that left
-   * out routes, because the next survey numbers the request pairs differently.
+   * The name of the finding's plan in the folder `findings`, if its seed cannot replay it. That is so after a
+   * survey that left out routes, because the next survey numbers the request pairs differently.
    */
   readonly savedPlan?: string;
-  /** Explains why the failure counts as new or as already known. Set only if the campaign was compared with a baseline. */
+  /**
+   * Explains why the failure counts as new or as already known. Set only if the campaign was compared with a
+   * baseline.
+   */
   readonly comparison?: string | undefined;
   /** The first event that differed when the run was repeated, if it is known. */
   readonly divergence: Divergence | null;
-  /** True if the policy does not guarantee the invariant, either at all or in these runs. The violation is then only counted. */
+  /**
+   * True if the policy does not guarantee the invariant, either at all or in these runs. The violation is
+   * then only counted.
+   */
   readonly isExpected: boolean;
 }
 
@@ -86,8 +95,8 @@ export function idleReasons({
   tested,
 }: JobTally): readonly ProblemKind<string>[] {
   const count = [...untested, ...errors].reduce((sum, problem) => sum + problem.seedCount, 0);
-  // A long campaign inspects the requests of only some runs. If those runs show a problem that blocks all requests, report it as
-  // if every run had it.
+  // A long campaign inspects the requests of only some runs. If those runs show a problem that blocks all
+  // requests, report it as if every run had it.
   const reasons = count < seedCount ? untested.filter(({ name }) => isBlocked(name, tested)) : untested;
   return reasons.toSorted((a, b) => b.seedCount - a.seedCount);
 }
@@ -101,7 +110,9 @@ export function evidenceBySubject(rows: readonly CampaignRow[]): Map<string, Run
   return sums;
 }
 
-/** Returns a failure for each policy that did no work, or that lacks evidence across all scenarios together. */
+/**
+ * Returns a failure for each policy that did no work, or that lacks evidence across all scenarios together.
+ */
 export function untestedFindings(rows: readonly CampaignRow[]): Finding[] {
   const idle = idleFindings(rows);
   const sums = evidenceBySubject(rows);
@@ -118,16 +129,16 @@ export function untestedFindings(rows: readonly CampaignRow[]): Finding[] {
 }
 
 /**
- * Returns a failure for each policy that did no work in any of its runs. A policy may skip all the operations of one scenario
- * without failing, as long as another scenario tests it.
+ * Returns a failure for each policy that did no work in any of its runs. A policy may skip all the operations
+ * of one scenario without failing, as long as another scenario tests it.
  */
 function idleFindings(rows: readonly CampaignRow[]): Finding[] {
   const ran = rows.filter(({ tally }) => tally.seedCount > 0);
   const tested = new Set(
     ran.filter(({ tally }) => idleReasons(tally).length === 0).map(({ policy }) => policy),
   );
-  // Also check each policy across all its scenarios together. Otherwise a scenario that happened to generate no writes would hide
-  // that all writes failed in the others.
+  // Also check each policy across all its scenarios together. Otherwise a scenario that happened to generate
+  // no writes would hide that all writes failed in the others.
   for (const subject of tested) {
     const own = ran.filter((row) => row.policy === subject).map(({ tally }) => tally);
     const all = own.map((tally) => tally.tested).reduce(mergeTested);
@@ -174,7 +185,8 @@ function findingIn(
 
 /**
  * Lists the findings of one row of a campaign report.
- * @param scope "whole" if the row includes all seeds. Only then are the bounds that apply to all runs together checked.
+ * @param scope "whole" if the row includes all seeds. Only then are the bounds that apply to all runs
+ * together checked.
  */
 export function rowFindings(
   row: CampaignRow,
@@ -202,8 +214,8 @@ export function rowFindings(
 }
 
 /**
- * Returns the tally's run count and first seed. A tally does not store its first seed, so this uses the lowest seed in its
- * coverage data.
+ * Returns the tally's run count and first seed. A tally does not store its first seed, so this uses the
+ * lowest seed in its coverage data.
  */
 function allRuns({ seedCount, behaviour }: JobTally): Pick<ProblemKind<unknown>, "seedCount" | "seed"> {
   const seeds = behaviour.transitions.map(([, seed]) => seed);

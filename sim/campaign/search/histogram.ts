@@ -1,6 +1,6 @@
 /**
- * A histogram of integers whose buckets ("bars") widen logarithmically, so its size is bounded and merging is exact. With n
- * buckets per doubling, a quantile's relative error is at most 1/n.
+ * A histogram of integers whose buckets ("bars") widen logarithmically, so its size is bounded and merging is
+ * exact. With n buckets per doubling, a quantile's relative error is at most 1/n.
  */
 import { countEach } from "../../engine/kernel/collections.ts";
 
@@ -8,8 +8,8 @@ import { countEach } from "../../engine/kernel/collections.ts";
 export type Bars = readonly (readonly [bar: number, count: number])[];
 
 /**
- * A value's bucket index. Values below `perOctave`, which must be a power of two, each get their own bucket. Larger values are
- * bucketed by their leading bits.
+ * A value's bucket index. Values below `perOctave`, which must be a power of two, each get their own bucket.
+ * Larger values are bucketed by their leading bits.
  */
 export function barOf(value: number, perOctave: number): number {
   if (value < perOctave) return value;

@@ -19,7 +19,10 @@ export interface HuntOptions {
   readonly earlier: CampaignDocument | null;
 }
 
-/** An open-ended search for failures, which has no last seed. It runs in rounds, so that the caller can do other work between them. */
+/**
+ * An open-ended search for failures, which has no last seed. It runs in rounds, so that the caller can do
+ * other work between them.
+ */
 export interface Hunt {
   /** Runs seeds until the time is up, the signal aborts, or a policy has a new kind of failure. */
   round(options: Omit<CampaignOptions, "jobs" | "seeds">): Promise<void>;
@@ -99,16 +102,17 @@ export function createHunt({ jobs, isStrict, isExpected, shard, firstSeed = 1, e
 }
 
 /**
- * Returns a one-element list with a key made of the failure's policy, kind and invariant name, or an empty list if the violation
- * is expected.
+ * Returns a one-element list with a key made of the failure's policy, kind and invariant name, or an empty
+ * list if the violation is expected.
  */
 function failureName({ policy, kind, name, isExpected }: Finding): string[] {
   return isExpected ? [] : [JSON.stringify([policy, kind, name])];
 }
 
 /**
- * Allocates the seeds of an open-ended search. Every batch takes the next seeds whatever its job, so a larger seed was taken
- * later. Shards take alternating blocks, so their seeds never overlap and stay roughly in time order.
+ * Allocates the seeds of an open-ended search. Every batch takes the next seeds whatever its job, so a larger
+ * seed was taken later. Shards take alternating blocks, so their seeds never overlap and stay roughly in time
+ * order.
  */
 interface HuntSeeds {
   /** Takes the next seeds, at most `count` of them. */
@@ -118,8 +122,8 @@ interface HuntSeeds {
 }
 
 /**
- * Sets aside consecutive seeds when the first is needed, and hands them out one by one. The seed selects the simple case,
- * so a job that took turns with the others would skip some cases and repeat the rest.
+ * Sets aside consecutive seeds when the first is needed, and hands them out one by one. The seed selects the
+ * simple case, so a job that took turns with the others would skip some cases and repeat the rest.
  */
 function* reserving(seeds: HuntSeeds, count: number): Generator<SeedRange, undefined> {
   yield* Array.from({ length: count }, () => seeds.take(1));

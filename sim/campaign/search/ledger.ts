@@ -63,7 +63,10 @@ export interface SeedResults {
   readonly verdicts?: ReadonlyMap<number, boolean>;
 }
 
-/** Identifies the last seed to run in a campaign that stops early because it has reached its limit of failed seeds. */
+/**
+ * Identifies the last seed to run in a campaign that stops early because it has reached its limit of failed
+ * seeds.
+ */
 export interface CampaignEnd {
   readonly jobIndex: number;
   readonly seed: number;
@@ -76,11 +79,14 @@ export interface Ledger {
   tallyOf(jobIndex: number): JobTally;
   /** The rows of all jobs that have begun, in the order of the jobs. */
   rows(): readonly TimedRow[];
-  /** The seed at which the failure limit is reached, counting in job and seed order. Null until all earlier seeds have results. */
+  /**
+   * The seed at which the failure limit is reached, counting in job and seed order. Null until all earlier
+   * seeds have results.
+   */
   readonly cut: CampaignEnd | null;
   /**
-   * Discards all results after the seed at which the failure limit was reached (`cut`). Returns any earlier seeds whose results
-   * had to be discarded too, and which must run again.
+   * Discards all results after the seed at which the failure limit was reached (`cut`). Returns any earlier
+   * seeds whose results had to be discarded too, and which must run again.
    */
   cutOff(cut: CampaignEnd): SeedRange | null;
   readonly seedsDone: number;
@@ -89,7 +95,10 @@ export interface Ledger {
 }
 
 interface Entry {
-  /** The results of individual batches, in any order. They are only kept if there is a failure limit, for `cutOff`. */
+  /**
+   * The results of individual batches, in any order. They are only kept if there is a failure limit, for
+   * `cutOff`.
+   */
   parts: SeedResults[];
   tally: JobTally;
   busyMs: number;
@@ -145,7 +154,10 @@ export function createLedger({ jobs, seeds, earlier, failuresMax }: LedgerOption
     entry.busyMs += busyMs;
   }
 
-  /** Finds the seed at which the failure limit is reached, in job and seed order. Null if an earlier seed has no result yet. */
+  /**
+   * Finds the seed at which the failure limit is reached, in job and seed order. Null if an earlier seed has
+   * no result yet.
+   */
   function findCut(failuresAllowed: number): CampaignEnd | null {
     let failures = 0;
     for (const [jobIndex, { parts }] of entries.entries()) {

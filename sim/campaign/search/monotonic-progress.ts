@@ -4,8 +4,8 @@ interface SeedProgress {
 }
 
 /**
- * Returns a filter that keeps progress from going backwards. A worker clears its counters before its result reaches
- * the main thread, so a poll in between misses a whole batch.
+ * Returns a filter that keeps progress from going backwards. A worker clears its counters before its result
+ * reaches the main thread, so a poll in between misses a whole batch.
  */
 export function monotonicProgress(): (polled: SeedProgress) => SeedProgress {
   let seedsDone = 0;

@@ -16,8 +16,8 @@ export interface Novelty {
 export const NOVELTY_PARTS = 10;
 
 /**
- * @param seeds all seeds of the campaign. The range is divided into ten parts, and each transition is counted in the part that
- * contains its seed
+ * @param seeds all seeds of the campaign. The range is divided into ten parts, and each transition is counted
+ * in the part that contains its seed
  */
 export function noveltyOf({ transitions }: BehaviourTally, seeds: SeedRange): Novelty {
   const size = countSeeds(seeds);

@@ -26,7 +26,10 @@ function nameOf({ scenario, policy, seed }: Run): string {
   return fitted(`${scenario}-${policy}-${seed}`.replaceAll(/[^A-Za-z0-9._-]+/g, "-"), seed);
 }
 
-/** Shortens a name so that an extension still fits. The end of a name that is too long is replaced by its hash and the seed. */
+/**
+ * Shortens a name so that an extension still fits. The end of a name that is too long is replaced by its hash
+ * and the seed.
+ */
 function fitted(name: string, seed: number): string {
   if (name.length <= NAME_MAX) return name;
   const end = `-${shortHash(name)}-${seed}`;

@@ -1,4 +1,7 @@
-/** Stores failing plans on disk: in the reports folder, the regressions, a corpus, or `failing-plans/` next to a test. */
+/**
+ * Stores failing plans on disk: in the reports folder, the regressions, a corpus, or `failing-plans/` next to
+ * a test.
+ */
 import { existsSync, readdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -20,8 +23,8 @@ export interface PlanStore {
 const PLAN = /\.plan\.json$/i;
 
 /**
- * Stores plans in the `--reports` folder, or in the folder of a `hunt` command. A new plan overwrites an existing one with the
- * same name.
+ * Stores plans in the `--reports` folder, or in the folder of a `hunt` command. A new plan overwrites an
+ * existing one with the same name.
  */
 export function reportStore(folder: string): PlanStore {
   return {
@@ -36,7 +39,10 @@ export function reportStore(folder: string): PlanStore {
   };
 }
 
-/** The store for the findings of campaigns. Each `ID.plan.json` records its failure, so it can become a regression. */
+/**
+ * The store for the findings of campaigns. Each `ID.plan.json` records its failure, so it can become a
+ * regression.
+ */
 export const findingStore = (reports: string): PlanStore => reportStore(join(reports, "findings"));
 
 /** The store for all plans that have shown a finding, named `ID.RUN.plan.json`. `verify` runs them again. */
@@ -50,7 +56,10 @@ export function regressionStore(folder: string): PlanStore {
 /** Matches the file name of a plan that a `--strict` campaign added to a corpus. */
 export const STRICT_NAME = /\.strict(\.\d+)?\.plan\.json$/;
 
-/** The store for `--corpus`. It never overwrites a plan, because a seed generates a different one if its scenario changes. */
+/**
+ * The store for `--corpus`. It never overwrites a plan, because a seed generates a different one if its
+ * scenario changes.
+ */
 export function corpusStore(folder: string, isStrict: boolean): PlanStore {
   const store = reportStore(folder);
   return {
@@ -66,10 +75,16 @@ export function corpusStore(folder: string, isStrict: boolean): PlanStore {
 
 const TEST_NAME_MAX = 80;
 const DIGEST_LENGTH = 8;
-/** Matches the hash suffix of a test's folder. Dots are removed from test names, so this cannot match part of a name. */
+/**
+ * Matches the hash suffix of a test's folder. Dots are removed from test names, so this cannot match part of
+ * a name.
+ */
 const DIGEST = new RegExp(`\\.[0-9a-f]{${DIGEST_LENGTH}}$`);
 
-/** The folder for a test's failing plans. A hash of the test's name is appended if the name is long or not ASCII. */
+/**
+ * The folder for a test's failing plans. A hash of the test's name is appended if the name is long or not
+ * ASCII.
+ */
 export function keptFolder(testFile: string, testName: string): string {
   const words = testName.toLowerCase().replaceAll(/[^a-z0-9]+/g, "-");
   const name = words.slice(0, TEST_NAME_MAX).replaceAll(/^-+|-+$/g, "");
@@ -78,7 +93,10 @@ export function keptFolder(testFile: string, testName: string): string {
   return `${folder}.${shortHash(testName, DIGEST_LENGTH)}`;
 }
 
-/** The store for plans that made a test fail. If its folder is committed, other developers run those plans too. */
+/**
+ * The store for plans that made a test fail. If its folder is committed, other developers run those plans
+ * too.
+ */
 export function testStore(folder: string): PlanStore {
   const store = reportStore(folder);
   return {

@@ -6,12 +6,18 @@ import type { Ledger } from "./ledger.ts";
 
 /** The batches that no worker has taken yet. */
 export interface Queue {
-  /** Takes the next batch of seeds. If its job learns from earlier runs, first waits until those runs have finished. */
+  /**
+   * Takes the next batch of seeds. If its job learns from earlier runs, first waits until those runs have
+   * finished.
+   */
   take(): Promise<Batch | undefined>;
   putBack(batches: readonly Batch[]): void;
   /** Call this after new results have been recorded, because `take` may be waiting for them. */
   noteResults(): void;
-  /** For a job that mutates earlier plans: which plans this batch's seeds may mutate. Undefined for other jobs. */
+  /**
+   * For a job that mutates earlier plans: which plans this batch's seeds may mutate. Undefined for other
+   * jobs.
+   */
   generationsOf(batch: Batch): readonly Generation[] | undefined;
   /** Closes the queue, so that `take` returns undefined from now on. */
   close(): void;
@@ -43,8 +49,8 @@ export function createQueue({ batches, jobs, seeds, ledger }: QueueOptions): Que
   }
 
   /**
-   * A guided job runs its seeds in generations, each of which learns from the previous ones. Takes the part of the batch that
-   * lies in the current generation, or returns null if that generation cannot start yet.
+   * A guided job runs its seeds in generations, each of which learns from the previous ones. Takes the part
+   * of the batch that lies in the current generation, or returns null if that generation cannot start yet.
    */
   function takeOpen(batch: Batch): Batch | null {
     const guide = guides[batch.jobIndex];

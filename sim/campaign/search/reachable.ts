@@ -5,8 +5,9 @@ import { listCases } from "../../engine/plan/draw/simple-cases.ts";
 import { caseName } from "../../engine/world/faults/simple-case.ts";
 
 /**
- * The sorted coverage features that a job's runs could reach: the scenario's faults, and the system's hook points and messages
- * that are possible under this policy and scenario. The simple cases follow, in the order of their seeds.
+ * The sorted coverage features that a job's runs could reach: the scenario's faults, and the system's hook
+ * points and messages that are possible under this policy and scenario. The simple cases follow, in the order
+ * of their seeds.
  */
 export function reachableIn(
   { scenario, policy }: Pick<Job, "scenario" | "policy">,

@@ -3,8 +3,8 @@ import type { Outcome } from "../../engine/run/outcome.ts";
 import { barAtRank, type Bars, barsOf, mergeBars, upperEndOf } from "./histogram.ts";
 
 /**
- * A histogram of recovery times over many runs, for one kind of fault. Its size is bounded, and merging is exact. With eight
- * buckets per doubling, a percentile is accurate to about 9%.
+ * A histogram of recovery times over many runs, for one kind of fault. Its size is bounded, and merging is
+ * exact. With eight buckets per doubling, a percentile is accurate to about 9%.
  */
 export interface RecoveryTally {
   /** The kind of fault. A run with several kinds counts for each. */

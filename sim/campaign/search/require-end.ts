@@ -9,8 +9,8 @@ import { type KeptTask, startWorkers, type WorkerPool } from "./worker-pool.ts";
 export type RequireEndOptions = WatchedRunOptions & { readonly signal: AbortSignal };
 
 /**
- * Checks that a plan terminates by first running it in another thread. User code may loop without yielding, and nothing in the
- * same thread could interrupt that, not even Ctrl-C.
+ * Checks that a plan terminates by first running it in another thread. User code may loop without yielding,
+ * and nothing in the same thread could interrupt that, not even Ctrl-C.
  *
  * @throws RunawayError, AbortedError
  */

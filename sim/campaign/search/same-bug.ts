@@ -1,4 +1,7 @@
-/** Recognizes findings that share one bug in a service, even if they come from different invariants and scenarios. */
+/**
+ * Recognizes findings that share one bug in a service, even if they come from different invariants and
+ * scenarios.
+ */
 import { isTrialScenario, NO_DUPLICATE_EFFECTS, NO_RACES } from "../trials/trials.ts";
 import type { Finding } from "./findings.ts";
 
@@ -6,8 +9,8 @@ const PLACE = / at \S+:\d+:\d+$/;
 const KINDS: Readonly<Record<string, string>> = { [NO_RACES]: "race", [NO_DUPLICATE_EFFECTS]: "repeat" };
 
 /**
- * Returns keys that identify a finding's bug: findings that share one are the same bug. A source line alone is not enough,
- * because a race and a missing transaction may share a line.
+ * Returns keys that identify a finding's bug: findings that share one are the same bug. A source line alone
+ * is not enough, because a race and a missing transaction may share a line.
  */
 export function marksOf({ scenario, policy, name, violation, diagnosis }: Finding): string[] {
   const error = violation?.error;

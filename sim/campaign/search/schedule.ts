@@ -1,9 +1,10 @@
 /**
- * Divides time among jobs, for a hunt or a campaign with a time budget. A job gets more time if its scenario has a higher weight,
- * or if its recent runs found new behaviour. A job whose runs test nothing waits until no other job is left.
+ * Divides time among jobs, for a hunt or a campaign with a time budget. A job gets more time if its scenario
+ * has a higher weight, or if its recent runs found new behaviour. A job whose runs test nothing waits until
+ * no other job is left.
  *
- * This is stride scheduling (Waldspurger and Weihl, 1995): each job has a virtual clock that advances more slowly the higher its
- * weight is, and the job whose clock is furthest behind runs next.
+ * This is stride scheduling (Waldspurger and Weihl, 1995): each job has a virtual clock that advances more
+ * slowly the higher its weight is, and the job whose clock is furthest behind runs next.
  */
 import { countSeeds, type Job, type SeedRange } from "../../engine/registry/job.ts";
 import { expectationsFor } from "../../engine/check/measures/expectations.ts";
@@ -24,27 +25,35 @@ export interface Schedule extends Iterator<Batch, undefined> {
 export interface JobDemand {
   readonly weight: number;
   /**
-   * When the job's first run is due on the scheduler's virtual clock, whatever the job's weight. The unit is the mean duration of
-   * a first run.
+   * When the job's first run is due on the scheduler's virtual clock, whatever the job's weight. The unit is
+   * the mean duration of a first run.
    */
   readonly firstTurn?: number | undefined;
   /** The behaviour that the job's earlier runs have already covered. Default: none. */
   readonly behaviour?: BehaviourTally | undefined;
   /**
-   * Whether a run counts as wasted if it never executes the policy under test. False for built-in policies, because such a run
-   * still tests the rest of the system.
+   * Whether a run counts as wasted if it never executes the policy under test. False for built-in policies,
+   * because such a run still tests the rest of the system.
    */
   readonly needsPolicy?: boolean | undefined;
-  /** Whether the job should run before all others, given its seeds so far, its time per seed, and its share of the time. Default: never. */
+  /**
+   * Whether the job should run before all others, given its seeds so far, its time per seed, and its share of
+   * the time. Default: never.
+   */
   readonly goesFirst?: ((takenCount: number, msPerSeed: number, timeShare: number) => boolean) | undefined;
-  /** Whether the job must wait for the others, given how many seeds all jobs have had so far. Default: never. */
+  /**
+   * Whether the job must wait for the others, given how many seeds all jobs have had so far. Default: never.
+   */
   readonly waits?: ((seedCount: number) => boolean) | undefined;
 }
 
 /** Hands out the next seeds of a job, at most `count`. Null if it has no more. */
 export type TakeSeeds = (count: number, jobIndex: number) => SeedRange | null;
 
-/** Gives every job the same seeds in ascending order, unless the job has its own range. Request pairs come in fixed batches. */
+/**
+ * Gives every job the same seeds in ascending order, unless the job has its own range. Request pairs come in
+ * fixed batches.
+ */
 export function sameSeeds(seeds: SeedRange, jobs: readonly Job[] = []): TakeSeeds {
   const nextOf = new Map<number, number>();
   return (count, jobIndex) => {
@@ -61,7 +70,10 @@ interface JobShare extends Pick<JobDemand, "goesFirst" | "waits" | "needsPolicy"
   /** How many runs have tested nothing. Null once a run has tested something. */
   wastedCount: number | null;
   readonly weight: number;
-  /** The job's virtual clock: the sum of its finished runs' times, each divided by the job's weight at that time. */
+  /**
+   * The job's virtual clock: the sum of its finished runs' times, each divided by the job's weight at that
+   * time.
+   */
   clock: number;
   takenCount: number;
   /** The number of seeds that were handed out and have no results yet. */
@@ -69,8 +81,8 @@ interface JobShare extends Pick<JobDemand, "goesFirst" | "waits" | "needsPolicy"
   spentMs: number;
   behaviour: BehaviourTally;
   /**
-   * How many previously unseen state transitions the job has recently found per second. Null during its first runs, in which
-   * almost every transition is new.
+   * How many previously unseen state transitions the job has recently found per second. Null during its first
+   * runs, in which almost every transition is new.
    */
   newPerSecond: number | null;
   /** The average time per seed, or null before the job's first results. */
@@ -79,22 +91,39 @@ interface JobShare extends Pick<JobDemand, "goesFirst" | "waits" | "needsPolicy"
 
 /** How long a batch should take. */
 const BATCH_MS = 2000;
-/** A batch takes at most this fraction of its job's time so far, so that the split is fair whenever the campaign ends. */
+/**
+ * A batch takes at most this fraction of its job's time so far, so that the split is fair whenever the
+ * campaign ends.
+ */
 const BATCH_SHARE = 0.25;
 const BATCH_SEEDS_MAX = 100;
 const MS_PER_SEED_FIRST = 100;
-/** The share of the time for a list of simple cases. It lets a policy's list end within a minute on one core. */
+/**
+ * The share of the time for a list of simple cases. It lets a policy's list end within a minute on one core.
+ */
 const CASES_SHARE = 0.2;
-/** Multiples of the golden ratio spread evenly modulo 1. They are the jobs' start offsets, so that early runs cover all scenarios. */
+/**
+ * Multiples of the golden ratio spread evenly modulo 1. They are the jobs' start offsets, so that early runs
+ * cover all scenarios.
+ */
 const GOLDEN_RATIO = 1.618_034;
-/** How long a job must run before its rate of new transitions affects its weight. Every job finds many new transitions at first. */
+/**
+ * How long a job must run before its rate of new transitions affects its weight. Every job finds many new
+ * transitions at first.
+ */
 const FAMILIAR_AFTER_MS = 4000;
 /** The weight of the latest batch in the moving averages. */
 const LATEST = 0.2;
-/** The limits of the factor that scales a job's weight by its rate of new transitions, relative to the mean of all jobs. */
+/**
+ * The limits of the factor that scales a job's weight by its rate of new transitions, relative to the mean of
+ * all jobs.
+ */
 const NOVELTY_MIN = 0.1;
 const NOVELTY_MAX = 10;
-/** A job is postponed only after this many runs that tested nothing, because one run may skip all its operations by chance. */
+/**
+ * A job is postponed only after this many runs that tested nothing, because one run may skip all its
+ * operations by chance.
+ */
 const WASTED_RUNS_MAX = 3;
 /** About one minute of runs of Node.js programs. */
 const HEAD_START_SEEDS = 200;
@@ -119,8 +148,8 @@ function initialShare(demand: JobDemand, index: number): JobShare {
 }
 
 /**
- * @param isEndless true if there is no time limit. A low-weight job may then be delayed until it has earned enough time for a
- * whole run.
+ * @param isEndless true if there is no time limit. A low-weight job may then be delayed until it has earned
+ * enough time for a whole run.
  */
 export function createSchedule(claims: readonly JobDemand[], take: TakeSeeds, isEndless = false): Schedule {
   const shares = claims.map(initialShare);
@@ -131,25 +160,28 @@ export function createSchedule(claims: readonly JobDemand[], take: TakeSeeds, is
   /** The moving average of the time that jobs' first batches took. */
   let firstRunMs: number | null = null;
   /**
-   * The number and total duration of the jobs' first runs. Their mean determines how far apart the remaining first runs start.
-   * With a moving average, one slow run would delay those runs and let high-weight jobs take all the time.
+   * The number and total duration of the jobs' first runs. Their mean determines how far apart the remaining
+   * first runs start. With a moving average, one slow run would delay those runs and let high-weight jobs
+   * take all the time.
    */
   const firstRuns = { count: 1, totalMs: MS_PER_SEED_FIRST };
 
   function weightOf({ weight, newPerSecond }: JobShare): number {
     if (newPerSecond === null || !(meanNewPerSecond > 0)) return weight;
-    // If a job's weight is above 1, never scale it down. The scenario's author raised it on purpose, perhaps to find bugs that do
-    // not show up as new state transitions.
+    // If a job's weight is above 1, never scale it down. The scenario's author raised it on purpose, perhaps
+    // to find bugs that do not show up as new state transitions.
     const least = weight > 1 ? 1 : NOVELTY_MIN;
     return weight * Math.min(NOVELTY_MAX, Math.max(least, newPerSecond / meanNewPerSecond));
   }
 
-  /** The job's virtual clock after one more run. Scheduling by this value lets higher-weight jobs start first. */
+  /**
+   * The job's virtual clock after one more run. Scheduling by this value lets higher-weight jobs start first.
+   */
   function dueOf(share: JobShare): number {
     if (share.firstTurn !== undefined && share.takenCount === 0)
       return (share.firstTurn * firstRuns.totalMs) / firstRuns.count;
-    // Stagger the first runs of the jobs that test a user's policy. Otherwise a hundred low-weight jobs would all start at once,
-    // and use up a one-minute time budget.
+    // Stagger the first runs of the jobs that test a user's policy. Otherwise a hundred low-weight jobs would
+    // all start at once, and use up a one-minute time budget.
     if (share.needsPolicy === true && share.takenCount === 0 && firstRunMs !== null)
       return share.clock * firstRunMs;
     const guessedMs = Math.max(MS_PER_SEED_FIRST, isEndless ? (firstRunMs ?? 0) : 0);
@@ -211,14 +243,20 @@ export function createSchedule(claims: readonly JobDemand[], take: TakeSeeds, is
   };
 }
 
-/** Runs each kind of fault once before the random search, and the other simple cases beside it. Afterwards the job's weight applies. */
+/**
+ * Runs each kind of fault once before the random search, and the other simple cases beside it. Afterwards the
+ * job's weight applies.
+ */
 export function casesFirst({ caseCount }: Job): JobDemand["goesFirst"] {
   if (caseCount === undefined) return undefined;
   return (count, _, timeShare) =>
     count < caseCount && (count < SINGLE_FAULT_COUNT || timeShare < CASES_SHARE);
 }
 
-/** Whether a job must run before all others. A job with `goesFirst` always gets one early batch, to measure its time per seed. */
+/**
+ * Whether a job must run before all others. A job with `goesFirst` always gets one early batch, to measure
+ * its time per seed.
+ */
 function isUrgent(
   { goesFirst, takenCount, openCount, spentMs, msPerSeed }: JobShare,
   totalMs: number,
@@ -238,12 +276,14 @@ function average(before: number | null, latest: number): number {
 }
 
 /**
- * Divides a time budget among a campaign's jobs. If they ran in sequence, the later ones would get no time. A job with an
- * expectation about all its runs together can only be judged after every seed, so it goes first if there is time to finish it.
- * Jobs with `trials` are the cheapest way to find bugs, so they may use the first three quarters of the budget, in equal parts.
+ * Divides a time budget among a campaign's jobs. If they ran in sequence, the later ones would get no time. A
+ * job with an expectation about all its runs together can only be judged after every seed, so it goes first
+ * if there is time to finish it. Jobs with `trials` are the cheapest way to find bugs, so they may use the
+ * first three quarters of the budget, in equal parts.
  *
- * Trials cannot check a system's own model or invariants, and one batch of trials may simulate many minutes. So if the system has
- * such checks, only the races keep their priority. The other trials wait for `HEAD_START_SEEDS` runs, or until the last quarter.
+ * Trials cannot check a system's own model or invariants, and one batch of trials may simulate many minutes.
+ * So if the system has such checks, only the races keep their priority. The other trials wait for
+ * `HEAD_START_SEEDS` runs, or until the last quarter.
  * @param leftMs the remaining budget, summed over the workers
  */
 export function shareBudget(jobs: readonly Job[], seeds: SeedRange, leftMs: () => number): Schedule {

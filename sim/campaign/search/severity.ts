@@ -1,4 +1,7 @@
-/** Ranks findings in services by their damage, because frequency in simulation says little about frequency in production. */
+/**
+ * Ranks findings in services by their damage, because frequency in simulation says little about frequency in
+ * production.
+ */
 import { isolationLevels } from "../../engine/check/transactions/isolation-levels.ts";
 import type { Damage, Impact } from "../trials/trials.ts";
 import type { Finding } from "./findings.ts";
@@ -34,7 +37,10 @@ export const SEVERITIES = [
   },
 ] as const satisfies readonly { name: string; meaning: string; kinds: readonly Kind[] }[];
 
-/** The kind of damage that a violation of each check implies. Used for findings that do not record their own damage. */
+/**
+ * The kind of damage that a violation of each check implies. Used for findings that do not record their own
+ * damage.
+ */
 const BY_CHECK: ReadonlyMap<string, Kind> = new Map([
   ["created-stays-readable", "lost data"],
   ["deleted-stays-deleted", "inconsistent data"],

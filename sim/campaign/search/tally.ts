@@ -34,8 +34,9 @@ import { type FaultCounts, mergeCounts, type RaceCounts } from "../trials/trial-
 import { compareTexts, mergeByKey } from "../../engine/kernel/collections.ts";
 
 /**
- * A bounded summary of the results of one job's seeds. Merging is associative and commutative, and all numbers are integers, so
- * the result is byte-identical however the seeds were split among batches, workers and machines.
+ * A bounded summary of the results of one job's seeds. Merging is associative and commutative, and all
+ * numbers are integers, so the result is byte-identical however the seeds were split among batches, workers
+ * and machines.
  */
 export interface JobTally {
   /** The number of seeds that ran, including those with errors. */
@@ -45,7 +46,10 @@ export interface JobTally {
   readonly operations: OperationCounts;
   readonly eventCount: number;
   readonly virtualUs: number;
-  /** The sorted names of the probes (markers in the system's code that report being reached) that fired in any run. */
+  /**
+   * The sorted names of the probes (markers in the system's code that report being reached) that fired in any
+   * run.
+   */
   readonly probes: readonly string[];
   /** The features and state transitions that the runs covered. */
   readonly behaviour: BehaviourTally;
@@ -53,16 +57,19 @@ export interface JobTally {
   readonly amounts: readonly AmountTally[];
   /** Recovery times, by kind of fault. */
   readonly recoveries: readonly RecoveryTally[];
-  /** The results for the scenario's expected bounds, in order. The field's name is kept for compatibility with saved reports. */
+  /**
+   * The results for the scenario's expected bounds, in order. The field's name is kept for compatibility with
+   * saved reports.
+   */
   readonly gates: readonly ExpectationTally[];
   /**
-   * Violations grouped by invariant. Those that break a guarantee are further grouped by a fingerprint of the failure. Each run
-   * counts once per invariant, and the example comes from the lowest seed.
+   * Violations grouped by invariant. Those that break a guarantee are further grouped by a fingerprint of the
+   * failure. Each run counts once per invariant, and the example comes from the lowest seed.
    */
   readonly violations: readonly ProblemKind<Violation>[];
   /**
-   * Like `violations`, but for violations that are excused because an event in the run had voided the policy's guarantee: see
-   * `endedPromises`.
+   * Like `violations`, but for violations that are excused because an event in the run had voided the
+   * policy's guarantee: see `endedPromises`.
    */
   readonly excused: readonly ProblemKind<Violation>[];
   /** Runs that could not be finished, by the kind of the error and its message without names and numbers. */
@@ -71,17 +78,28 @@ export interface JobTally {
   readonly rerunCount: number;
   /** Runs that differed when they were repeated. At most one entry. */
   readonly mismatches: readonly ProblemKind<Mismatch>[];
-  /** The runs that tested nothing, grouped by the reason for that (see `untestedIn`). Omitted if there are none. */
+  /**
+   * The runs that tested nothing, grouped by the reason for that (see `untestedIn`). Omitted if there are
+   * none.
+   */
   readonly untested?: readonly ProblemKind<string>[] | undefined;
-  /** How often each guarantee was checked or waived. Absent for services, and in reports from earlier versions. */
+  /**
+   * How often each guarantee was checked or waived. Absent for services, and in reports from earlier
+   * versions.
+   */
   readonly evidence?: RunEvidence | undefined;
-  /** Runs whose plan left out a requested fault, grouped by reason, with the fault's kind as the example. Absent if there are none. */
+  /**
+   * Runs whose plan left out a requested fault, grouped by reason, with the fault's kind as the example.
+   * Absent if there are none.
+   */
   readonly droppedFaults?: readonly ProblemKind<string>[] | undefined;
   /** Warnings from the built-in checks on programs. Absent if there are none. */
   readonly warnings?:
     | readonly (ProblemKind<string> & { readonly story?: ReportedStory | undefined })[]
     | undefined;
-  /** For services: the operations and kinds of bug that were tested, in the runs that had the built-in checks. */
+  /**
+   * For services: the operations and kinds of bug that were tested, in the runs that had the built-in checks.
+   */
   readonly tested?: Tested | undefined;
   readonly routes?: readonly Route[] | undefined;
   /** The number of runs that checked each of the `bugKinds` and `invariants` in `tested`. Sorted by name. */
@@ -89,8 +107,8 @@ export interface JobTally {
   /** Statistics of the search for race conditions, in which each seed tests one pair of requests. */
   readonly races?: RaceCounts | undefined;
   /**
-   * Statistics of the scale-out search. It reuses the type of the race search, but each "pair" here is a sequence of requests
-   * with a single order.
+   * Statistics of the scale-out search. It reuses the type of the race search, but each "pair" here is a
+   * sequence of requests with a single order.
    */
   readonly scaleOut?: RaceCounts | undefined;
   /** Statistics of the search for bugs that appear when a request fails partway through. */
@@ -117,9 +135,15 @@ export interface OperationCounts {
   readonly samplingFactors?: number | undefined;
   /** The number of very long runs, which get only the basic monitors. Absent if there are none. */
   readonly longRuns?: number | undefined;
-  /** The number of runs that checked liveness, by requiring some operation to succeed after the faults. Omitted if there are none. */
+  /**
+   * The number of runs that checked liveness, by requiring some operation to succeed after the faults.
+   * Omitted if there are none.
+   */
   readonly progressRuns?: number | undefined;
-  /** How many of the `progressRuns` had to make progress while a fault was still active on machines outside the quorum. */
+  /**
+   * How many of the `progressRuns` had to make progress while a fault was still active on machines outside
+   * the quorum.
+   */
   readonly keptFaultRuns?: number | undefined;
 }
 
@@ -127,8 +151,8 @@ export interface OperationCounts {
 export interface ProblemKind<Example> extends FailureExtent {
   readonly name: string;
   /**
-   * The details that identify a failure, in addition to its name. Shrinking does not change them, so failures can be compared
-   * before they are shrunk.
+   * The details that identify a failure, in addition to its name. Shrinking does not change them, so failures
+   * can be compared before they are shrunk.
    */
   readonly shape?: readonly string[];
   readonly seedCount: number;
@@ -136,7 +160,9 @@ export interface ProblemKind<Example> extends FailureExtent {
   readonly example: Example;
 }
 
-/** The maximum number of entries in each list of problems. A system may throw any number of different errors. */
+/**
+ * The maximum number of entries in each list of problems. A system may throw any number of different errors.
+ */
 const PROBLEMS_MAX = 100;
 
 /** Error messages are truncated to this length, because CI services reject reports with very long texts. */
@@ -245,8 +271,8 @@ function problemsOf(
 ): ProblemKind<Violation>[] {
   const firsts = new Map<string, Violation>();
   for (const violation of violations) {
-    // Violations from a trial (a targeted test of requests) have a `rule`. Distinguish those by cause as well as by invariant,
-    // because one run can reveal several bugs.
+    // Violations from a trial (a targeted test of requests) have a `rule`. Distinguish those by cause as well
+    // as by invariant, because one run can reveal several bugs.
     const identity = `${violation.invariant} ${violation.rule === undefined ? "" : violation.cause}`;
     if (!firsts.has(identity)) firsts.set(identity, violation);
   }
@@ -260,7 +286,10 @@ function problemsOf(
     .sort(byIdentity);
 }
 
-/** @param summary the part of the message that is the same for all errors of this kind; by default, the whole message */
+/**
+ * @param summary the part of the message that is the same for all errors of this kind; by default, the whole
+ * message
+ */
 export function tallyError(seed: number, name: string, message: string, summary = message): JobTally {
   const shape = [namelessText(summary)];
   const example = message.length > MESSAGE_MAX ? `${message.slice(0, MESSAGE_MAX)}…` : message;
@@ -283,10 +312,16 @@ export function countErrors({ errors }: Pick<JobTally, "errors">): number {
   return errors.reduce((sum, { seedCount }) => sum + seedCount, 0);
 }
 
-/** The name of the warning for runs that differ because of an installed database server, which the user cannot fix. */
+/**
+ * The name of the warning for runs that differ because of an installed database server, which the user cannot
+ * fix.
+ */
 export const SERVER_NONDETERMINISM = "server-nondeterminism";
 
-/** Tallies the determinism rerun of a seed that has already been counted. `mismatch` is null if both runs were identical. */
+/**
+ * Tallies the determinism rerun of a seed that has already been counted. `mismatch` is null if both runs were
+ * identical.
+ */
 export function tallyRerun(seed: number, mismatch: Mismatch | null): JobTally {
   if (mismatch?.isOutside === true) {
     const { summary } = mismatch;
@@ -338,7 +373,9 @@ export function mergeTallies(a: JobTally, b: JobTally): JobTally {
   };
 }
 
-/** Merges two sorted lists of names, without allocating a new result in the usual case that nothing is new. */
+/**
+ * Merges two sorted lists of names, without allocating a new result in the usual case that nothing is new.
+ */
 function mergeNames(a: readonly string[], b: readonly string[]): readonly string[] {
   const news = b.filter((name) => !a.includes(name));
   return news.length === 0 ? a : [...a, ...news].sort();
@@ -354,10 +391,11 @@ function mergeProblems<Example>(
 }
 
 /**
- * Truncates a list of problems. It keeps the first fingerprint of each invariant, then the second, and so on, so that an
- * invariant with many fingerprints cannot push out another.
+ * Truncates a list of problems. It keeps the first fingerprint of each invariant, then the second, and so on,
+ * so that an invariant with many fingerprints cannot push out another.
  *
- * The result does not depend on the merge order, because an entry never ranks worse in a partial tally than in the whole.
+ * The result does not depend on the merge order, because an entry never ranks worse in a partial tally than
+ * in the whole.
  */
 function withinLimit<Example>(sorted: readonly ProblemKind<Example>[]): readonly ProblemKind<Example>[] {
   if (sorted.length <= PROBLEMS_MAX) return sorted;

@@ -12,11 +12,20 @@ import {
 } from "../../engine/threads/run-limit.ts";
 import type { Job } from "../../engine/registry/job.ts";
 
-/** Terminates runs that exceed their time limit. Code that loops without yielding would otherwise block its thread forever. */
+/**
+ * Terminates runs that exceed their time limit. Code that loops without yielding would otherwise block its
+ * thread forever.
+ */
 export interface Watchdog<Work = Job> {
-  /** Starts watching a batch in this worker slot. Returns a signal that aborts if one of its runs takes too long. */
+  /**
+   * Starts watching a batch in this worker slot. Returns a signal that aborts if one of its runs takes too
+   * long.
+   */
   watch(slot: number, job: Work): AbortSignal;
-  /** Checks the running batches. Call it periodically. Returns runs predicted to exceed their limit, once per batch. */
+  /**
+   * Checks the running batches. Call it periodically. Returns runs predicted to exceed their limit, once per
+   * batch.
+   */
   look(): SlowRun<Work>[];
   /** The reason why the slot's latest batch was terminated, or null if it was not. */
   reasonOf(slot: number): TooLong | null;

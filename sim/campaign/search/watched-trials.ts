@@ -28,7 +28,10 @@ export function shrinkWatched(
   return watched(plan, ending, (runner) => shrink(plan, options, runner));
 }
 
-/** Explains a plan's failure, running any user code in another thread. @param ending as for {@link shrinkWatched} */
+/**
+ * Explains a plan's failure, running any user code in another thread. @param ending as for
+ * {@link shrinkWatched}
+ */
 export async function explainWatched(
   plan: Plan,
   options: ExplainOptions,
@@ -40,8 +43,8 @@ export async function explainWatched(
 }
 
 /**
- * Gives `work` a runner that executes user code in another thread. That code may loop forever on a modified plan, and could not
- * be interrupted in this thread.
+ * Gives `work` a runner that executes user code in another thread. That code may loop forever on a modified
+ * plan, and could not be interrupted in this thread.
  */
 async function watched<Result>(
   plan: Plan,

@@ -80,22 +80,30 @@ export interface CheckScenarioOptions {
   readonly variant?: string | undefined;
   /** The seeds to run: a count, starting at seed 1, or a range. Default: 20. */
   readonly seeds?: number | SeedRange | undefined;
-  /** Invariants to check besides the scenario's: built-in names, file paths or, except under Jest, objects. */
+  /**
+   * Invariants to check besides the scenario's: built-in names, file paths or, except under Jest, objects.
+   */
   readonly invariants?: readonly GivenInvariant[] | undefined;
   /** The folder of each other release that the scenario names, such as `{ old: "../old-release" }`. */
   readonly releases?: ReleasePaths | undefined;
-  /** Whether any violation is a failure, even if the policy does not guarantee the invariant. Default: false. */
+  /**
+   * Whether any violation is a failure, even if the policy does not guarantee the invariant. Default: false.
+   */
   readonly isStrict?: boolean | undefined;
   /**
-   * What to do with failing plans. `keep` (the default) saves them in `failing-plans/` next to the test, and runs them first from
-   * then on. `until-passed` also deletes a plan once it passes. `never` neither saves nor reads plans.
+   * What to do with failing plans. `keep` (the default) saves them in `failing-plans/` next to the test, and
+   * runs them first from then on. `until-passed` also deletes a plan once it passes. `never` neither saves
+   * nor reads plans.
    */
   readonly failingPlans?: "keep" | "until-passed" | "never" | undefined;
 }
 
 const KEEPING: readonly string[] = ["keep", "until-passed", "never"];
 
-/** The folder for plans that only caused a warning. It is outside version control, so that a passing test leaves nothing to commit. */
+/**
+ * The folder for plans that only caused a warning. It is outside version control, so that a passing test
+ * leaves nothing to commit.
+ */
 const WARNINGS = "node_modules/.cache/cache-sim-warnings";
 
 function subjectOf({ policy, system, variant }: CheckScenarioOptions): string | undefined {
@@ -115,7 +123,8 @@ function subjectOf({ policy, system, variant }: CheckScenarioOptions): string | 
  * Runs a scenario with many seeds until one fails. Plans that failed earlier run first.
  *
  * @param folder the folder in which to save failing plans
- * @returns the test's failure message, or null if no plan violates a guarantee and at least one tests something
+ * @returns the test's failure message, or null if no plan violates a guarantee and at least one tests
+ * something
  * @throws RangeError for an invalid scenario, policy or saved plan
  */
 export async function checkScenario(
@@ -227,7 +236,8 @@ class ScenarioTest {
     this.untested.push(untestedIn(outcome.record));
     this.evidence = mergeEvidence(this.evidence, outcome.evidence);
     this.tested = mergeTested(this.tested, outcome.record.tested);
-    // The scenario's bounds are judged over all its runs, in `judgeAllRuns`. Only a regression is judged by its own bound.
+    // The scenario's bounds are judged over all its runs, in `judgeAllRuns`. Only a regression is judged by
+    // its own bound.
     const unexpected = failures
       .filter((each) => isUnexpected(each) && (each.kind !== "bound" || plan.regression?.kind === "bound"))
       .map(({ violation }) => violation);
@@ -235,8 +245,8 @@ class ScenarioTest {
     if (unexpected.length === 0) return keptFile === undefined ? null : gapFailure(outcome, keptFile);
     const file = keep();
     const isOfServices = findSubject(registry.systems, plan.policy)?.system.machines !== undefined;
-    // Replay the run to record details for the report. Ignore a failure of the replay, because the run may be too large to
-    // record.
+    // Replay the run to record details for the report. Ignore a failure of the replay, because the run may be
+    // too large to record.
     const replayed =
       file === null && !isOfServices
         ? null
@@ -247,7 +257,10 @@ class ScenarioTest {
     return failureText(outcome, unexpected, replayLineOf(file), page, stories);
   }
 
-  /** Returns a failure message if the runs together missed a bound, or did not test what was requested. Otherwise null. */
+  /**
+   * Returns a failure message if the runs together missed a bound, or did not test what was requested.
+   * Otherwise null.
+   */
   judgeAllRuns(addedInvariants: readonly string[]): string | null {
     const { job, measured, untested, tested, evidence } = this;
     const missed = missedExpectations(measured, "whole").map(({ example }) => `\n  ${example}`);
@@ -272,8 +285,9 @@ class ScenarioTest {
 }
 
 /**
- * Returns a failure message if a regression plan no longer tests anything. For a plan that was only saved after a failure, this
- * just prints a warning, because that failure may not have depended on the plan's faults.
+ * Returns a failure message if a regression plan no longer tests anything. For a plan that was only saved
+ * after a failure, this just prints a warning, because that failure may not have depended on the plan's
+ * faults.
  */
 function gapFailure(outcome: Outcome, file: string): string | null {
   const gaps = gapsIn(outcome);
@@ -296,7 +310,10 @@ function storiesOf(replayed: Replay): Map<string, FindingStory> {
   );
 }
 
-/** Writes a run's HTML page next to its plan, and returns its URL. Returns null if there is no page, as when the run is too large. */
+/**
+ * Writes a run's HTML page next to its plan, and returns its URL. Returns null if there is no page, as when
+ * the run is too large.
+ */
 function pageAddress(
   file: string,
   replayed: Replay | null,

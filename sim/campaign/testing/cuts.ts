@@ -5,8 +5,8 @@ export interface Cut {
 }
 
 /**
- * Generates the slices to remove from a list: large ones first, and for each size from the end of the list. This is delta
- * debugging like `minimize`, except that the caller chooses where to resume.
+ * Generates the slices to remove from a list: large ones first, and for each size from the end of the list.
+ * This is delta debugging like `minimize`, except that the caller chooses where to resume.
  *
  * @param from the slice whose removal last succeeded, after which the search resumes
  */

@@ -20,8 +20,9 @@ export interface ArbitraryPlanOptions {
 const ANY_SEED: SeedRange = { first: 1, last: 2_147_483_647 };
 
 /**
- * Generates whole plans from a scenario, as a campaign does. When a property fails, the plan shrinks: first its operations, then
- * faults, machines, choices, numbers and times. Every generated or shrunk plan can be saved and replayed.
+ * Generates whole plans from a scenario, as a campaign does. When a property fails, the plan shrinks: first
+ * its operations, then faults, machines, choices, numbers and times. Every generated or shrunk plan can be
+ * saved and replayed.
  *
  * @throws RangeError if there is no policy with that name
  */

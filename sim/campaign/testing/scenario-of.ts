@@ -18,8 +18,8 @@ import type { ShippedScenarioName } from "./shipped-scenario-name.ts";
 import { warnOnce } from "./warn-once.ts";
 
 /**
- * A scenario argument: a file path, the name of a scenario in `scenarios/` or of a built-in one, a loaded scenario, or an object
- * with the contents of a file.
+ * A scenario argument: a file path, the name of a scenario in `scenarios/` or of a built-in one, a loaded
+ * scenario, or an object with the contents of a file.
  */
 export type ScenarioGiven = ShippedScenarioName | (string & {}) | Scenario | ScenarioInput | Loaded<Scenario>;
 
@@ -43,7 +43,10 @@ export function scenarioOf(given: ScenarioGiven, registry: Registry, subject?: s
   return valueOf(loadScenario(JSON.stringify(withoutCode(scenario, registry), null, 2), "scenario", known));
 }
 
-/** Replaces functions in the `cache` options with empty objects, because JSON would silently drop those options. */
+/**
+ * Replaces functions in the `cache` options with empty objects, because JSON would silently drop those
+ * options.
+ */
 function withoutCode(scenario: ScenarioInput, { systems }: Registry): ScenarioInput {
   if (!isMapping(scenario[OPTIONS_FIELD])) return scenario;
   function dataOf(value: unknown): unknown {
@@ -53,8 +56,8 @@ function withoutCode(scenario: ScenarioInput, { systems }: Registry): ScenarioIn
       const text = JSON.stringify(value);
       return text === undefined && value !== undefined ? {} : value;
     } catch {
-      // Use an empty object in place of an option that JSON cannot serialize, such as a transport or clock with circular
-      // references.
+      // Use an empty object in place of an option that JSON cannot serialize, such as a transport or clock
+      // with circular references.
       return {};
     }
   }
@@ -74,12 +77,17 @@ export function defaultPolicyOf({ isShipped, policies = [] }: Partial<Scenario> 
   return isShipped === true || policies.includes("abd") ? "abd" : (policies[0] ?? "abd");
 }
 
-/** Whether the scenario is already loaded, in which case its defaults are filled in and its times are numbers. */
+/**
+ * Whether the scenario is already loaded, in which case its defaults are filled in and its times are numbers.
+ */
 function isRead(scenario: Scenario | ScenarioInput): scenario is Scenario {
   return typeof (scenario as Partial<Scenario>).phases?.safetyMs === "number";
 }
 
-/** Like `scenarioToDraw`, but also reads the scenario's recorded trace, if any. @throws RangeError with all problems */
+/**
+ * Like `scenarioToDraw`, but also reads the scenario's recorded trace, if any. @throws RangeError with all
+ * problems
+ */
 export async function completeScenarioOf(
   scenario: ScenarioGiven,
   registry: Registry,
@@ -89,7 +97,10 @@ export async function completeScenarioOf(
   return typeof scenario === "string" ? withNamedFiles(found, scenarioFileOf(scenario)) : found;
 }
 
-/** Reads the recorded trace and the CPU calibration that a scenario names, relative to its file. @throws RangeError */
+/**
+ * Reads the recorded trace and the CPU calibration that a scenario names, relative to its file. @throws
+ * RangeError
+ */
 export async function withNamedFiles(scenario: Scenario, file: string): Promise<Scenario> {
   try {
     return await createRecordingReader().complete(scenario, file);
@@ -98,15 +109,18 @@ export async function withNamedFiles(scenario: Scenario, file: string): Promise<
   }
 }
 
-/** Resolves a file path or a scenario name to a path. A name refers to `scenarios/`, or else to a built-in scenario. */
+/**
+ * Resolves a file path or a scenario name to a path. A name refers to `scenarios/`, or else to a built-in
+ * scenario.
+ */
 export function scenarioFileOf(word: string): string {
   if (statSync(word, { throwIfNoEntry: false })?.isFile() === true) return word;
   const isPath = /\.(ya?ml|json)$/.test(word) || /[/\\]/.test(word);
   const cwd = process.cwd();
   const file = isPath ? word : join("scenarios", `${word}.yaml`);
   const found = shippedFile(file, cwd) ?? file;
-  // If the name is unknown and there is no `scenarios/` folder, return a path among the built-in scenarios, so that the loader's
-  // error can suggest a similar name from there.
+  // If the name is unknown and there is no `scenarios/` folder, return a path among the built-in scenarios,
+  // so that the loader's error can suggest a similar name from there.
   const isHopeless = !isPath && found === file && !existsSync("scenarios");
   return isHopeless ? join(shippedFolder("scenarios", cwd), `${word}.yaml`) : found;
 }

@@ -1,7 +1,10 @@
 import { shown } from "../../engine/plan/load/load-problem.ts";
 import type { SeedRange } from "../../engine/registry/job.ts";
 
-/** Converts a test's `seeds` option, a count from seed 1 or a range, to a range. @throws RangeError if it is neither */
+/**
+ * Converts a test's `seeds` option, a count from seed 1 or a range, to a range. @throws RangeError if it is
+ * neither
+ */
 export function seedsOf(seeds: number | SeedRange): SeedRange {
   const range = typeof seeds === "number" ? { first: 1, last: seeds } : seeds;
   const { first, last } = (range ?? {}) as Partial<SeedRange>;

@@ -1,4 +1,7 @@
-/** The scenarios of this package, so that an editor can complete their names. A test compares the list with `scenarios/`. */
+/**
+ * The scenarios of this package, so that an editor can complete their names. A test compares the list with
+ * `scenarios/`.
+ */
 export type ShippedScenarioName =
   | "accepted-and-never-answered"
   | "add-node"

@@ -18,11 +18,11 @@ import { failureText, missingEvidenceText, missingInOneRun, replayLineOf, unexpe
 
 export interface SimTesting {
   /**
-   * Defines a test that runs a scenario with many seeds, and fails at the first seed that violates one of the policy's
-   * guarantees.
+   * Defines a test that runs a scenario with many seeds, and fails at the first seed that violates one of the
+   * policy's guarantees.
    *
-   * @param scenario a file path, the name of a scenario in `scenarios/`, a loaded scenario, or an object with the contents of a
-   * file
+   * @param scenario a file path, the name of a scenario in `scenarios/`, a loaded scenario, or an object with
+   * the contents of a file
    */
   readonly simTest: (name: string, scenario: ScenarioGiven, options?: SimTestOptions) => void;
   /**
@@ -40,7 +40,9 @@ export interface SimTesting {
 }
 
 export interface SatisfyOptions {
-  /** Whether any violation is a failure, even if the policy does not guarantee the invariant. Default: false. */
+  /**
+   * Whether any violation is a failure, even if the policy does not guarantee the invariant. Default: false.
+   */
   readonly isStrict?: boolean | undefined;
   /** Whether to keep a failing plan beside the test, so that it can be replayed. Default: true. */
   readonly isKept?: boolean | undefined;
@@ -52,8 +54,8 @@ export interface MatcherResult {
 }
 
 /**
- * The one file name for all failing plans of a property test, so that each smaller plan overwrites the previous one during
- * shrinking.
+ * The one file name for all failing plans of a property test, so that each smaller plan overwrites the
+ * previous one during shrinking.
  */
 const LATEST = "latest.plan.json";
 

@@ -31,12 +31,13 @@ type Step =
   | { readonly edits: (plan: Plan) => Iterable<Plan> };
 
 /**
- * Generates slightly simpler versions of a plan for fast-check to try, largest changes first. Each one is valid, and demands no
- * more of the system than the original (`isFair`).
+ * Generates slightly simpler versions of a plan for fast-check to try, largest changes first. Each one is
+ * valid, and demands no more of the system than the original (`isFair`).
  *
- * When fast-check accepts one, the search resumes at the step that produced it, and wraps around to the earlier steps. So the
- * final plan cannot be reduced by any single step, and the steps are tried about twice in total. The search terminates, because
- * every step removes something, or makes a number rounder or closer to zero.
+ * When fast-check accepts one, the search resumes at the step that produced it, and wraps around to the
+ * earlier steps. So the final plan cannot be reduced by any single step, and the steps are tried about twice
+ * in total. The search terminates, because every step removes something, or makes a number rounder or closer
+ * to zero.
  */
 export function* smallerPlans(
   plan: Plan,
@@ -118,7 +119,8 @@ function* withFewerMachines(plan: Plan): Iterable<Plan> {
     if (smaller !== null) yield smaller;
   }
   const { cluster, progress } = plan;
-  // Try dropping the phase that requires progress with only a quorum of replicas, because that phase prevents removing replicas.
+  // Try dropping the phase that requires progress with only a quorum of replicas, because that phase prevents
+  // removing replicas.
   if (progress?.keepMs !== undefined) yield { ...plan, progress: { limitMs: progress.limitMs } };
   if (cluster.replication > 1) {
     yield { ...plan, cluster: { ...cluster, replication: cluster.replication - 1 } };

@@ -3,7 +3,10 @@ import type { CheckScenarioOptions } from "./check-scenario.ts";
 import { SEEDS_USUAL } from "./seeds-of.ts";
 
 export interface SimTestOptions extends CheckScenarioOptions {
-  /** The time limit for all seeds together, in milliseconds. Default: a minute for each seed, and one for loading. */
+  /**
+   * The time limit for all seeds together, in milliseconds. Default: a minute for each seed, and one for
+   * loading.
+   */
   readonly timeoutMs?: number | undefined;
 }
 
@@ -19,7 +22,10 @@ const KNOWN: Readonly<Record<keyof SimTestOptions, true>> = {
   timeoutMs: true,
 };
 
-/** The time allowed per seed, as in a campaign. Test runners' default of a few seconds is too short to load a service. */
+/**
+ * The time allowed per seed, as in a campaign. Test runners' default of a few seconds is too short to load a
+ * service.
+ */
 const RUN_MS = 60_000;
 /** The longest delay that Node.js timers support. A timer with a longer delay fires immediately. */
 const TIMER_MS_MAX = 2_147_483_647;

@@ -15,7 +15,10 @@ import type { Outcome } from "../../engine/run/outcome.ts";
 import { isUnexpected, violationsOf } from "../../engine/shrink/failure.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
 
-/** The violations that fail a test: all of them if `isStrict`, and otherwise those of guarantees and unconditional invariants. */
+/**
+ * The violations that fail a test: all of them if `isStrict`, and otherwise those of guarantees and
+ * unconditional invariants.
+ */
 export function unexpectedIn(outcome: Outcome, registry: Registry, isStrict: boolean): readonly Violation[] {
   return violationsOf(registry, outcome, isStrict)
     .filter(isUnexpected)
@@ -25,7 +28,8 @@ export function unexpectedIn(outcome: Outcome, registry: Registry, isStrict: boo
 const message = (lines: readonly string[]): string => outputText(lines.join("\n"));
 
 /**
- * The message of a failing test: each violation with its counterexample, and the command that replays the run.
+ * The message of a failing test: each violation with its counterexample, and the command that replays the
+ * run.
  *
  * @param stories the explanation of the first violation of each invariant
  */
@@ -55,12 +59,15 @@ export function failureText(
 }
 
 /**
- * A run is reported as having tested nothing only if its plan has at least this many operations. A smaller plan may consist of
- * unsupported operations by mere chance.
+ * A run is reported as having tested nothing only if its plan has at least this many operations. A smaller
+ * plan may consist of unsupported operations by mere chance.
  */
 const MANY_OPERATIONS = 20;
 
-/** The reasons why a single run, as in a property test, proves nothing. A few unexplained misses are tolerated as chance. */
+/**
+ * The reasons why a single run, as in a property test, proves nothing. A few unexplained misses are tolerated
+ * as chance.
+ */
 export function missingInOneRun({
   evidence,
   record,

@@ -1,6 +1,9 @@
 import { outputText } from "../../engine/files/output.ts";
 
-/** The warnings already printed. A property test calls the library hundreds of times, and each warning should appear once. */
+/**
+ * The warnings already printed. A property test calls the library hundreds of times, and each warning should
+ * appear once.
+ */
 const warned = new Set<string>();
 
 export function warnOnce(warning: string): void {

@@ -1,4 +1,7 @@
-/** The built-in checks for Node.js programs (`sim/services/calls/checks`). They only warn, unless a system requires them. */
+/**
+ * The built-in checks for Node.js programs (`sim/services/calls/checks`). They only warn, unless a system
+ * requires them.
+ */
 import { ALL_OR_NONE, NO_DUPLICATE_EFFECTS, NO_RACES, SCALES_OUT } from "./trials.ts";
 
 export const SUMMARIES = {

@@ -1,8 +1,10 @@
 /**
- * Formats the cause of a finding as the violated rule followed by all damaged fields, such as `lost-update: accounts.balance,
- * accounts.note`. Users can copy this text, and it identifies the finding in baselines, `accept`, SARIF reports and grouping.
+ * Formats the cause of a finding as the violated rule followed by all damaged fields, such as
+ * `lost-update: accounts.balance, accounts.note`. Users can copy this text, and it identifies the finding in
+ * baselines, `accept`, SARIF reports and grouping.
  *
- * Causes are compared field by field, so damage to another column counts as a new finding, and a partial fix does not.
+ * Causes are compared field by field, so damage to another column counts as a new finding, and a partial fix
+ * does not.
  */
 
 export function causeText(rule: string, places: readonly string[]): string {
@@ -21,8 +23,8 @@ export function splitCause(cause: string): string[] {
 }
 
 /**
- * Replaces the fault in a "stored-twice" cause with "a redelivery". A handler that stores a redelivered event twice has the same
- * bug, whichever fault caused the redelivery.
+ * Replaces the fault in a "stored-twice" cause with "a redelivery". A handler that stores a redelivered event
+ * twice has the same bug, whichever fault caused the redelivery.
  */
 const asRedelivery = (cause: string): string =>
   cause.replace(/^(stored-twice after) [^:]+/, "$1 a redelivery");

@@ -8,7 +8,10 @@ export interface SkippedRequest {
   readonly why: string;
 }
 
-/** A route with a table in which it reads a row and then writes it. The race search owes it rivals that touch the same row. */
+/**
+ * A route with a table in which it reads a row and then writes it. The race search owes it rivals that touch
+ * the same row.
+ */
 export interface ObligationCount {
   readonly request: string;
   readonly table: string;
@@ -20,15 +23,23 @@ export interface ObligationCount {
 }
 
 export interface TrialCounts {
-  /** The number of request pairs with at least one judged interleaving, and the number of such interleavings. */
+  /**
+   * The number of request pairs with at least one judged interleaving, and the number of such interleavings.
+   */
   readonly pairs: number;
   readonly orders: number;
-  /** The number of interleavings planned for the pairs searched so far. A pair's search stops at its first failure. */
+  /**
+   * The number of interleavings planned for the pairs searched so far. A pair's search stops at its first
+   * failure.
+   */
   readonly ordersExpected: number;
   /** The total numbers of pairs and interleavings in the whole system, whether tried or not. */
   readonly pairsInAll: number;
   readonly ordersInAll: number;
-  /** The number of request pairs that `--changed` skipped. They are included in the seed count, but were not run. */
+  /**
+   * The number of request pairs that `--changed` skipped. They are included in the seed count, but were not
+   * run.
+   */
   readonly unchanged?: number | undefined;
   /** For scale-out trials: the shortest time that any trial waited for background jobs. */
   readonly watchedMs?: number | undefined;
@@ -36,16 +47,16 @@ export interface TrialCounts {
   /** The data on database servers whose changes the trials cannot see. */
   readonly uncaptured?: readonly string[] | undefined;
   /**
-   * The HTTP routes that read and then change a stored amount, but that never reached a limit on that amount, however often they
-   * were repeated.
+   * The HTTP routes that read and then change a stored amount, but that never reached a limit on that amount,
+   * however often they were repeated.
    */
   readonly untestedLimits?: readonly string[] | undefined;
   /** Only for races. Older reports have none. */
   readonly obligations?: readonly ObligationCount[] | undefined;
   readonly unreached?: readonly string[] | undefined;
   /**
-   * `writes` has the labels of all known write requests. `searched` has those for which a trial reached a verdict. Older reports
-   * have neither field.
+   * `writes` has the labels of all known write requests. `searched` has those for which a trial reached a
+   * verdict. Older reports have neither field.
    */
   readonly writes?: readonly string[] | undefined;
   readonly searched?: readonly string[] | undefined;
@@ -56,7 +67,10 @@ export interface RaceCounts extends TrialCounts {
   readonly table?: readonly RaceCount[] | undefined;
 }
 
-/** The counts of the partial-failure search, in which a "pair" is a fault injection point, and an "order" is one fault. */
+/**
+ * The counts of the partial-failure search, in which a "pair" is a fault injection point, and an "order" is
+ * one fault.
+ */
 export interface FaultCounts extends TrialCounts {
   /** The outcomes for each request and fault, sorted by both. */
   readonly table: readonly FaultCount[];
@@ -73,7 +87,10 @@ interface Counted {
 export const trialCountsOf = ({ races, faults, scaleOut }: Counted): TrialCounts | undefined =>
   races ?? faults ?? scaleOut;
 
-/** The obligations that the race search could not meet. Those that it has only not reached yet are not among them. */
+/**
+ * The obligations that the race search could not meet. Those that it has only not reached yet are not among
+ * them.
+ */
 export const unracedIn = (counts: Pick<TrialCounts, "obligations"> | undefined): ObligationCount[] =>
   (counts?.obligations ?? []).filter(({ why }) => why !== undefined);
 
@@ -84,7 +101,10 @@ export const runCountOf = (tally: Counted): number =>
 /** Whether `--changed` skipped all of a tally's seeds. */
 export const isUnchanged = (tally: Counted): boolean => tally.seedCount > 0 && runCountOf(tally) === 0;
 
-/** Whether the tally has any result: a finished run or, for a scenario that tests pairs of requests, a pair with a verdict. */
+/**
+ * Whether the tally has any result: a finished run or, for a scenario that tests pairs of requests, a pair
+ * with a verdict.
+ */
 export const hasResult = (tally: Counted): boolean => (trialCountsOf(tally)?.pairs ?? tally.seedCount) > 0;
 
 export function mergeCounts<T extends RaceCounts | FaultCounts>(a?: T, b?: T): T | undefined {

@@ -1,9 +1,10 @@
 /**
- * A trial sends two requests to a running system in one particular order, and then restores the stored state. Correct behaviour
- * is defined by comparison:
+ * A trial sends two requests to a running system in one particular order, and then restores the stored state.
+ * Correct behaviour is defined by comparison:
  *
  * - Overlapping requests must match one of their sequential orders (Burckhardt et al., "Line-Up", PLDI 2010).
- * - A request hit by a fault must match either the fault-free request or no request. The pair's second request is its retry.
+ * - A request hit by a fault must match either the fault-free request or no request. The pair's second
+ *   request is its retry.
  * - Two instances must behave like one.
  */
 import { z } from "zod";
@@ -37,8 +38,8 @@ export const TRIAL_SCENARIOS = {
     warning: "race-warning",
     unconfirmed: "unconfirmed-race",
   },
-  // Scale-out trials are listed before partial-failure trials, so that injected faults are not blamed for bugs that also occur
-  // without them.
+  // Scale-out trials are listed before partial-failure trials, so that injected faults are not blamed for
+  // bugs that also occur without them.
   [SCALE_OUT]: {
     story: "The same requests go to one instance and to two, and clients must not notice a difference.",
     subject: "scale-out bugs",
@@ -87,8 +88,9 @@ export function scenarioOfTrials({ trials }: { readonly trials?: Trials | undefi
 }
 
 /**
- * Selects the system's invariants that a scenario checks. Ordinary scenarios skip the invariants that are meant for trials. For
- * compatibility, they still check `no-duplicate-effects` if `names` includes it without `all-or-none`.
+ * Selects the system's invariants that a scenario checks. Ordinary scenarios skip the invariants that are
+ * meant for trials. For compatibility, they still check `no-duplicate-effects` if `names` includes it without
+ * `all-or-none`.
  * @param scenario the trial scenario's name, or null for an ordinary scenario
  */
 export function checkedIn(scenario: string | null, names: readonly string[]): string[] {
@@ -115,31 +117,48 @@ export const TRIAL_FAULTS = [
 export type TrialFault = (typeof TRIAL_FAULTS)[number];
 
 /**
- * Identifies one of a request's calls by name and zero-based occurrence. If `isLate` is set, the call may come from a background
- * worker, so calls that do not belong to the request are counted too.
+ * Identifies one of a request's calls by name and zero-based occurrence. If `isLate` is set, the call may
+ * come from a background worker, so calls that do not belong to the request are counted too.
  */
 const pointSchema = z.strictObject({ name: z.string(), nth: z.int().min(0), isLate: z.boolean() });
 export type CallPoint = z.infer<typeof pointSchema>;
 
 const faultSchema = z.union([
-  /** `call`: the call fails, is reset or is slow. `process`: the calling process is killed, or gets SIGTERM. */
+  /**
+   * `call`: the call fails, is reset or is slow. `process`: the calling process is killed, or gets SIGTERM.
+   */
   z.strictObject({ kind: z.enum(["call", "process"]), at: pointSchema }),
-  /** `repeat`: the request arrives twice. `reorder`: the pair's second request arrives first. `start`: all replicas start at once. */
+  /**
+   * `repeat`: the request arrives twice. `reorder`: the pair's second request arrives first. `start`: all
+   * replicas start at once.
+   */
   z.strictObject({ kind: z.enum(["repeat", "reorder", "start"]) }),
-  /** The store is unavailable while the programs start. The pair's `reads` are all the requests that are sent afterwards. */
+  /**
+   * The store is unavailable while the programs start. The pair's `reads` are all the requests that are sent
+   * afterwards.
+   */
   z.strictObject({ kind: z.literal("away"), store: z.string() }),
-  /** The programs restart, and then a call fails that only the first request after a start makes. `call` is the kind of that call. */
+  /**
+   * The programs restart, and then a call fails that only the first request after a start makes. `call` is
+   * the kind of that call.
+   */
   z.strictObject({ kind: z.literal("cold"), backend: z.string(), call: z.string() }),
 ]);
 
 const holdMs = z.number().min(0).max(3_600_000);
 
-/** A point at which a request is paused: a response to one of its calls, or a wait. `nth` counts the points of that kind from 0. */
+/**
+ * A point at which a request is paused: a response to one of its calls, or a wait. `nth` counts the points of
+ * that kind from 0.
+ */
 const holdPointSchema = z.strictObject({ kind: z.string(), nth: z.int().min(0), holdMs });
 export type HoldPoint = z.infer<typeof holdPointSchema>;
 
 const overlapSchema = z.union([
-  /** The second request starts while the first is paused at a hold point, or else a fixed time after the first starts. */
+  /**
+   * The second request starts while the first is paused at a hold point, or else a fixed time after the first
+   * starts.
+   */
   z.strictObject({
     kind: z.literal("overlap"),
     first: z.int().min(0).max(1),
@@ -163,12 +182,18 @@ export type SuspectTrial = z.infer<typeof suspectSchema>;
 const ids = z.array(z.string().min(1).max(128)).max(10_000);
 
 const sequenceSchema = z.strictObject({
-  /** `request` sends the tested request to the second instance. `jobs` sends only the `earlier` requests, and then lets time pass. */
+  /**
+   * `request` sends the tested request to the second instance. `jobs` sends only the `earlier` requests, and
+   * then lets time pass.
+   */
   kind: z.enum(["request", "jobs"]),
   /** The requests to send before the tested one. `later` lists those to send after it. */
   earlier: ids,
   later: ids,
-  /** Requests whose clients stay connected to the first instance. For each operation, the first accepted request is used. */
+  /**
+   * Requests whose clients stay connected to the first instance. For each operation, the first accepted
+   * request is used.
+   */
   listeners: ids,
 });
 export type Sequence = z.infer<typeof sequenceSchema>;
@@ -185,16 +210,25 @@ const jobSchema = z.strictObject({
   /** The name of the call with which each run of the job begins. */
   call: z.string(),
   periodMs: daysMs.min(1),
-  /** Virtual time advances by this much before the trial, so that the database rows are old enough for the job to process. */
+  /**
+   * Virtual time advances by this much before the trial, so that the database rows are old enough for the job
+   * to process.
+   */
   ageMs: daysMs,
   runMs: holdMs,
-  /** The calls at which to pause the job or the request while the other one runs. The job's own calls are marked `isLate`. */
+  /**
+   * The calls at which to pause the job or the request while the other one runs. The job's own calls are
+   * marked `isLate`.
+   */
   holds: z.array(pointSchema).max(100).optional(),
 });
 export type TrialJob = z.infer<typeof jobSchema>;
 
 const pairSchema = z.strictObject({
-  /** Requests sent after the setup. They prepare a state in which both tested requests succeed, or bring the system to a limit. */
+  /**
+   * Requests sent after the setup. They prepare a state in which both tested requests succeed, or bring the
+   * system to a limit.
+   */
   before: ids,
   requests: z.tuple([z.string(), z.string()]),
   /** Read requests sent after each trial, to observe what clients then see. */
@@ -202,39 +236,48 @@ const pairSchema = z.strictObject({
   /** How long the requests' background work continues after their responses. */
   settleMs: z.number().min(0).max(3_600_000),
   /**
-   * Replaces `settleMs` if this pair's background work is very slow. Other request pairs do not wait this long, because the data
-   * from their setup might expire.
+   * Replaces `settleMs` if this pair's background work is very slow. Other request pairs do not wait this
+   * long, because the data from their setup might expire.
    */
   workMs: holdMs.optional(),
-  /** Whether two users each act on their own data. Both requests go to one machine, and neither may see the other's data. */
+  /**
+   * Whether two users each act on their own data. Both requests go to one machine, and neither may see the
+   * other's data.
+   */
   isPrivate: z.boolean().optional(),
   /** Whether the programs restart for each trial, because the requests change in-memory state. */
   restarts: z.boolean().optional(),
   /** Whether the first request is also tried alone, with slow calls and in a burst. */
   isTriedAlone: z.boolean().optional(),
   /**
-   * Whether to try many time offsets between the two requests, rather than only two, if one of them makes no outgoing calls. This
-   * detects a fix that has only narrowed the race window.
+   * Whether to try many time offsets between the two requests, rather than only two, if one of them makes no
+   * outgoing calls. This detects a fix that has only narrowed the race window.
    */
   isThorough: z.boolean().optional(),
-  /** Whether both requests are sent at the same moment, because neither has a step at which it could be paused. */
+  /**
+   * Whether both requests are sent at the same moment, because neither has a step at which it could be
+   * paused.
+   */
   isSimultaneous: z.boolean().optional(),
   /** The fault to inject. Its presence makes this a partial-failure trial. */
   fault: faultSchema.optional(),
-  /** The kinds of statements that were seen to change stored data, although their text names no table that they write. */
+  /**
+   * The kinds of statements that were seen to change stored data, although their text names no table that
+   * they write.
+   */
   observedWrites: z.array(z.string()).optional(),
   /** The request sequence. Its presence makes this a scale-out trial. */
   sequence: sequenceSchema.optional(),
   /**
-   * A background job to test. If the trial has a fault, it hits the job instead of the request. Otherwise the job overlaps the
-   * request.
+   * A background job to test. If the trial has a fault, it hits the job instead of the request. Otherwise the
+   * job overlaps the request.
    */
   job: jobSchema.optional(),
   /** How the service can recognize a repeated request: by an idempotency key, or by an event id. */
   identity: z.enum(["key", "event"]).optional(),
   /**
-   * The trial that failed during the search. It runs first, from a fresh boot, and the pair's other trials follow only if it
-   * passes.
+   * The trial that failed during the search. It runs first, from a fresh boot, and the pair's other trials
+   * follow only if it passes.
    */
   suspect: suspectSchema.optional(),
 });
@@ -246,13 +289,19 @@ export const trialsSchema = z.strictObject({
   pairs: z.array(pairSchema).max(10_000),
   /** Tables that trials do not compare: audit logs, and tables that background work writes. */
   ignoredTables: z.array(z.string()),
-  /** Fields that only track changes, such as `notes.version`. If absent, they are inferred from the pairs' requests. */
+  /**
+   * Fields that only track changes, such as `notes.version`. If absent, they are inferred from the pairs'
+   * requests.
+   */
   bookkeeping: z.array(z.string()).optional(),
-  /** The HTTP status with which an operation is expected to be rejected, such as a login with a wrong password. */
+  /**
+   * The HTTP status with which an operation is expected to be rejected, such as a login with a wrong
+   * password.
+   */
   refusals: z.record(z.string(), z.int().min(400).max(499)).optional(),
   /**
-   * The read operations whose responses depend only on stored data. A search does not repeat them in a state that it has already
-   * seen.
+   * The read operations whose responses depend only on stored data. A search does not repeat them in a state
+   * that it has already seen.
    */
   storedReads: z.array(z.string()).optional(),
   /** Whether all effects of the setup are stored, so that programs can restart without repeating it. */
@@ -269,8 +318,8 @@ export const trialsSchema = z.strictObject({
     })
     .optional(),
   /**
-   * Whether this run only searches for suspicious trials. If false, each such trial is repeated from a fresh start to get a
-   * verdict.
+   * Whether this run only searches for suspicious trials. If false, each such trial is repeated from a fresh
+   * start to get a verdict.
    */
   isSearch: z.boolean().optional(),
 });
@@ -296,8 +345,8 @@ export const IMPACTS = ["wrong provider call", "wrong amount", "bypassed check",
 export type Impact = (typeof IMPACTS)[number];
 
 /**
- * The outcomes of all request pairs that include one particular request. Races that the user's configuration accepts are counted
- * in `warned`.
+ * The outcomes of all request pairs that include one particular request. Races that the user's configuration
+ * accepts are counted in `warned`.
  */
 export interface RaceCount extends Omit<FaultCount, "fault"> {
   /** The number of pairs for which no interleaving could be judged. */

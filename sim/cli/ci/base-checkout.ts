@@ -1,4 +1,7 @@
-/** Reruns the jobs of a report, either in this checkout or in the base commit's checkout with the cache-sim installed there. */
+/**
+ * Reruns the jobs of a report, either in this checkout or in the base commit's checkout with the cache-sim
+ * installed there.
+ */
 import { execFile } from "node:child_process";
 // oxlint-disable-next-line no-restricted-imports -- A copied machine file must keep its secrets, and is no output.
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
@@ -31,14 +34,14 @@ export const ownSide = (folder: string): ComparedCheckout => ({
 });
 
 /**
- * Finds the base checkout's own cache-sim. The package contains the cache, so using this checkout's copy would make the bugs of a
- * package upgrade appear in the base too.
+ * Finds the base checkout's own cache-sim. The package contains the cache, so using this checkout's copy
+ * would make the bugs of a package upgrade appear in the base too.
  */
 export function baseSide(cwd: string, base: string): ComparedCheckout {
   const root = repositoryRoot(cwd);
   const folder = resolve(cwd, base, relative(root, cwd));
-  // If the base commit's checkout is inside this repository, skip this repository's folders, so that its node_modules is not
-  // used.
+  // If the base commit's checkout is inside this repository, skip this repository's folders, so that its
+  // node_modules is not used.
   const bin = installedIn(
     foldersAbove(folder).filter((each) => isInside(resolve(cwd, base), each) || !isInside(root, each)),
   );
@@ -55,8 +58,8 @@ function installedIn(folders: readonly string[]): string | undefined {
 }
 
 /**
- * Copies a newly added machine file into the base checkout, so that the base's service can be tested with it. Data files that it
- * names are copied too, but no other code, and nothing is overwritten.
+ * Copies a newly added machine file into the base checkout, so that the base's service can be tested with it.
+ * Data files that it names are copied too, but no other code, and nothing is overwritten.
  *
  * @returns the new files and folders, which the caller must remove
  */
@@ -89,8 +92,8 @@ export function jobFlags(row: DocumentRow, cwd: string): string[] {
 }
 
 /**
- * The command-line argument for a row's scenario: the path of the user's file, or the name of a built-in scenario, because each
- * version of cache-sim has its own copy of those.
+ * The command-line argument for a row's scenario: the path of the user's file, or the name of a built-in
+ * scenario, because each version of cache-sim has its own copy of those.
  */
 export function scenarioWord(
   { file, scenario }: Pick<DocumentRow, "file" | "scenario">,
@@ -100,7 +103,10 @@ export function scenarioWord(
   return isShippedScenario(path) || file === scenario || !existsSync(path) ? scenario : path;
 }
 
-/** Runs cache-sim in the given checkout, and returns its standard error, or `TIMED_OUT` if it had to be stopped. */
+/**
+ * Runs cache-sim in the given checkout, and returns its standard error, or `TIMED_OUT` if it had to be
+ * stopped.
+ */
 export function commandIn(
   { folder, bin }: ComparedCheckout,
   words: readonly string[],

@@ -1,6 +1,6 @@
 /**
- * Prepares the scenario that the base commit runs. A scenario file holds both a test and the settings of the tested system. The
- * base must run the changed test, but with its own settings.
+ * Prepares the scenario that the base commit runs. A scenario file holds both a test and the settings of the
+ * tested system. The base must run the changed test, but with its own settings.
  */
 // oxlint-disable-next-line no-restricted-imports -- The temporary scenario must keep its settings whole, and is no output.
 import { mkdirSync, existsSync, writeFileSync } from "node:fs";
@@ -42,8 +42,8 @@ export function baseScenario(row: Row, cwd: string, folder: string): BaseScenari
   }
   if (fields["config"] === undefined && isDeepStrictEqual(fields, now)) return { word };
   const found = isDeepStrictEqual(fields, before) ? { word: counterpart } : writeBeside(counterpart, fields);
-  // Skip the comparison if the base commit is configured with another policy, because passing `--policy` would override that
-  // configuration.
+  // Skip the comparison if the base commit is configured with another policy, because passing `--policy`
+  // would override that configuration.
   const [policiesNow, policiesBefore] = [policiesIn(word), policiesIn(found.word)];
   return policiesBefore.length === 0 ||
     policiesBefore.includes(row.policy) ||
@@ -52,7 +52,10 @@ export function baseScenario(row: Row, cwd: string, folder: string): BaseScenari
     : { ...found, obstacle: `the base is configured with the policy ${policiesBefore.join(", ")}` };
 }
 
-/** Writes a temporary scenario next to `file`, so that relative paths in its `config` resolve to the base's files. */
+/**
+ * Writes a temporary scenario next to `file`, so that relative paths in its `config` resolve to the base's
+ * files.
+ */
 function writeBeside(file: string, fields: object): BaseScenario {
   const word = join(dirname(file), `.cache-sim-${process.pid}-${basename(file)}`);
   const created = foldersAbove(word).findLast((each) => !existsSync(each));

@@ -19,7 +19,8 @@ export function checkoutAt(cwd: string): Checkout {
     pathOf(file) {
       const path = resolve(cwd, file);
       if (!existsSync(path) || !statSync(path).isFile()) return null;
-      // Resolve symlinks: workspace packages are links in node_modules, and code scanning services do not follow links.
+      // Resolve symlinks: workspace packages are links in node_modules, and code scanning services do not
+      // follow links.
       const way = relative(root, realpathSync(path));
       const parts = way.split(sep);
       return isAbsolute(way) || parts[0] === ".." || parts.includes("node_modules") ? null : parts.join("/");

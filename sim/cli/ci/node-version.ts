@@ -22,7 +22,10 @@ const PINS: readonly (readonly [file: string, pattern: RegExp])[] = [
   ["package.json", /"engines"\s*:\s*\{[^}]*"node"\s*:\s*"([^"]+)"/],
 ];
 
-/** @param runningMajor the fallback if the project's pin is not a single supported version, such as `lts/*` or `20 || 22` */
+/**
+ * @param runningMajor the fallback if the project's pin is not a single supported version, such as `lts/*` or
+ * `20 || 22`
+ */
 export function nodeMajorForCache(cwd: string, runningMajor: number): number {
   const above = foldersAbove(cwd);
   const pin = above

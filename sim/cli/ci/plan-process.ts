@@ -1,4 +1,6 @@
-/** Runs plans one at a time in a checkout, with the public library of the cache-sim that is installed there. */
+/**
+ * Runs plans one at a time in a checkout, with the public library of the cache-sim that is installed there.
+ */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import type { Violation } from "../../engine/contract/invariant.ts";

@@ -51,8 +51,8 @@ function kindOf(file: string, text: string): Kind {
   const entries = module.staticExports.flatMap((each) => each.entries);
   const names = new Set(entries.filter(({ isType }) => !isType).map(({ exportName }) => exportName.name));
   if (isSim) {
-    // The exported names are unknown for `export *` and CommonJS. Treat such a file, or one with syntax errors, as a possible
-    // system.
+    // The exported names are unknown for `export *` and CommonJS. Treat such a file, or one with syntax
+    // errors, as a possible system.
     const isOpen = entries.some(({ exportName }) => exportName.kind === "None") || !module.hasModuleSyntax;
     if (names.has("system") || errors.length > 0 || (isOpen && /\bsystem\b|\*/.test(text))) return "system";
     return names.has("policy") ? "policy" : "helper";
@@ -61,7 +61,9 @@ function kindOf(file: string, text: string): Kind {
   return names.has("system") ? "system" : names.has("policy") ? "policy" : null;
 }
 
-/** Lists the files that git tracks or would track. Returns null outside a repository, or in an ignored folder. */
+/**
+ * Lists the files that git tracks or would track. Returns null outside a repository, or in an ignored folder.
+ */
 function filesOfGit(cwd: string): string[] | null {
   const args = ["ls-files", "-z", "--cached", "--others", "--exclude-standard", "--exclude=node_modules"];
   const { status, stdout } = spawnSync("git", args, { cwd, encoding: "utf8", maxBuffer: Infinity });
@@ -75,7 +77,10 @@ function filesBelow(cwd: string, folder: string): string[] {
   });
 }
 
-/** Treats an unreadable folder as empty. A project may contain a container's data folder, which another user owns. */
+/**
+ * Treats an unreadable folder as empty. A project may contain a container's data folder, which another user
+ * owns.
+ */
 function readableEntries(folder: string): Dirent[] {
   try {
     return readdirSync(folder, { withFileTypes: true });

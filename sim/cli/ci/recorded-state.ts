@@ -1,6 +1,6 @@
 /**
- * A recorded system starts from database copies that are not committed to git. A CI job therefore recreates them by running the
- * service against its test database.
+ * A recorded system starts from database copies that are not committed to git. A CI job therefore recreates
+ * them by running the service against its test database.
  */
 import { basename, dirname, relative, resolve } from "../../services/nodejs/host/paths.ts";
 import { isOfTests, isRecorded, recordedIn } from "../../services/record/existing-file.ts";
@@ -72,7 +72,8 @@ export async function recordedStateOf(
     sharing.push(`[ ! -f ${there} ] || cp -R --parents ${state} ${shellWords([shown])} "$project"`);
   }
   return {
-    // Wrap each command in `eval`, because `set -e` ignores a failure of `a` in `a && b`, but not a failure of `eval`.
+    // Wrap each command in `eval`, because `set -e` ignores a failure of `a` in `a && b`, but not a failure
+    // of `eval`.
     preparation: prepare.length === 0 ? [PLACE] : prepare.map((command) => shellWords(["eval", command])),
     commands,
     // Also copy git-ignored files, such as the `.env` that the job has written.

@@ -1,4 +1,7 @@
-/** Makes CI install the major version of each database server that was recorded. It comes from conda-forge if the default differs. */
+/**
+ * Makes CI install the major version of each database server that was recorded. It comes from conda-forge if
+ * the default differs.
+ */
 import { readCopies } from "../../services/backends/copies.ts";
 import { CONDA_PREFIX, recordedPrefixOf, type Software } from "../../services/backends/installed/software.ts";
 import { NEEDS } from "../../services/backends/needs.ts";
@@ -7,7 +10,10 @@ import type { Machine } from "../../services/machine-file/service-system.ts";
 export const FETCH_MICROMAMBA =
   "curl -fsSL https://micro.mamba.pm/api/micromamba/linux-64/latest | tar -xj -C /tmp bin/micromamba";
 
-/** The product name of each conda package. Recordings of MariaDB and Valkey match none, and use the default package. */
+/**
+ * The product name of each conda package. Recordings of MariaDB and Valkey match none, and use the default
+ * package.
+ */
 const PRODUCTS = { postgres: "PostgreSQL", mysql: "MySQL", mongodb: "MongoDB", redis: "Redis" };
 
 export interface RecordedVersion {
@@ -23,7 +29,10 @@ export function recordedVersionsOf(file: string, machine: Machine): RecordedVers
   });
 }
 
-/** Shell commands to run after the default packages are installed. For each kind of server, the newest version is used. */
+/**
+ * Shell commands to run after the default packages are installed. For each kind of server, the newest version
+ * is used.
+ */
 export function versionCommands(versions: readonly RecordedVersion[], sudo: string): string[] {
   const newest = new Map(
     versions.toSorted((a, b) => a.major - b.major).map(({ kind, major }) => [kind, major]),

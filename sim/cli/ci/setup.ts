@@ -15,7 +15,10 @@ import type { RecordedState } from "./recorded-state.ts";
 import { type RecordedVersion, recordedVersionsOf } from "./recorded-versions.ts";
 import { hostPath } from "../../services/nodejs/host/paths.ts";
 
-/** What CI must install and build. Folder paths are relative to the repository root, and "" is the root itself. */
+/**
+ * What CI must install and build. Folder paths are relative to the repository root, and "" is the root
+ * itself.
+ */
 export interface ProjectSetup {
   readonly folder: string;
   readonly nodeMajor: number;
@@ -150,7 +153,10 @@ export function installFolder(start: string, root: string): string | undefined {
   return folders.find((folder) => MANAGERS.some((manager) => isLocked(folder, manager))) ?? folders[0];
 }
 
-/** Lists the folders with a package.json from `start` up to the repository root. Empty if `start` is outside the repository. */
+/**
+ * Lists the folders with a package.json from `start` up to the repository root. Empty if `start` is outside
+ * the repository.
+ */
 function packageFolders(start: string, root: string): string[] {
   const above = foldersAbove(start);
   return above.slice(0, above.indexOf(root) + 1).filter((folder) => existsSync(join(folder, "package.json")));

@@ -1,11 +1,17 @@
-/** Detects a base checkout that links to the change's `node_modules`. It might run the change's code, and so share its bugs. */
+/**
+ * Detects a base checkout that links to the change's `node_modules`. It might run the change's code, and so
+ * share its bugs.
+ */
 import { existsSync, readdirSync, readFileSync, realpathSync } from "node:fs";
 import { join, relative, resolve, sep } from "node:path";
 import { foldersAbove, repositoryRoot, isInside } from "./checkout.ts";
 
 const LOCKFILES = ["package-lock.json", "npm-shrinkwrap.json", "pnpm-lock.yaml", "yarn.lock", "bun.lock"];
 
-/** Returns an error message if the base uses a package of this checkout that may differ from the one it would install itself. */
+/**
+ * Returns an error message if the base uses a package of this checkout that may differ from the one it would
+ * install itself.
+ */
 export function sharedPackageProblem(cwd: string, base: string): string | undefined {
   const [root, baseRoot] = [realpathSync(repositoryRoot(cwd)), realpathSync(resolve(cwd, base))];
   const folders = foldersAbove(join(baseRoot, relative(repositoryRoot(cwd), cwd))).filter((each) =>

@@ -1,8 +1,9 @@
 import { UsageError } from "../usage-error.ts";
 
 /**
- * Quotes arguments for a POSIX shell command that is embedded in a line of YAML. GitHub expands `${{`, GitLab `$[[`, and
- * Kubernetes `$(` and `$$` before the shell sees any quotes, so the quotes are closed after every dollar sign.
+ * Quotes arguments for a POSIX shell command that is embedded in a line of YAML. GitHub expands `${{`, GitLab
+ * `$[[`, and Kubernetes `$(` and `$$` before the shell sees any quotes, so the quotes are closed after every
+ * dollar sign.
  *
  * @throws UsageError if an argument contains a line break or control character
  */

@@ -1,4 +1,7 @@
-/** Decides what a project's CI jobs test. It loads everything as the jobs will, so that no generated job fails to start. */
+/**
+ * Decides what a project's CI jobs test. It loads everything as the jobs will, so that no generated job fails
+ * to start.
+ */
 import { basename, dirname, resolve } from "node:path";
 import { GUIDED } from "../../engine/plan/strategy.ts";
 import { isServiceFile } from "../library/machine-file-loader.ts";
@@ -12,15 +15,20 @@ import { systemSubjects } from "../user-subjects.ts";
 
 /** The system or policy, and the scenarios, that one CI job tests. */
 export interface Target {
-  /** The target's name. It has only lowercase letters, digits and '-', so it is safe in any file format and as a folder name. */
+  /**
+   * The target's name. It has only lowercase letters, digits and '-', so it is safe in any file format and as
+   * a folder name.
+   */
   readonly name: string;
   readonly args: readonly string[];
   readonly seeds: string;
-  /** Whether the target consists of Node.js services, which are searched with a time budget instead of `hunt`. */
+  /**
+   * Whether the target consists of Node.js services, which are searched with a time budget instead of `hunt`.
+   */
   readonly hasServices: boolean;
   /**
-   * Whether `cache-sim run` already tests every pair of the target's requests, so that a further search with `cache-sim hunt`
-   * would add nothing.
+   * Whether `cache-sim run` already tests every pair of the target's requests, so that a further search with
+   * `cache-sim hunt` would add nothing.
    */
   readonly hasOnlyTrials?: boolean;
   /** Each of the target's scenarios, paired with each of its policies. */
@@ -29,14 +37,20 @@ export interface Target {
 
 export interface Targets {
   readonly targets: readonly Target[];
-  /** Whether the jobs need `--regressions all`. They do if each job runs only some scenarios, and so would skip other regressions. */
+  /**
+   * Whether the jobs need `--regressions all`. They do if each job runs only some scenarios, and so would
+   * skip other regressions.
+   */
   readonly needsAllRegressions: boolean;
   readonly remarks: readonly string[];
 }
 
 export type CiSubject = Pick<JobFlags, "system" | "variant" | "policy">;
 
-/** Loads the jobs that `cache-sim run` would run with these arguments. @throws UsageError if `run` would reject them */
+/**
+ * Loads the jobs that `cache-sim run` would run with these arguments. @throws UsageError if `run` would
+ * reject them
+ */
 export type LoadJobs = (flags: JobFlags, words: readonly string[]) => Promise<readonly FileJob[]>;
 
 interface Selection {
@@ -45,11 +59,14 @@ interface Selection {
   readonly words: readonly string[];
 }
 
-/** The seeds for built-in scenarios: only one or two for each of four shards, because `cache-sim hunt` does the thorough search. */
+/**
+ * The seeds for built-in scenarios: only one or two for each of four shards, because `cache-sim hunt` does
+ * the thorough search.
+ */
 const SEEDS_SHIPPED = { cache: "1..8", system: "1..4" };
 /**
- * The seeds for the project's own scenarios. These get more seeds than built-in ones, because they may set bounds on a rate or a
- * percentile.
+ * The seeds for the project's own scenarios. These get more seeds than built-in ones, because they may set
+ * bounds on a rate or a percentile.
  */
 const SEEDS_OWN = { cache: "1..30", system: "1..20" };
 const NAME_LENGTH_MAX = 40;
@@ -57,8 +74,8 @@ const NAME_LENGTH_MAX = 40;
 const DEPLOYED_POLICIES = ["paxos", "multi-paxos"];
 
 /**
- * Plans the CI jobs. Each system or policy runs the project's scenarios that it can load, plus the built-in scenarios unless
- * `scenarios/` has one for it. A scenario that lists its own policies runs under those.
+ * Plans the CI jobs. Each system or policy runs the project's scenarios that it can load, plus the built-in
+ * scenarios unless `scenarios/` has one for it. A scenario that lists its own policies runs under those.
  *
  * @param yamls files that may be scenarios
  */
@@ -91,8 +108,8 @@ export async function targetsOf(
   }
 
   /**
-   * Returns the scenario arguments for a job. If all are selected it returns none, so that the job also runs scenarios added
-   * later.
+   * Returns the scenario arguments for a job. If all are selected it returns none, so that the job also runs
+   * scenarios added later.
    */
   const wordsOf = (usual: readonly OwnScenario[]): string[] =>
     usual.length === usualCount ? [] : usual.map(({ file }) => file);

@@ -10,7 +10,10 @@ import { shellWords } from "./shell-words.ts";
 import type { Target, Targets } from "./targets.ts";
 
 export interface CiFile {
-  /** The file's path, relative to the repository root for GitHub and GitLab, and otherwise to the project folder. */
+  /**
+   * The file's path, relative to the repository root for GitHub and GitLab, and otherwise to the project
+   * folder.
+   */
   readonly file: string;
   readonly text: string;
 }
@@ -23,7 +26,10 @@ export interface CiCampaign extends Pick<Targets, "needsAllRegressions"> {
 
 type Values = Readonly<Record<string, string>>;
 
-/** Stops Debian packages from starting their servers. GitLab does not need this, because Debian's container images already do it. */
+/**
+ * Stops Debian packages from starting their servers. GitLab does not need this, because Debian's container
+ * images already do it.
+ */
 const NO_AUTOSTART = [
   "# Packages must not start their servers, whose ports your test databases may need.",
   "policy=/usr/sbin/policy-rc.d",
@@ -140,8 +146,8 @@ function recordValues({ variables, preparation, commands }: RecordedState): Valu
 }
 
 /**
- * Returns the shell commands that recreate the project's recorded service state on GitLab. A job there is a single script, so
- * they change folders only in a subshell.
+ * Returns the shell commands that recreate the project's recorded service state on GitLab. A job there is a
+ * single script, so they change folders only in a subshell.
  */
 function recordCommands({ folder, state }: ProjectSetup): string[] {
   if (state === undefined) return [];
@@ -159,8 +165,8 @@ function checkoutValues({ folder, nodeMajor }: ProjectSetup): Values {
 }
 
 /**
- * Replaces the placeholders in a template. One that is alone on its line expands to any number of lines with the same
- * indentation. Placeholders inside values are not expanded.
+ * Replaces the placeholders in a template. One that is alone on its line expands to any number of lines with
+ * the same indentation. Placeholders inside values are not expanded.
  */
 function fill(template: string, values: Values): string {
   const valueOf = (name: string): string => {

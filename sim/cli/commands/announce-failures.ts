@@ -15,8 +15,8 @@ import type { FileJob } from "./campaign-jobs.ts";
 import type { CampaignParts } from "./printed-campaign.ts";
 
 /**
- * A search of a service's requests knows the cause of a failure at once, so the default output describes it right away. Other
- * failures only get a progress line, because they are explained after the search.
+ * A search of a service's requests knows the cause of a failure at once, so the default output describes it
+ * right away. Other failures only get a progress line, because they are explained after the search.
  *
  * @param known the identities of the baseline's findings
  */
@@ -32,7 +32,8 @@ export function createAnnouncer(
   function announce(job: FileJob, { tally }: SeedResults): void {
     const failures = rowFindings(rowOf(job, tally, false), isExpected).filter((each) => !each.isExpected);
     const file = page.isBrief === true ? scenarioWordOf(job.file, process.cwd()) : job.file;
-    // If the time budget has left requests out, the same seed selects another pair of requests in the next command.
+    // If the time budget has left requests out, the same seed selects another pair of requests in the next
+    // command.
     const commandOf = (finding: Finding): string =>
       job.trials?.isCut === true
         ? "(The replay command follows when the search ends.)"

@@ -1,4 +1,6 @@
-/** Decides what `cache-sim run` tests if the command line selects nothing, and says so before the first run. */
+/**
+ * Decides what `cache-sim run` tests if the command line selects nothing, and says so before the first run.
+ */
 import { normalize } from "node:path";
 import { count, counted } from "../../campaign/report/text/units.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
@@ -14,7 +16,9 @@ import { prepareCampaign, type PreparedCampaign, type UsualJobs } from "./prepar
 /** The mean CPU time of a run of the built-in scenarios under `paxos`, on a 2 GHz core. */
 const RUN_MS = 400;
 
-/** Adds the scenario files of the current folder to those of `scenarios/`, unless a flag selects what to test. */
+/**
+ * Adds the scenario files of the current folder to those of `scenarios/`, unless a flag selects what to test.
+ */
 export async function prepareBareRun(
   context: CliContext,
   flags: RunFlags,
@@ -24,7 +28,8 @@ export async function prepareBareRun(
     return prepareCampaign(context, flags, [], usual);
   const cwd = context.process.cwd();
   const remarks: string[] = [];
-  // One scenario beside a policy file must not replace the built-in ones, which test a policy far more thoroughly.
+  // One scenario beside a policy file must not replace the built-in ones, which test a policy far more
+  // thoroughly.
   const found = (flags.policy ?? []).length > 0 ? [] : ownScenarios(filesIn(".", cwd), cwd, remarks);
   if (found.length === 0 && remarks.length > 0) throw new UsageError(remarks);
   const files = found.every(({ isUsual }) => isUsual) ? [] : found.map(({ file }) => normalize(file));
@@ -34,7 +39,9 @@ export async function prepareBareRun(
   return prepared;
 }
 
-/** Says which scenarios will run. For the built-in ones, it also says how long they take and how to run less. */
+/**
+ * Says which scenarios will run. For the built-in ones, it also says how long they take and how to run less.
+ */
 export function bareRunLines(jobs: readonly FileJob[], flags: RunFlags, workerCount: number): string[] {
   const files = [...new Set(jobs.map(({ file }) => file))];
   if (!jobs.every(({ scenario }) => scenario.isShipped === true)) {

@@ -1,6 +1,6 @@
 /**
- * Runs the same jobs on the change and on its base commit, for `merge --base`. This file only collects the runs.
- * `judge-failure.ts` interprets them, and decides when there are enough.
+ * Runs the same jobs on the change and on its base commit, for `merge --base`. This file only collects the
+ * runs. `judge-failure.ts` interprets them, and decides when there are enough.
  */
 import { existsSync, rmSync } from "node:fs";
 import { resolve } from "node:path";
@@ -39,12 +39,17 @@ export interface ExperimentOptions {
   /** The root folder of the base commit's checkout, which must already be installed and built. */
   readonly base: string;
   readonly baseline: CampaignDocument | null;
-  /** The campaign's seed range, without the extra seeds that its open-ended search for failures (`hunt`) ran. */
+  /**
+   * The campaign's seed range, without the extra seeds that its open-ended search for failures (`hunt`) ran.
+   */
   readonly seeds: SeedRange;
   readonly budgetMs: number;
 }
 
-/** The base commit's first runs get this long even if the budget is used up. Without them, every failure would count as new. */
+/**
+ * The base commit's first runs get this long even if the budget is used up. Without them, every failure would
+ * count as new.
+ */
 const FIRST_RUNS_MS = 15_000;
 /** The approximate startup time of a command. */
 const COMMAND_MS_MIN = 1000;
@@ -53,7 +58,10 @@ interface Session extends Omit<ExperimentOptions, "base"> {
   readonly document: CampaignDocument;
   readonly experiment: ExtraRuns;
   readonly base: ComparedCheckout;
-  /** For each report row, the scenario name or path to run on the base commit. Rows that the base cannot run have no entry. */
+  /**
+   * For each report row, the scenario name or path to run on the base commit. Rows that the base cannot run
+   * have no entry.
+   */
   readonly baseWords: Map<DocumentRow, string>;
   leftMs(): number;
 }
@@ -70,8 +78,8 @@ export async function runExperiment(
   const lent = [...new Set(document.rows.flatMap(({ system }) => system ?? []))]
     .filter((file) => isServiceFile(file) && !existsSync(resolve(found.folder, file)))
     .flatMap((file) => copyMachineFileToBase(file, cwd, found));
-  // If the base commit has neither the file that describes the service nor cache-sim, run it with this checkout's cache-sim. A
-  // single change usually adds both.
+  // If the base commit has neither the file that describes the service nor cache-sim, run it with this
+  // checkout's cache-sim. A single change usually adds both.
   const base = lent.length > 0 && found.bin === undefined ? ownSide(found.folder) : found;
   const session: Session = {
     ...options,
@@ -94,16 +102,16 @@ export async function runExperiment(
     );
     const doubtful = rowsOf(session, unexcused);
     await repeatCampaign(session, doubtful, FIRST_RUNS_MS);
-    // Also rerun the known failures. The baseline report may be older than the base commit, and excuse a bug that has since been
-    // fixed.
+    // Also rerun the known failures. The baseline report may be older than the base commit, and excuse a bug
+    // that has since been fixed.
     const excused = rowsOf(session, failuresIn(session)).filter((row) => !doubtful.includes(row));
     await repeatCampaign(session, excused, COMMAND_MS_MIN);
     await replayFailingSeeds(session);
     await addSeeds(session);
     // Allow twice the missing time, because rounds grow by doubling and are planned to leave time to spare.
     session.experiment.decidingBudgetMs = budgetMs - Math.min(0, session.leftMs()) + 2 * lackingMs(session);
-    // Without a baseline report, also run the jobs that had no failures on the base commit. That reveals dropped guarantees, lost
-    // coverage and changed costs.
+    // Without a baseline report, also run the jobs that had no failures on the base commit. That reveals
+    // dropped guarantees, lost coverage and changed costs.
     const others = document.rows.filter((row) => !doubtful.includes(row));
     if (baseline === null) await repeatCampaign(session, others, 0);
     return session.experiment;
@@ -143,13 +151,13 @@ async function repeatCampaign(
   );
   for (const [index, batch] of batches.entries()) {
     const [row] = batch;
-    // Divide the remaining time equally among the remaining batches. If the batch runs random seeds rather than pairs of
-    // requests, set aside one extra portion for the later steps of the comparison.
+    // Divide the remaining time equally among the remaining batches. If the batch runs random seeds rather
+    // than pairs of requests, set aside one extra portion for the later steps of the comparison.
     const shares = batches.length - index + (floorMs > 0 && !isOfTrials(row) ? 1 : 0);
     const shareMs = (): number => Math.max(floorMs, session.leftMs() / shares);
     if (shareMs() < COMMAND_MS_MIN) continue;
-    // Let the base examine the service's requests first, and cache the result. Under a time budget, `run` would skip some of
-    // them.
+    // Let the base examine the service's requests first, and cache the result. Under a time budget, `run`
+    // would skip some of them.
     if (row.system !== undefined && isServiceFile(row.system))
       await commandIn(base, ["plan", scenarioWord(row, cwd), ...subjectFlags(row), "--seed", "1"], shareMs());
     const count = Math.min(countSeeds(seeds), Math.max(1, ...batch.map(({ tally }) => tally.seedCount)));
@@ -158,7 +166,10 @@ async function repeatCampaign(
   }
 }
 
-/** Runs each failing seed on the base commit, because a rare failure is most likely to recur with the seed that found it. */
+/**
+ * Runs each failing seed on the base commit, because a rare failure is most likely to recur with the seed
+ * that found it.
+ */
 async function replayFailingSeeds(session: Session): Promise<void> {
   const { base, document, seeds, experiment } = session;
   const tried = new Set<string>();
@@ -186,8 +197,8 @@ async function replayFailingSeeds(session: Session): Promise<void> {
 }
 
 /**
- * Runs new seeds on both commits until their failure rates are clearly alike or clearly different. Comparing single seeds is not
- * enough, because a code change alters what a seed does.
+ * Runs new seeds on both commits until their failure rates are clearly alike or clearly different. Comparing
+ * single seeds is not enough, because a code change alters what a seed does.
  */
 async function addSeeds(session: Session): Promise<void> {
   const { base, cwd, document, experiment } = session;
@@ -259,8 +270,8 @@ function msPerSeed({ rows: all, timings }: CampaignDocument, rows: readonly Docu
 }
 
 /**
- * Runs a batch of jobs in one checkout, and returns the report rows of those that ran. For each job that the command rejects,
- * records the reason in `experiment.obstacles`.
+ * Runs a batch of jobs in one checkout, and returns the report rows of those that ran. For each job that the
+ * command rejects, records the reason in `experiment.obstacles`.
  */
 async function runBatch(
   session: Session,
@@ -275,8 +286,8 @@ async function runBatch(
   const words = [
     ...batch.map(wordOf),
     ...jobFlags(batch[0], cwd),
-    // In a scenario that tests pairs of requests, a seed is the index of a pair. The base commit may have different pairs, so
-    // pass it no seeds.
+    // In a scenario that tests pairs of requests, a seed is the index of a pair. The base commit may have
+    // different pairs, so pass it no seeds.
     ...(isOfTrials(batch[0]) ? [] : ["--seeds", `${seeds.first}..${seeds.last}`]),
     ...(document.campaign.isStrict ? ["--strict"] : []),
     ...(document.timings.workers === 1 ? ["--workers", "1"] : []),
@@ -286,8 +297,8 @@ async function runBatch(
     for (const row of batch) experiment.cutShort.add(jobName(row));
   if (report === TIMED_OUT) return [];
   if (typeof report !== "string") return report.rows.filter(({ tally }) => tally.seedCount > 0);
-  // The command failed. Find the scenarios that its error message names, because an older version may reject one scenario and
-  // still be able to run the others.
+  // The command failed. Find the scenarios that its error message names, because an older version may reject
+  // one scenario and still be able to run the others.
   const named = batch.filter(
     (row) => report.includes(`"${row.scenario}"`) || report.startsWith(resolve(cwd, wordOf(row))),
   );

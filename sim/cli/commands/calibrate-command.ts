@@ -64,7 +64,10 @@ function tableAt(name: string, path: string, flags: CalibrateFlags): LatencyPoin
   return asUsageError(TableError, () => readLatencies(name, bytes, flags));
 }
 
-/** Returns the scenario's YAML with the measured latencies filled in. All other fields and comments are preserved. */
+/**
+ * Returns the scenario's YAML with the measured latencies filled in. All other fields and comments are
+ * preserved.
+ */
 function withLatencies(scenario: string, network: LatencyPoints, disk: LatencyPoints): string {
   const document = scenario === "" ? new Document({}) : parseDocument(scenario);
   const hasJournal = scenario === "" || document.getIn(["cluster", "durability"]) === "journal";

@@ -12,7 +12,10 @@ export interface FileJob extends Job {
   readonly file: string;
 }
 
-/** The default policies: a deliberately broken one, the simplest correct one, the server's default, and the recommended one. */
+/**
+ * The default policies: a deliberately broken one, the simplest correct one, the server's default, and the
+ * recommended one.
+ */
 const USUAL_POLICIES = ["naive", "abd", "paxos", "multi-paxos"];
 
 /**

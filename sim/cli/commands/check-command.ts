@@ -50,7 +50,8 @@ async function check(
     stdin,
     typeof options.expect === "object" ? options.expect : strictSerializable,
   );
-  // The checker blocks the event loop, so a signal handler would never run. Remove the handlers so that Ctrl-C ends the process.
+  // The checker blocks the event loop, so a signal handler would never run. Remove the handlers so that
+  // Ctrl-C ends the process.
   takeOver();
   const files: CheckedFile[] = [];
   for (const source of sources) files.push(await checkSource(source, options));
@@ -105,7 +106,9 @@ function isSystemError(error: unknown): error is NodeJS.ErrnoException {
   return error instanceof Error && "syscall" in error;
 }
 
-/** In order of precedence, the exit code reports a violation, an unreadable history, or an undecided history. */
+/**
+ * In order of precedence, the exit code reports a violation, an unreadable history, or an undecided history.
+ */
 function exitCodeOf(files: readonly CheckedFile[]): ExitCode {
   const isWrong = (each: CheckedFile): boolean => {
     const verdict = each.checked?.report.verdict;
@@ -145,7 +148,8 @@ const MIB = 1_048_576;
 /** The checker's memory limit: the value of `--memory`, or else the default, capped to fit Node's heap. */
 function searchBytes(memoryMib: number | undefined): number {
   const heapMib = Math.floor(getHeapStatistics().heap_size_limit / MIB);
-  // The search gets half of the heap. The rest holds the history, and copies of hash tables while they are resized.
+  // The search gets half of the heap. The rest holds the history, and copies of hash tables while they are
+  // resized.
   const mostMib = Math.max(1, Math.floor((heapMib - OWN_MIB) / 2));
   if (memoryMib === undefined) return Math.min(SEARCH_BYTES_USUAL, mostMib * MIB);
   if (memoryMib <= mostMib) return memoryMib * MIB;

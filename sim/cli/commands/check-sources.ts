@@ -20,12 +20,16 @@ export interface CheckSource {
 
 /** File extensions that identify histories in a folder that has no table of expected verdicts. */
 const EXTENSIONS: readonly string[] = [".jsonl", ".log", ".edn", ".txt"];
-/** The extension of files that count as histories only if the folder has no others, because reports also use it. */
+/**
+ * The extension of files that count as histories only if the folder has no others, because reports also use
+ * it.
+ */
 const PERHAPS = ".json";
 
 /**
- * Resolves command-line arguments to histories. An argument is a file, a folder, or `-` for standard input. A folder yields the
- * files in its table of expected verdicts if it has one, and otherwise all files that are named like histories.
+ * Resolves command-line arguments to histories. An argument is a file, a folder, or `-` for standard input. A
+ * folder yields the files in its table of expected verdicts if it has one, and otherwise all files that are
+ * named like histories.
  *
  * @param level the required isolation level, which selects a column of the table
  */
@@ -70,7 +74,10 @@ function extensionOf(file: string): string {
   return extname(file.replace(/\.gz$/i, "")).toLowerCase();
 }
 
-/** Keeps only `history.edn` of each Jepsen run. The other files are copies of that history, or Jepsen's results. */
+/**
+ * Keeps only `history.edn` of each Jepsen run. The other files are copies of that history, or Jepsen's
+ * results.
+ */
 function withoutCopies(files: readonly string[]): readonly string[] {
   const folders = new Set(
     files.filter((file) => basename(file) === "history.edn").map((file) => dirname(file)),
@@ -104,8 +111,8 @@ function isFolder(path: string): boolean {
 const REPORT = /^(?:(.*)[/\\])?client-\d+[/\\](?:operations|watch)\.json(?:\.gz)?$/;
 
 /**
- * Combines the reports of etcd's tests into one history per test. Those tests store each client's operations and watch events in
- * a separate folder, as in `client-3/operations.json`.
+ * Combines the reports of etcd's tests into one history per test. Those tests store each client's operations
+ * and watch events in a separate folder, as in `client-3/operations.json`.
  */
 function clientReports(folder: string, files: readonly string[]): CheckSource[] {
   const parts = new Map<string, string[]>();
@@ -135,8 +142,8 @@ async function* oneAfterTheOther(files: readonly string[]): AsyncGenerator<Uint8
 }
 
 /**
- * Rejects the history of a single client out of several. It would look wrong alone, because other clients wrote the values that
- * it read.
+ * Rejects the history of a single client out of several. It would look wrong alone, because other clients
+ * wrote the values that it read.
  *
  * @throws UsageError
  */

@@ -116,7 +116,10 @@ async function missingSubjects(
   return missing;
 }
 
-/** The current version of the code that a job tests, in the same form as the earlier build (a file or a package folder). */
+/**
+ * The current version of the code that a job tests, in the same form as the earlier build (a file or a
+ * package folder).
+ */
 function presentBuild({ system, policy }: FileJob, before: string): Release {
   const isOwn = isSubjectFile(policy);
   if (isOwn && isFile(before)) return buildAt(policy);

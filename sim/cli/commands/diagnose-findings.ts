@@ -1,6 +1,6 @@
 /**
- * After a campaign that tests services, finds an explanation and a source line for each finding. This work is limited to a
- * fraction of the time that the campaign took.
+ * After a campaign that tests services, finds an explanation and a source line for each finding. This work is
+ * limited to a fraction of the time that the campaign took.
  */
 import { join } from "node:path";
 import { shownWarnings } from "../../campaign/report/campaign/check-warnings.ts";
@@ -33,8 +33,8 @@ const FAILURES_MAX = 10;
 /** This many warnings are diagnosed even if the time for diagnosis has run out. */
 const WARNINGS_MIN = 3;
 /**
- * Time estimates, as multiples of one ordinary run: to start shrinking (`first`), to track source lines (`story`), and the least
- * that makes shrinking worthwhile (`worthShrinking`).
+ * Time estimates, as multiples of one ordinary run: to start shrinking (`first`), to track source lines
+ * (`story`), and the least that makes shrinking worthwhile (`worthShrinking`).
  */
 const RUNS = { first: 1, story: 3, worthShrinking: 4 };
 /** Extra time before a diagnosis is aborted. A limit is needed because a shrunk plan may loop forever. */
@@ -61,9 +61,9 @@ function affectedRequests(findings: readonly Finding[], plans: FindingPlans): st
 }
 
 /**
- * Explains the findings of a campaign that tests services. Findings from the systematic tests of requests (trials) already have
- * an explanation. Other failures and the first warnings get one unless the time budget ends. Any time left goes to shrinking and
- * further warnings.
+ * Explains the findings of a campaign that tests services. Findings from the systematic tests of requests
+ * (trials) already have an explanation. Other failures and the first warnings get one unless the time budget
+ * ends. Any time left goes to shrinking and further warnings.
  */
 export async function diagnoseFindings(
   { process, takeOver }: CliContext,
@@ -122,7 +122,10 @@ interface DiagnoserOptions {
   readonly warnings: readonly Symptom[];
 }
 
-/** Diagnoses failures and warnings in the workers, divides the available time among them, and saves the failures' plans. */
+/**
+ * Diagnoses failures and warnings in the workers, divides the available time among them, and saves the
+ * failures' plans.
+ */
 class Diagnoser {
   readonly diagnoses = new Map<Symptom, Diagnosis>();
   readonly problems = new Set<string>();
@@ -188,7 +191,10 @@ class Diagnoser {
     return isToRepeat ? this.perform({ ...task, shrinkMs: 0 }, runMs) : result;
   }
 
-  /** Replaces the plan that `keepFindings` saved by the shrunk one, with what the diagnosis found. Warnings get no file. */
+  /**
+   * Replaces the plan that `keepFindings` saved by the shrunk one, with what the diagnosis found. Warnings
+   * get no file.
+   */
   private savePlan(symptom: Symptom, result: Diagnosed | null): void {
     const { failure } = symptom;
     const { plans } = this.options;
@@ -214,8 +220,8 @@ class Diagnoser {
   }
 
   /**
-   * Returns the time limit for diagnosing one finding. The first few failures and warnings have no limit. Further warnings get
-   * the remaining time, and further failures get 0, so they are not diagnosed.
+   * Returns the time limit for diagnosing one finding. The first few failures and warnings have no limit.
+   * Further warnings get the remaining time, and further failures get 0, so they are not diagnosed.
    */
   private timeLimitMsOf(symptom: Symptom): number {
     const { failures, warnings } = this.options;
@@ -223,7 +229,10 @@ class Diagnoser {
     return warnings.indexOf(symptom) < WARNINGS_MIN ? Infinity : this.endMs - performance.now();
   }
 
-  /** The time for shrinking one failure. The remaining time is divided among the failures that are still waiting. */
+  /**
+   * The time for shrinking one failure. The remaining time is divided among the failures that are still
+   * waiting.
+   */
   private shrinkMsOf(symptom: Symptom): number {
     const { failures, pool } = this.options;
     const waiting = failures

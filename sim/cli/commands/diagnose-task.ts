@@ -1,4 +1,6 @@
-/** The worker task that shrinks one finding's plan, reruns it with source tracking, and explains the failure. */
+/**
+ * The worker task that shrinks one finding's plan, reruns it with source tracking, and explains the failure.
+ */
 import { findingStory } from "../../services/explain/finding-story.ts";
 import type { Diagnosis } from "../../campaign/search/diagnosis.ts";
 import { reasonOf } from "../../engine/registry/expected-violations.ts";
@@ -40,7 +42,8 @@ export async function diagnose(task: DiagnoseTask, registry: Registry): Promise<
   const { name, shrinkMs, pageCommand, isStrict } = task;
   const isMeant = ({ invariant }: Violation): boolean => invariant === name;
   const preferred = ({ summary }: Violation): boolean => summary === task.summary;
-  // Shrinking skips its determinism check, because the replay below shows whether the shrunk plan fails again.
+  // Shrinking skips its determinism check, because the replay below shows whether the shrunk plan fails
+  // again.
   const options = { registry, isMeant, preferred, timeMsMax: shrinkMs, checksDeterminism: false };
   const shrinking = shrinkMs > 0 ? await shrink(task.plan, options) : null;
   const { plan, violation: meant } = shrinking?.kind === "shrunk" ? shrinking : { ...task, violation: task };
@@ -52,8 +55,8 @@ export async function diagnose(task: DiagnoseTask, registry: Registry): Promise<
   const shown = withoutSecrets(replayed);
   const all = [...shown.outcome.violations, ...warningsOf(shown.outcome.record)];
   const named = all.filter(isMeant);
-  // For a plan that runs a targeted test (`trials`), fall back to a finding of any name. Such a plan has only one, and its name
-  // depends on the `checks` setting in the services' configuration file.
+  // For a plan that runs a targeted test (`trials`), fall back to a finding of any name. Such a plan has only
+  // one, and its name depends on the `checks` setting in the services' configuration file.
   const violation =
     named.find(({ summary }) => summary === meant.summary) ?? named[0] ?? (plan.trials && all[0]);
   if (violation === undefined) return null;

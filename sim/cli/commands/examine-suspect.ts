@@ -1,6 +1,7 @@
 /**
- * Looks for a second bug beside a known one. A suspect is a seed that fails only with the change. That alone proves nothing,
- * because any edit changes what a seed does, so the verdict comes from new variations of the seed's shrunk plan.
+ * Looks for a second bug beside a known one. A suspect is a seed that fails only with the change. That alone
+ * proves nothing, because any edit changes what a seed does, so the verdict comes from new variations of the
+ * seed's shrunk plan.
  */
 import type { Violation } from "../../engine/contract/invariant.ts";
 import { variationOf } from "../../engine/regressions/variations.ts";
@@ -10,12 +11,16 @@ import type { CandidateRunner } from "../../engine/shrink/trial.ts";
 import type { PlanRunner } from "../ci/plan-process.ts";
 import type { Replayable } from "../load-replayable.ts";
 
-/** Enough to remove most operations that the failure does not need. A minimal plan would fail only under one exact timing. */
+/**
+ * Enough to remove most operations that the failure does not need. A minimal plan would fail only under one
+ * exact timing.
+ */
 const CANDIDATES_MAX = 80;
 /**
- * How many variations must fail with the change, while none fails on the base. Significance is not enough: the plan was selected
- * and shrunk on the change's side, so a harmless edit may really fail its variations more often. If it fails them R times as often
- * as the base does, the chance of a false alarm is at most (R / (R + 1)) ** 100, which is under 1% for R = 20.
+ * How many variations must fail with the change, while none fails on the base. Significance is not enough:
+ * the plan was selected and shrunk on the change's side, so a harmless edit may really fail its variations
+ * more often. If it fails them R times as often as the base does, the chance of a false alarm is at most (R /
+ * (R + 1)) ** 100, which is under 1% for R = 20.
  */
 const FAILURES_NEEDED = 100;
 /** The comparison gives up unless each failure comes within this many variations on average. */
@@ -29,8 +34,9 @@ export async function examineSuspect(
   timeMsMax: number,
 ): Promise<string | null> {
   const isMeant = (each: Violation): boolean => each.invariant === invariant && each.endedBy === undefined;
-  // Keep only candidates that the base passes, or shrinking would drift from the new bug to the known one. Reject those that fix
-  // the outcomes of random choices, because their variations would not be independent of the selected run.
+  // Keep only candidates that the base passes, or shrinking would drift from the new bug to the known one.
+  // Reject those that fix the outcomes of random choices, because their variations would not be independent
+  // of the selected run.
   const runner: CandidateRunner = async ({ candidate, eventsMax }) => {
     const now = candidate.otherChoices === undefined ? await sides.change(candidate, eventsMax) : null;
     const found = now?.find(isMeant);
@@ -43,7 +49,8 @@ export async function examineSuspect(
   const longer = withTimeToFinish(shrunk.plan);
   let failedCount = 0;
   for (let number = 1; number <= (failedCount + 1) * VARIATIONS_PER_FAILURE; number++) {
-    // Every variation gets a new seed, so that none shares its random choices with the run that was selected for failing.
+    // Every variation gets a new seed, so that none shares its random choices with the run that was selected
+    // for failing.
     const varied = { ...variationOf(longer, number), seed: (plan.seed + number) % 2 ** 30 };
     const before = await sides.base(varied);
     if (before?.some(isMeant) === true) return null;

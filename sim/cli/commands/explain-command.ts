@@ -112,7 +112,8 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
           "After you have changed the code, check your fix:",
           commandLine(["npx", "cache-sim", "verify", word]),
         ];
-  // The exit code says that the explanation succeeded, so this line must not read as a failure of the command.
+  // The exit code says that the explanation succeeded, so this line must not read as a failure of the
+  // command.
   const verdict = `Explained above: ${why === null ? "an unexpected failure" : "an expected violation"} (${visible(shown.violation.invariant)}).`;
   if (isBrief) printLines(stdout, ["", page.style.strong(verdict), ...nextLines(text, command, page)]);
   if (flags.html === undefined) return EXIT.ok;

@@ -15,7 +15,10 @@ export interface ExplainedPageOptions {
   readonly facts?: readonly (readonly [name: string, text: string])[];
 }
 
-/** Writes a run's HTML page, including its explanation. Returns an error message if the file could not be written. */
+/**
+ * Writes a run's HTML page, including its explanation. Returns an error message if the file could not be
+ * written.
+ */
 export async function writeExplainedPage(
   file: string,
   explanation: FailureExplanation,

@@ -13,8 +13,8 @@ import { type HuntLock, lockHunt } from "./hunt-lock.ts";
 import { requireFolder } from "./prepare-campaign.ts";
 
 /**
- * The folder in which the `hunt` command (a long search for failures) saves its findings, and from which it resumes after being
- * stopped.
+ * The folder in which the `hunt` command (a long search for failures) saves its findings, and from which it
+ * resumes after being stopped.
  */
 export interface HuntFolder {
   /** The report saved by the previous run of the `hunt` command in this folder, or null for a new search. */
@@ -41,7 +41,10 @@ function nameOf(shard: Shard | null): string {
   return shard === null ? "campaign" : `shard-${shard.index}`;
 }
 
-/** Reads the report that an earlier run of the `hunt` command saved in the folder. Returns null if there is none. */
+/**
+ * Reads the report that an earlier run of the `hunt` command saved in the folder. Returns null if there is
+ * none.
+ */
 export function earlierHunt(folder: string, shard: Shard | null): CampaignDocument | null {
   requireFolder("--folder", folder);
   const file = reportFile(folder, shard);
@@ -56,8 +59,8 @@ const FORMER_POLICIES = [
 ];
 
 /**
- * The default policies for the `hunt` command. A search that was started by an earlier release keeps that release's defaults when
- * it is resumed.
+ * The default policies for the `hunt` command. A search that was started by an earlier release keeps that
+ * release's defaults when it is resumed.
  */
 export function usualPolicies(earlier: CampaignDocument | null): readonly string[] {
   const jobs = earlier?.campaign.jobs ?? [];
@@ -68,8 +71,8 @@ export function usualPolicies(earlier: CampaignDocument | null): readonly string
 }
 
 /**
- * Opens the folder that stores the results of a `hunt` command. Throws a UsageError if the folder belongs to a different search,
- * or if a search is already running in it.
+ * Opens the folder that stores the results of a `hunt` command. Throws a UsageError if the folder belongs to
+ * a different search, or if a search is already running in it.
  */
 export function openHunt(options: HuntFolderOptions): HuntFolder {
   const { folder, shard, jobs, isStrict, earlier } = options;

@@ -13,7 +13,10 @@ import { UsageError } from "../usage-error.ts";
 import { writeProblem } from "../write-problem.ts";
 import { ignoringErrors } from "../../engine/kernel/try-or.ts";
 
-/** Prevents two `hunt` commands from writing the same report. A lock left behind by a killed process is ignored. */
+/**
+ * Prevents two `hunt` commands from writing the same report. A lock left behind by a killed process is
+ * ignored.
+ */
 export interface HuntLock {
   /** Marks the lock as still in use. Call this at least once a minute. */
   refresh(): void;
@@ -23,7 +26,9 @@ export interface HuntLock {
 /** A lock that has not been refreshed for this long is considered abandoned. */
 const STALE_MS = 300_000;
 
-/** Locks the output folder of a `hunt` command. Throws a UsageError if another such command holds the lock. */
+/**
+ * Locks the output folder of a `hunt` command. Throws a UsageError if another such command holds the lock.
+ */
 export function lockHunt(file: string): HuntLock {
   throwIfLocked(file);
   const draft = `${file}.${process.pid}`;

@@ -89,8 +89,8 @@ async function initCi(context: CliContext, flags: InitCiFlags, server: CiServer)
   if (state === undefined && (flags.prepare ?? flags.start) !== undefined)
     throw new UsageError("--prepare and --start are for a recorded system, on GitHub or GitLab");
   const runningMajor = Number.parseInt(versions.node, 10);
-  // A user's own system may depend on the Node.js version, so CI uses the running version, under which the system has just been
-  // loaded successfully.
+  // A user's own system may depend on the Node.js version, so CI uses the running version, under which the
+  // system has just been loaded successfully.
   const nodeMajor = targets.every(({ jobs }) => testsCache(jobs))
     ? nodeMajorForCache(cwd, runningMajor)
     : runningMajor;

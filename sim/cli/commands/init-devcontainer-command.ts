@@ -1,4 +1,7 @@
-/** Implements `init devcontainer`, which writes the container used by `--container` in the format of https://containers.dev. */
+/**
+ * Implements `init devcontainer`, which writes the container used by `--container` in the format of
+ * https://containers.dev.
+ */
 import { existsSync } from "node:fs";
 import { join, posix, relative, sep } from "node:path";
 import { visible } from "../../campaign/report/text/visible.ts";

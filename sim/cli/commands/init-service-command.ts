@@ -1,6 +1,6 @@
 /**
- * Implements `init service`, which writes or extends the file that tells the simulator how to run the user's service. It then
- * tests that file, and asks the user for anything missing.
+ * Implements `init service`, which writes or extends the file that tells the simulator how to run the user's
+ * service. It then tests that file, and asks the user for anything missing.
  */
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
@@ -121,8 +121,8 @@ async function initService(
 }
 
 /**
- * Merges the user's new answer with the earlier ones, because an account and a header may only work together. Drops the answers
- * that have already been written into the generated file that describes the service.
+ * Merges the user's new answer with the earlier ones, because an account and a header may only work together.
+ * Drops the answers that have already been written into the generated file that describes the service.
  */
 function withAnswer(earlier: Answers, given: Answers, hasFile: boolean): Answers {
   const used = hasFile ? { build: undefined, curl: undefined, from: undefined, setup: undefined } : {};
@@ -171,8 +171,8 @@ async function goOn(conversation: Conversation, answers: Answers): Promise<Round
   const isBlocked = verdict.status === "blocked";
   const needs = isBlocked ? [] : await needsOfNewCheckout(path, isAllowed ? text : (before ?? ""), proof);
   status.clear();
-  // Record in the service's definition file how many write requests work. Add that count to an existing file only if the file is
-  // being changed anyway.
+  // Record in the service's definition file how many write requests work. Add that count to an existing file
+  // only if the file is being changed anyway.
   const notesWrites =
     isAllowed &&
     !isBlocked &&
@@ -202,14 +202,17 @@ async function goOn(conversation: Conversation, answers: Answers): Promise<Round
         : commandLine(["npx", "cache-sim", "run", "--system", path, "--time-budget", "2m"]),
   };
   print(trialLines(result));
-  // For compatibility, `init service FILE` exits with 0 whenever it creates a new definition file for the service, even if the
-  // service cannot be tested yet.
+  // For compatibility, `init service FILE` exits with 0 whenever it creates a new definition file for the
+  // service, even if the service cannot be tested yet.
   const isOk = !isBlocked || (program !== undefined && before === undefined);
   if (discovery.isUnloadable === true) return { result, question, code: EXIT.usage };
   return { result, question, code: isOk ? EXIT.ok : EXIT.violation };
 }
 
-/** Runs the user's build command, which is all that `init` runs outside the simulator. Its output stays off stdout. */
+/**
+ * Runs the user's build command, which is all that `init` runs outside the simulator. Its output stays off
+ * stdout.
+ */
 function build({ context, root, print }: Conversation, command: string): void {
   print([`Running ${command}`]);
   const { env, stderr } = context.process;
@@ -264,8 +267,8 @@ async function write(
 }
 
 /**
- * Records in the service's definition file how many write requests work, and how many the search tests. Returns the changes made,
- * unless the file is new.
+ * Records in the service's definition file how many write requests work, and how many the search tests.
+ * Returns the changes made, unless the file is new.
  */
 async function noteGuards(
   { root, context }: Conversation,

@@ -92,8 +92,8 @@ export function trialLines({
     return `${operations.length}, ${summary}: ${named.join(", ")}${rest > 0 ? ` and ${rest} more` : ""}`;
   });
   const heading = `${workedCount} of ${counted(count, "writing operation")} ${count === 1 || workedCount === 1 ? "works" : "work"}${groups.length > 0 ? ". The others:" : "."}`;
-  // Under the heading "It works", list only the result of the fault-free test run. Other lines, such as one about a differing
-  // setting, go under "Notes".
+  // Under the heading "It works", list only the result of the fault-free test run. Other lines, such as one
+  // about a differing setting, go under "Notes".
   const results = trial.filter((line) => status !== "works" || line.startsWith("without faults, "));
   const notes = results.length === 0 ? [] : trial.filter((line) => !results.includes(line));
   return [
@@ -112,7 +112,9 @@ export function trialLines({
   ];
 }
 
-/** @param isAsked whether an interactive prompt will list the options, so that they need not be printed here */
+/**
+ * @param isAsked whether an interactive prompt will list the options, so that they need not be printed here
+ */
 export function questionLines({ question }: InitResult, isAsked: boolean): string[] {
   if (question === null) return [];
   const { problem, ways, choices } = question;

@@ -1,4 +1,7 @@
-/** Reads the user's answers to `init` from flags or the terminal. Messages never echo an answer, which may be a password. */
+/**
+ * Reads the user's answers to `init` from flags or the terminal. Messages never echo an answer, which may be
+ * a password.
+ */
 import { createInterface } from "node:readline/promises";
 import { Writable } from "node:stream";
 import type { Answers, Question, Way } from "../../services/init/questions.ts";
@@ -57,7 +60,10 @@ export interface Terminal {
 export function terminalOf({ stdin, stdout, env }: CliProcess): Terminal | undefined {
   if (!stdout.isTTY || !stdin.isTTY || (env["CI"] ?? "") !== "") return undefined;
 
-  /** Reads a line, or returns undefined after Ctrl-C or Ctrl-D. A trailing backslash continues it, as in a pasted curl command. */
+  /**
+   * Reads a line, or returns undefined after Ctrl-C or Ctrl-D. A trailing backslash continues it, as in a
+   * pasted curl command.
+   */
   async function read(prompt: string, isHidden = false): Promise<string | undefined> {
     if (isHidden) stdout.write(prompt);
     const output = isHidden ? new Writable({ write: (_chunk, _encoding, done) => done() }) : stdout;

@@ -1,4 +1,7 @@
-/** Saves one plan for each finding of a campaign, whatever its kind and its system, in the folder that `verify` reads. */
+/**
+ * Saves one plan for each finding of a campaign, whatever its kind and its system, in the folder that
+ * `verify` reads.
+ */
 import { basename, join } from "node:path";
 import type { CampaignDocument, KeptPlan } from "../../campaign/search/document/document.ts";
 import { type FindingGroup, groupFindings } from "../../campaign/search/finding-groups.ts";
@@ -21,7 +24,9 @@ import { knownNames } from "../known.ts";
 import { writeProblem } from "../write-problem.ts";
 import { shortHash } from "../../engine/files/short-hash.ts";
 
-/** Draws the plan of a finding, and records the finding in it. Returns null if no plan can show the finding. */
+/**
+ * Draws the plan of a finding, and records the finding in it. Returns null if no plan can show the finding.
+ */
 export type FailingPlanOf = (finding: Finding) => FailingPlan | null;
 
 /** The settings of a campaign on which some of its findings depend. */
@@ -40,7 +45,8 @@ export function withFinding(
   const kind = found === "error" ? errorKindOf(name) : found;
   const other = otherFailure(plan.policy, kind, name, summary, shape?.[0] ?? name);
   const fingerprint = { ...other.fingerprint, ...(shape && { shape }) };
-  // A guided search derives its plans from earlier runs, so running its seeds again would not measure the same plans.
+  // A guided search derives its plans from earlier runs, so running its seeds again would not measure the
+  // same plans.
   const { first } = (seeds && shard ? seedsOfShard(seeds, shard) : seeds) ?? {};
   const hasSeeds = kind === "bound" && first !== undefined && job.scenario.strategy !== GUIDED;
   const origin = {
@@ -48,14 +54,15 @@ export function withFinding(
     ...(hasSeeds && { seeds: { first, last: first + seedsRun - 1 } }),
     ...(name === "RunTooLong" && runLimitMs !== undefined && { runLimitMs }),
   };
-  // Leave out the counterexample's operations. In a plan that is not shrunk, any change of the code may make them fail by chance.
+  // Leave out the counterexample's operations. In a plan that is not shrunk, any change of the code may make
+  // them fail by chance.
   const shown = violation === null ? other.violation : { ...violation, operations: [] };
   return withFailure(plan, { kind, fingerprint, violation: shown }, origin);
 }
 
 /**
- * Writes `ID.plan.json` for each finding that fails the campaign, and a copy of each regression and corpus plan that fails it.
- * Returns the files by id. Prints an error message if a file cannot be written.
+ * Writes `ID.plan.json` for each finding that fails the campaign, and a copy of each regression and corpus
+ * plan that fails it. Returns the files by id. Prints an error message if a file cannot be written.
  */
 export function keepFindings(
   stderr: NodeJS.WriteStream,
@@ -95,8 +102,8 @@ export function keepFindings(
 }
 
 /**
- * Two bugs can have the same id, because it describes their symptom. So if the saved finding comes from another search than the
- * new one, it stays a finding of its own, named `ID.SEARCH.plan.json`.
+ * Two bugs can have the same id, because it describes their symptom. So if the saved finding comes from
+ * another search than the new one, it stays a finding of its own, named `ID.SEARCH.plan.json`.
  */
 function setAside(store: PlanStore, id: string, next: Plan): void {
   const saved = readPlan(join(store.folder, `${id}.plan.json`), knownNames);
@@ -114,7 +121,10 @@ function searchOf(plan: Plan): string {
 /** The most plans that one campaign saves for a finding. */
 const FAILED_PLANS_MAX = 20;
 
-/** Saves the plans that showed a finding: the example, then the first seed of each scenario and symptom, then further seeds. */
+/**
+ * Saves the plans that showed a finding: the example, then the first seed of each scenario and symptom, then
+ * further seeds.
+ */
 function keepFailed(reports: string, { id, finding, findings }: FindingGroup, planOf: FailingPlanOf): void {
   const others = findings.filter((each) => each !== finding && each.routes === undefined);
   const later = [finding, ...others].flatMap((each) =>

@@ -1,6 +1,6 @@
 /**
- * Before a campaign, replays the saved plans of earlier failures: first the regression plans, then the corpus of failing plans
- * that earlier campaigns collected.
+ * Before a campaign, replays the saved plans of earlier failures: first the regression plans, then the corpus
+ * of failing plans that earlier campaigns collected.
  */
 import { existsSync, readFileSync } from "node:fs";
 import { basename, resolve } from "node:path";
@@ -53,7 +53,10 @@ export interface LoadedPlan<Kept extends Plan = RegressionPlan> {
   readonly plan: Kept;
 }
 
-/** A saved plan from the `--corpus` folder of earlier failures that still fails, perhaps in another way than before. */
+/**
+ * A saved plan from the `--corpus` folder of earlier failures that still fails, perhaps in another way than
+ * before.
+ */
 export interface CorpusFailure extends Omit<KeptPlan, "from"> {
   /** The `findingIdentity` of each failure that the plan causes. */
   readonly identities: readonly string[];
@@ -67,7 +70,10 @@ export type ReplayOptions = WatchedRunOptions & {
 /** With at least this many plans, the progress line appears immediately. */
 const MANY_PLANS = 10;
 
-/** Replays the plans while showing progress. Returns each plan that ran, with its result or the error that ended it. */
+/**
+ * Replays the plans while showing progress. Returns each plan that ran, with its result or the error that
+ * ended it.
+ */
 async function replayAll<Each extends LoadedPlan<Plan>>(
   { process }: CliContext,
   loaded: readonly Each[],
@@ -83,8 +89,8 @@ async function replayAll<Each extends LoadedPlan<Plan>>(
 }
 
 /**
- * Loads the regression plans that a campaign replays. Unless `--regressions` says otherwise, these are the plans for the systems
- * under test, limited to the selected scenarios if the command line selects any.
+ * Loads the regression plans that a campaign replays. Unless `--regressions` says otherwise, these are the
+ * plans for the systems under test, limited to the selected scenarios if the command line selects any.
  *
  * @param words the scenarios named on the command line
  */
@@ -103,11 +109,15 @@ export async function regressionsFor(
   const hasShipped = isSelective || jobs.some(({ scenario }) => scenario.isShipped === true);
   const folders = files.has(null) && hasShipped ? regressionFolders(cwd) : [regressionFolder()];
   const shipped = fileURLToPath(packageFile("scenarios/regressions/"));
-  // Filter built-in plans before validating them. Validation takes ten times as long as parsing, and they are known to be valid.
+  // Filter built-in plans before validating them. Validation takes ten times as long as parsing, and they are
+  // known to be valid.
   const paths = regressionFiles(folders).filter(
     (path) => !isSelective || !resolve(path).startsWith(shipped) || mayBeOf(scenarios, path),
   );
-  /** Whether a regression's scenario was renamed or deleted. No selection could name it, so every selection includes it. */
+  /**
+   * Whether a regression's scenario was renamed or deleted. No selection could name it, so every selection
+   * includes it.
+   */
   function isOrphan({ scenario, regression: { origin: { file } = {} } }: RegressionPlan): boolean {
     if (file === undefined) return !isTrialScenario(scenario) && scenarioCalled(scenario, cwd) === undefined;
     return !existsSync(file) || jobs.some((job) => resolve(job.file) === resolve(file));
@@ -131,7 +141,10 @@ function fileOf(subject: string): string | null {
   return isSubjectFile(name) ? resolve(systemFileOf(name)) : null;
 }
 
-/** Whether the plan file may belong to one of the scenarios. True if it cannot be parsed, so that loading reports the error. */
+/**
+ * Whether the plan file may belong to one of the scenarios. True if it cannot be parsed, so that loading
+ * reports the error.
+ */
 function mayBeOf(scenarios: ReadonlySet<string>, path: string): boolean {
   try {
     const { scenario } = JSON.parse(readFileSync(path, "utf8")) as Partial<Plan>;
@@ -145,7 +158,9 @@ export function regressionFiles(folders: readonly string[]): string[] {
   return folders.flatMap((folder) => regressionStore(folder).files());
 }
 
-/** Loads the regression plans that `isWanted` accepts. Throws a UsageError if a file is not a regression plan. */
+/**
+ * Loads the regression plans that `isWanted` accepts. Throws a UsageError if a file is not a regression plan.
+ */
 export function loadRegressions(
   files: readonly string[],
   isWanted: (plan: RegressionPlan, file: string) => boolean = () => true,
@@ -193,7 +208,10 @@ function unfinished({ name, message }: Error): RegressionResult {
   return { isAsExpected: false, summary, violation: null, notApplied: [], appliedCount: 0 };
 }
 
-/** Replays the corpus of saved failing plans, deletes the plans that now pass, and returns those that still fail. */
+/**
+ * Replays the corpus of saved failing plans, deletes the plans that now pass, and returns those that still
+ * fail.
+ */
 export async function runCorpus(
   context: CliContext,
   folder: string,

@@ -1,4 +1,7 @@
-/** Implements `list`. It is often a user's first command, so it loads the simulator only if the user has scenarios to validate. */
+/**
+ * Implements `list`. It is often a user's first command, so it loads the simulator only if the user has
+ * scenarios to validate.
+ */
 import { POLICY_NAMES } from "../../cache/policy-names.ts";
 import { firstSentence, renderOverview } from "../../campaign/report/listing.ts";
 import { TRIAL_SCENARIOS } from "../../campaign/trials/trials.ts";

@@ -47,7 +47,10 @@ export function readScenarios(files: readonly string[]): { scenarios: Scenario[]
   };
 }
 
-/** A scenario's sort key: core scenarios first, then the user's own, general-purpose ones, and cache-specific ones. */
+/**
+ * A scenario's sort key: core scenarios first, then the user's own, general-purpose ones, and cache-specific
+ * ones.
+ */
 function rankOf({ tags, isShipped }: Scenario): number {
   if (tags.includes(SCENARIO_SETS.core)) return 0;
   if (isShipped !== true) return 1;

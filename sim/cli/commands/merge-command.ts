@@ -57,8 +57,8 @@ async function merge(context: CliContext, flags: MergeFlags, ...files: string[])
 }
 
 /**
- * Adds the report given with `--hunt` (an additional search for bugs) to the campaign, and compares the result with the baseline
- * report and the base commit.
+ * Adds the report given with `--hunt` (an additional search for bugs) to the campaign, and compares the
+ * result with the baseline report and the base commit.
  */
 async function compare(
   campaign: CampaignDocument,
@@ -81,7 +81,8 @@ async function compare(
           await import("./base-experiment.ts")
         ).runExperiment(document, { cwd: process.cwd(), process, base, baseline, seeds, budgetMs });
   const comparison = compareWith(document, baseline, experiment);
-  // Leave out the runs of the `--hunt` report when comparing costs, because that comparison needs the same seeds on both sides.
+  // Leave out the runs of the `--hunt` report when comparing costs, because that comparison needs the same
+  // seeds on both sides.
   const { shifts } = hunt === null ? comparison : compareWith(campaign, baseline, experiment);
   return { document, comparison: { ...comparison, shifts } };
 }
@@ -92,8 +93,8 @@ interface ReadShards {
 }
 
 /**
- * Reads the shards' reports. A half-written file from a crashed machine only causes a warning, provided that another report is
- * readable. Throws a UsageError unless the files are all shards of one campaign.
+ * Reads the shards' reports. A half-written file from a crashed machine only causes a warning, provided that
+ * another report is readable. Throws a UsageError unless the files are all shards of one campaign.
  */
 function readShards(files: readonly string[]): ReadShards {
   const parts: NamedDocument[] = [];

@@ -25,12 +25,15 @@ import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { beginWork } from "../interrupt.ts";
 
 /**
- * Each set of operations is first searched for at most this long, before any set is searched exhaustively, because most bugs
- * appear early in a search.
+ * Each set of operations is first searched for at most this long, before any set is searched exhaustively,
+ * because most bugs appear early in a search.
  */
 const FIRST_LOOK_MS = 1000;
 
-/** Runs small sets of operations in every possible interleaving, and prints which sets were searched completely. */
+/**
+ * Runs small sets of operations in every possible interleaving, and prints which sets were searched
+ * completely.
+ */
 async function runOrders(context: CliContext, flags: OrdersFlags): Promise<ExitCode> {
   const { stdout, stderr } = context.process;
   const scenario = scenarioOf(flags);
@@ -102,8 +105,8 @@ async function rowsOf(flags: OrdersFlags, scenario: Scenario, cwd: string): Prom
   if (shards > cases.length) {
     throw new UsageError(`--shard: ${shards} shards are too many for ${counted(cases.length, "row")}`);
   }
-  // Give each shard a consecutive range of cases, because neighbouring cases share most of their state transitions, which a shard
-  // computes only once.
+  // Give each shard a consecutive range of cases, because neighbouring cases share most of their state
+  // transitions, which a shard computes only once.
   const own = cases.filter((_, at) => Math.floor((at * shards) / cases.length) === index - 1);
   return own.map((each) => createRow(each, { registry, transitions, atOnce, isExact }));
 }

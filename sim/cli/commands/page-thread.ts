@@ -15,7 +15,10 @@ export interface PageTask {
   readonly findings?: readonly Pick<Finding, "kind" | "summary">[];
 }
 
-/** Renders the HTML pages of runs in a worker thread, within the limits of a replay. Yields null for a run that exceeds them. */
+/**
+ * Renders the HTML pages of runs in a worker thread, within the limits of a replay. Yields null for a run
+ * that exceeds them.
+ */
 export async function* pagesOf(
   tasks: ReadonlyMap<string, Omit<PageTask, "kind" | "slot">>,
   runLimitMs?: number,

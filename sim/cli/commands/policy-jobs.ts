@@ -1,4 +1,6 @@
-/** Selects and weights the scenarios of a user's policy, and decides which lists of simple cases run whole. */
+/**
+ * Selects and weights the scenarios of a user's policy, and decides which lists of simple cases run whole.
+ */
 import { counted } from "../../campaign/report/text/units.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
@@ -10,9 +12,10 @@ import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { asksForCases } from "../../engine/world/faults/term.ts";
 
 /**
- * @param named the scenarios and files that the user has named, which are never skipped. Their simple cases all run, as do
- * those of a user's policy
- * @returns the jobs to run, a line for each policy and reason that lists the skipped scenarios, and a line for each policy that counts them
+ * @param named the scenarios and files that the user has named, which are never skipped. Their simple cases
+ * all run, as do those of a user's policy
+ * @returns the jobs to run, a line for each policy and reason that lists the skipped scenarios, and a line
+ * for each policy that counts them
  */
 export function selectPolicyJobs(
   { systems }: Registry,
@@ -52,7 +55,10 @@ export function selectPolicyJobs(
   };
 }
 
-/** How many seeds it takes to run all cases, given that one run may have several. Undefined if there are no cases. */
+/**
+ * How many seeds it takes to run all cases, given that one run may have several. Undefined if there are no
+ * cases.
+ */
 function seedsForCases({ faults }: Scenario, caseCount: number): number | undefined {
   return caseCount === 0
     ? undefined

@@ -54,8 +54,8 @@ export interface UsualJobs {
   readonly workers?: WorkerPool;
   readonly budget?: TimeBudget;
   /**
-   * Whether the request pairs must be numbered the same in every invocation, for example in all shards. If so, no request may be
-   * skipped to save time.
+   * Whether the request pairs must be numbered the same in every invocation, for example in all shards. If
+   * so, no request may be skipped to save time.
    */
   readonly needsAllPairs?: boolean;
   /** Whether to search the likeliest races before the others are listed. */
@@ -75,7 +75,10 @@ export interface PreparedCampaign {
   readonly invariantFiles: readonly string[];
   /** Messages that list the scenarios that each policy skips. */
   readonly skipped: readonly string[];
-  /** Set if `jobs` has only the likeliest races. Prepares the whole campaign, which begins with the same pairs. */
+  /**
+   * Set if `jobs` has only the likeliest races. Prepares the whole campaign, which begins with the same
+   * pairs.
+   */
   readonly whole?: () => Promise<PreparedCampaign>;
   /** With `whole`: the scenarios and policies of the whole campaign, which select its regression plans. */
   readonly outline?: readonly FileJob[];
@@ -193,9 +196,14 @@ const nothingToRun = (registry: Registry, trialsOnly: FileJob | undefined): Usag
 const NO_LEADER =
   "no leader was recognized among the replicas, so leaders-terms and all simple cases were not run. Set `leader` in the machine file: to a log line or a fact, or to false if no replica leads";
 
-/** Decides which scenarios and trials a command line selects, and rejects the combinations that cannot run. */
+/**
+ * Decides which scenarios and trials a command line selects, and rejects the combinations that cannot run.
+ */
 class JobSelection {
-  /** Whether the command line names a system but no scenario or tag, so that the system's default scenarios run. */
+  /**
+   * Whether the command line names a system but no scenario or tag, so that the system's default scenarios
+   * run.
+   */
   readonly isBySystemAlone: boolean;
   /** Whether one of the requested outputs shows code coverage. */
   readonly reportsCode: boolean;
@@ -233,8 +241,8 @@ class JobSelection {
   }
 
   /**
-   * Keeps the jobs that their system or policy can run, and prints what is skipped. Also returns, as `trialsOnly`, the first job
-   * that was dropped because its system supports only trials.
+   * Keeps the jobs that their system or policy can run, and prints what is skipped. Also returns, as
+   * `trialsOnly`, the first job that was dropped because its system supports only trials.
    */
   runnableJobs(
     registry: Registry,
@@ -309,8 +317,8 @@ function whyTrialsOnly({ systems }: Registry, { policy }: FileJob): string | und
 }
 
 /**
- * If `--system` names a file that defines services, returns a preparer that has loaded that file in a worker. Otherwise returns
- * null.
+ * If `--system` names a file that defines services, returns a preparer that has loaded that file in a worker.
+ * Otherwise returns null.
  */
 async function preparerOf(
   context: CliContext,
@@ -325,7 +333,10 @@ async function preparerOf(
   return preparer;
 }
 
-/** The default scenario sets for a user's system. Real programs are slow, so they get scenarios with many faults per run. */
+/**
+ * The default scenario sets for a user's system. Real programs are slow, so they get scenarios with many
+ * faults per run.
+ */
 export async function usualSets(subjects: readonly string[], preparer?: Preparer | null): Promise<string[]> {
   const { systems } = await registryFor(subjects);
   const system: ProgramSystem | undefined = findSubject(systems, subjects[0] ?? "")?.system;
@@ -346,8 +357,8 @@ function isDefault(
 }
 
 /**
- * Whether this scenario is run for the cache when the command line names no scenarios. A resumed `hunt` command keeps its
- * original scenarios.
+ * Whether this scenario is run for the cache when the command line names no scenarios. A resumed `hunt`
+ * command keeps its original scenarios.
  */
 function isDefaultForCache(
   { name, isShipped, workload, tags }: Scenario,
@@ -362,7 +373,9 @@ function isDefaultForCache(
   return !fuzzesComponents || includesInternalChecks(monitors) || tag.includes(SCENARIO_SETS.fuzz);
 }
 
-/** Throws a UsageError if the path exists and is not a folder, so that the mistake is reported before any run. */
+/**
+ * Throws a UsageError if the path exists and is not a folder, so that the mistake is reported before any run.
+ */
 export function requireFolder(flag: string, path: string): void {
   if (!existsSync(path) || statSync(path).isDirectory()) return;
   throw new UsageError(`${flag} ${path}: expected a folder, and this is a file`);

@@ -21,22 +21,27 @@ export interface PreparationFlags {
 
 export interface SurveyLimits extends Pick<SurveyOptions, "onlyFirstPairs"> {
   /**
-   * Whether other scenarios run afterwards. If so, the initial survey that tries each of the service's requests gets only part of
-   * the time budget, or is abandoned.
+   * Whether other scenarios run afterwards. If so, the initial survey that tries each of the service's
+   * requests gets only part of the time budget, or is abandoned.
    */
   readonly isBesideOthers: boolean;
   /**
-   * Whether the initial survey of the service's requests may skip some of them to finish in time. Skipping changes the numbering
-   * of the request pairs that are tested for races.
+   * Whether the initial survey of the service's requests may skip some of them to finish in time. Skipping
+   * changes the numbering of the request pairs that are tested for races.
    */
   readonly mayCut: boolean;
 }
 
-/** Prepares a system of services for a campaign. Each method throws a UsageError if the time budget runs out. */
+/**
+ * Prepares a system of services for a campaign. Each method throws a UsageError if the time budget runs out.
+ */
 export interface Preparer {
   /** Sets up the backends, and runs a generated workload without faults. @throws UsageError */
   load(file: string): Promise<void>;
-  /** Decides whether runs can start from the data that the service's first start stored, and tells the user if so. */
+  /**
+   * Decides whether runs can start from the data that the service's first start stored, and tells the user if
+   * so.
+   */
   start(subject: string): Promise<void>;
   hasLeader(subject: string): Promise<boolean>;
   survey(
@@ -47,13 +52,13 @@ export interface Preparer {
 }
 
 /**
- * The fraction of the remaining time budget for the initial survey that tries each of the service's requests, when other
- * scenarios follow.
+ * The fraction of the remaining time budget for the initial survey that tries each of the service's requests,
+ * when other scenarios follow.
  */
 const SURVEY_SHARE = 0.75;
 /**
- * The time allowed for measuring a service's first start, as a multiple of the time limit of one run. It covers two fresh starts,
- * one restart, and loading the code.
+ * The time allowed for measuring a service's first start, as a multiple of the time limit of one run. It
+ * covers two fresh starts, one restart, and loading the code.
  */
 const STARTS_PER_LIMIT = 4;
 
@@ -73,8 +78,8 @@ export function createPreparer(
   const status = createStatusLine(stderr, "when slow");
 
   /**
-   * Runs a task in the worker. Returns undefined if it fails: the code that needs the result then repeats it, and reports the
-   * error.
+   * Runs a task in the worker. Returns undefined if it fails: the code that needs the result then repeats it,
+   * and reports the error.
    */
   async function perform(task: PrepareTask, signal?: AbortSignal): Promise<Prepared | undefined> {
     budget.begin(STEPS[task.step]);

@@ -1,6 +1,6 @@
 /**
- * Prepares the services under test in a worker thread, which keeps their compiled code for the search that follows. The main
- * thread reads the results from the disk cache, so it never has to load the programs.
+ * Prepares the services under test in a worker thread, which keeps their compiled code for the search that
+ * follows. The main thread reads the results from the disk cache, so it never has to load the programs.
  */
 import { SubjectFileError } from "../../engine/contract/subject-file.ts";
 import type { TrialScenario } from "../../campaign/trials/trials.ts";

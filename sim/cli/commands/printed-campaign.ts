@@ -19,12 +19,15 @@ export interface CampaignParts {
   /** The seeds of this shard, or null if it has none because there are more shards than seeds. */
   readonly slice: SeedRange | null;
   readonly regressions: readonly LoadedPlan[];
-  /** The search of the likeliest races, if this campaign continues it. Neither they nor the saved plans are run again. */
+  /**
+   * The search of the likeliest races, if this campaign continues it. Neither they nor the saved plans are
+   * run again.
+   */
   readonly begun?: FinishedCampaign | undefined;
   readonly budget: TimeBudget;
   /**
-   * Whether the campaign tests services. Their runs may outlast the time budget, and part of the budget is kept for explaining
-   * failures.
+   * Whether the campaign tests services. Their runs may outlast the time budget, and part of the budget is
+   * kept for explaining failures.
    */
   readonly hasServices: boolean;
   /** The locations of the failures that the baseline report already has, as returned by `knownIn`. */
@@ -49,7 +52,10 @@ export interface FinishedCampaign {
   readonly firstResults?: readonly SeedResults[] | undefined;
 }
 
-/** After this time, a campaign announces each job's first failures when it finds them. Trials announce all, from the start. */
+/**
+ * After this time, a campaign announces each job's first failures when it finds them. Trials announce all,
+ * from the start.
+ */
 const LONG_MS = 10_000;
 
 /** Replays the regressions and the corpus, then runs the campaign, and shows their progress. */
@@ -128,10 +134,16 @@ export async function printedCampaign(
 
 /** The fraction of the search's time budget that is reserved for diagnosis once there is a finding. */
 const DIAGNOSIS_SHARE = 0.2;
-/** The minimum fraction of the time budget that the search gets, however long preparation took. Does not apply to services. */
+/**
+ * The minimum fraction of the time budget that the search gets, however long preparation took. Does not apply
+ * to services.
+ */
 const SEARCH_SHARE_MIN = 0.25;
 
-/** The time budget that remains for the search after loading, trying out the service's requests, and replaying saved plans. */
+/**
+ * The time budget that remains for the search after loading, trying out the service's requests, and replaying
+ * saved plans.
+ */
 function searchBudgetMs(
   { process }: CliContext,
   budgetMs: number | undefined,
@@ -150,7 +162,9 @@ function searchBudgetMs(
   return leftMs;
 }
 
-/** Trims the seed range to the seeds that actually ran, because coverage is reported per tenth of the range. */
+/**
+ * Trims the seed range to the seeds that actually ran, because coverage is reported per tenth of the range.
+ */
 function withSeedsRun(report: CampaignReport): CampaignReport {
   const reached = report.rows.map(({ tally }) =>
     tally.behaviour.transitions.reduce((last, [, seed]) => Math.max(last, seed), tally.seedCount),
@@ -179,7 +193,10 @@ function withCutSurveys(
   };
 }
 
-/** Measures the elapsed time from process start, because the user also waited for loading and for the regression plans. */
+/**
+ * Measures the elapsed time from process start, because the user also waited for loading and for the
+ * regression plans.
+ */
 function sinceStart(report: CampaignReport): CampaignReport {
   return { ...report, timings: { ...report.timings, elapsedMs: performance.now() } };
 }

@@ -32,7 +32,10 @@ import { thisWriter } from "../../campaign/report/run/trace-lines.ts";
 
 export interface RealPlan extends Replayable {
   readonly command: string;
-  /** The HTML page's path, if the user asked for one. Otherwise only failed runs get a page, in the `reports` folder. */
+  /**
+   * The HTML page's path, if the user asked for one. Otherwise only failed runs get a page, in the `reports`
+   * folder.
+   */
   readonly html?: string | undefined;
 }
 

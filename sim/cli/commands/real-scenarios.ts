@@ -99,7 +99,10 @@ function planned(
   };
 }
 
-/** If no policy was named, picks one per scenario: the default, or the scenario's first that real processes support. */
+/**
+ * If no policy was named, picks one per scenario: the default, or the scenario's first that real processes
+ * support.
+ */
 function usualJobs(jobs: readonly FileJob[], subjects: readonly string[]): readonly FileJob[] {
   if (subjects.length > 0) return jobs;
   return [...new Map(jobs.map((job) => [job.file, job])).values()].map((job) => {
@@ -116,7 +119,9 @@ function isPossible(job: FileJob): boolean {
   return (systemOf(known, plan).programs?.problem?.(plan) ?? null) === null;
 }
 
-/** Simulates the plans that ran with real processes, and groups both kinds of outcome by scenario and policy. */
+/**
+ * Simulates the plans that ran with real processes, and groups both kinds of outcome by scenario and policy.
+ */
 async function compareWorlds(runs: readonly RealOutcomes[]): Promise<ComparedWorlds[]> {
   const rows = new Map<string, { scenario: string; simulated: Outcome[]; real: Outcome[] }>();
   for (const { real, outcomes } of runs) {

@@ -1,4 +1,7 @@
-/** Implements `record`, which observes a running service, writes its machine file, and replays its requests in simulation. */
+/**
+ * Implements `record`, which observes a running service, writes its machine file, and replays its requests in
+ * simulation.
+ */
 import { existsSync, readdirSync } from "node:fs";
 import { commandLine } from "../../campaign/report/text/command-line.ts";
 import { readUserText, UnreadableError } from "../../engine/files/env-file.ts";
@@ -32,7 +35,10 @@ import { withEntry } from "../../services/record/tests/test-recording.ts";
 
 const MACHINE_FILE = /\.sim\.[cm]?[jt]s$/;
 
-/** Finds the `.sim.ts` file that describes the service of an earlier recording. Returns undefined if there is none. */
+/**
+ * Finds the `.sim.ts` file that describes the service of an earlier recording. Returns undefined if there is
+ * none.
+ */
 function knownFile(root: string, ofTests?: boolean): string | undefined {
   const namesIn = (folder: string): string[] =>
     existsSync(hostPath(folder)) ? readdirSync(hostPath(folder)) : [];
@@ -81,8 +87,8 @@ async function writeTests(
     status.clear(),
   );
   const works = tried.workedCount > 0;
-  // If the advice is to rerun in a container, suggest `record` rather than `run`, because replaying the tests also discovers the
-  // external services that they mock.
+  // If the advice is to rerun in a container, suggest `record` rather than `run`, because replaying the tests
+  // also discovers the external services that they mock.
   const advice = works ? undefined : await containerAdvice(path, ["record"]);
   const lines = [
     "",
@@ -104,8 +110,8 @@ async function writeTests(
 }
 
 /**
- * Writes the `.sim.ts` file that describes the recorded service, and the recorded requests. Then replays the requests in the
- * simulator, and reports which of them work.
+ * Writes the `.sim.ts` file that describes the recorded service, and the recorded requests. Then replays the
+ * requests in the simulator, and reports which of them work.
  */
 async function writeAndReplay(
   context: CliContext,
@@ -141,8 +147,8 @@ async function writeAndReplay(
         ...items(uncalled),
         "",
       ]);
-    // Untested routes are no reason to fail here, because the bug search that runs next fails if fewer writing routes work than
-    // before.
+    // Untested routes are no reason to fail here, because the bug search that runs next fails if fewer
+    // writing routes work than before.
     return EXIT.ok;
   }
   noteLinks(root, file, recording, proof.learnedLinks?.() ?? []);

@@ -13,7 +13,10 @@ import { isInspected } from "./replay-flags.ts";
 import { replayInThread } from "./replay-watchdog.ts";
 import { tryOr } from "../../engine/kernel/try-or.ts";
 
-/** Replays a plan. User code may loop forever, so it is loaded and run in a worker thread that this thread can terminate. */
+/**
+ * Replays a plan. User code may loop forever, so it is loaded and run in a worker thread that this thread can
+ * terminate.
+ */
 async function replayCommand(context: CliContext, flags: ReplayFlags, ...words: string[]): Promise<ExitCode> {
   const needsThisThread = isInspected(flags) || flags.real || flags.diff || flags.step;
   if (!needsThisThread && namesOwnCode(words[0] ?? "", flags, context.process.cwd()))

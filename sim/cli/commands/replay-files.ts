@@ -13,7 +13,10 @@ export interface ReplayOutputs extends Pick<PageOptions, "command" | "whyExpecte
   readonly exportFile: string | null;
 }
 
-/** Writes the trace, HTML page and export that the flags request. Returns an error message for each file that could not be written. */
+/**
+ * Writes the trace, HTML page and export that the flags request. Returns an error message for each file that
+ * could not be written.
+ */
 export async function writeOutputs(replayed: Replay, outputs: ReplayOutputs): Promise<string[]> {
   const { trace, html, exportKind: kind, exportFile, command, whyExpected } = outputs;
   const writer = thisWriter();

@@ -129,7 +129,7 @@ export async function replayPlan(
         if (plan !== saved) output.printSubstitution(decisive.variation);
       }
       if (flags.twice || savedFailureOf(plan)?.invariant === MISMATCH) {
-        // Record the two runs before any other, because some nondeterminism appears only in a process's first run.
+        // Record these two runs first, because some nondeterminism appears only in a process's first run.
         reruns.twice = await recordTwice(plan, options);
         // Also run without tracing, as a campaign does, to check that tracing does not change the result.
         reruns.plainDigest = (await run(plan, options)).digest;
@@ -137,10 +137,11 @@ export async function replayPlan(
       replayed = await replay(plan, { ...options, trace: { event() {}, step } });
       measured = await withBoundsMeasured(replayed.outcome, options, scenario);
     } else {
-      // Restore the default Ctrl-C behaviour, because a handler cannot run while the debugger has paused the thread.
+      // Restore the default Ctrl-C behaviour, because a handler cannot run while the debugger has paused the
+      // thread.
       interrupt.release();
-      // Measure the programs' startup time before debugging begins. Measuring runs user code, which must not stop at
-      // `--break-at`.
+      // Measure the programs' startup time before debugging begins. Measuring runs user code, which must not
+      // stop at `--break-at`.
       const timed = (await options.system.fitPlan?.(plan, options))?.plan ?? plan;
       replayed = await replay(timed, { ...options, trace: debugging.begin() });
     }
@@ -216,7 +217,8 @@ function supervisionHooks(watch: ReplayWatch, signal: AbortSignal, watchdog: Rep
       watchdog?.heartbeat();
       watch.step(next);
     },
-    // Every run asks for its chooser once at its start, so this also tells the watchdog that a new run has begun.
+    // Every run asks for its chooser once at its start, so this also tells the watchdog that a new run has
+    // begun.
     chooser: (usual: Chooser): Chooser => {
       watchdog?.nextRun();
       return usual;
@@ -378,7 +380,10 @@ function requireMachine({ state }: ReplayFlags, machines: readonly string[]): vo
   );
 }
 
-/** The views that flags such as `--until` and `--state` print instead of the report, or null if no such flag is set. */
+/**
+ * The views that flags such as `--until` and `--state` print instead of the report, or null if no such flag
+ * is set.
+ */
 function viewLines(replayed: Replay, flags: ReplayFlags, page: Page): string[] | null {
   const { until, around, state, print, breakAt } = flags;
   const { length } = replayed.events;

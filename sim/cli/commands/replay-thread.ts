@@ -1,4 +1,7 @@
-/** The worker thread in which `replay` loads and runs user code, and prints the result. `replay-watchdog.ts` starts it. */
+/**
+ * The worker thread in which `replay` loads and runs user code, and prints the result. `replay-watchdog.ts`
+ * starts it.
+ */
 import process from "node:process";
 import { inspect } from "node:util";
 import { parentPort, workerData } from "node:worker_threads";
@@ -10,7 +13,10 @@ import type { ReplayMessage, ReplaySetup, StreamName } from "./replay-watchdog.t
 const { flags, words, terminals, counts } = workerData as ReplaySetup;
 const post = (message: ReplayMessage): void => parentPort?.postMessage(message, []);
 
-/** Sends a stream's output to the main thread. Node's worker streams would buffer it, and reorder stdout and stderr. */
+/**
+ * Sends a stream's output to the main thread. Node's worker streams would buffer it, and reorder stdout and
+ * stderr.
+ */
 function forward(stream: StreamName): void {
   Object.assign(process[stream], terminals[stream], {
     getColorDepth: () => 4,

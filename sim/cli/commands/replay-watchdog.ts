@@ -117,7 +117,9 @@ interface ThreadState {
 
 const sharedCount = (): Int32Array => new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
 
-/** Returns a function to poll, which gives the reason why the run must be stopped, or null if it may continue. */
+/**
+ * Returns a function to poll, which gives the reason why the run must be stopped, or null if it may continue.
+ */
 function createDeadline({ runs, heartbeats }: ReplaySetup["counts"], limitMs: number): () => string | null {
   const [ofRun, ofSilence] = [timeUnchanged(runs), timeUnchanged(heartbeats)];
   return () => {

@@ -22,7 +22,10 @@ function isPolicySearch({ policy = [], tag = [], timeBudget, system, shard }: Gi
   return policy.some((each) => isSubjectFile(subjectBaseName(each)));
 }
 
-/** Starts the workers early so that all threads load their code in parallel. Loading takes half of the time to the first result. */
+/**
+ * Starts the workers early so that all threads load their code in parallel. Loading takes half of the time to
+ * the first result.
+ */
 async function run(context: CliContext, given: GivenRunFlags, ...words: string[]): Promise<ExitCode> {
   const budget = startBudget(given.timeBudget);
   const seeds = seedsIn(given);

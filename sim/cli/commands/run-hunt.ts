@@ -37,13 +37,13 @@ import { findingPlans, keepCauses } from "./save-findings.ts";
 import { createCheckpoints, detailsOf, writeOutputs } from "./write-outputs.ts";
 
 /**
- * The length of one round of the search. Between rounds, failing plans are shrunk, and the worker threads are replaced to free
- * any leaked memory.
+ * The length of one round of the search. Between rounds, failing plans are shrunk, and the worker threads are
+ * replaced to free any leaked memory.
  */
 const ROUND_MS = 300_000;
 /**
- * The limits on the interval between saves of the report, which is otherwise a tenth of the elapsed time. A search that is killed
- * thus loses at most a minute of results.
+ * The limits on the interval between saves of the report, which is otherwise a tenth of the elapsed time. A
+ * search that is killed thus loses at most a minute of results.
  */
 const SAVE_MS_MIN = 2000;
 const SAVE_MS_MAX = 60_000;
@@ -111,8 +111,8 @@ export async function runHunt(
 }
 
 /**
- * Adds an explanation and a source line to each finding, if the tested system consists of services. The failing plans were
- * already shrunk during the search.
+ * Adds an explanation and a source line to each finding, if the tested system consists of services. The
+ * failing plans were already shrunk during the search.
  */
 async function withDiagnoses(
   context: CliContext,
@@ -139,7 +139,10 @@ interface HuntParts {
   readonly documentNow: () => CampaignDocument;
 }
 
-/** Runs rounds of seeds until the bug search ends. Returns the exit code if the search was interrupted, and otherwise null. */
+/**
+ * Runs rounds of seeds until the bug search ends. Returns the exit code if the search was interrupted, and
+ * otherwise null.
+ */
 async function runRounds(context: CliContext, flags: HuntFlags, parts: HuntParts): Promise<ExitCode | null> {
   const { process, takeOver } = context;
   const { workers, hunt, prepared, files, documentNow } = parts;
@@ -149,8 +152,8 @@ async function runRounds(context: CliContext, flags: HuntFlags, parts: HuntParts
   const elapsedMs = (): number => performance.now() - startedMs;
   const leftMs = (): number => (forMs ?? Infinity) - elapsedMs();
   const status = createStatusLine(process.stderr);
-  // Mark the violated measurement bounds of an earlier search as already reported. Each is represented by its worst run so far,
-  // which keeps changing, so it would otherwise look like a new finding.
+  // Mark the violated measurement bounds of an earlier search as already reported. Each is represented by its
+  // worst run so far, which keeps changing, so it would otherwise look like a new finding.
   const earlier = files.earlier === null ? [] : groupFindings(documentFindings(files.earlier));
   const done = new Set(earlier.flatMap(({ id, finding }) => (finding.kind === "bound" ? [id] : [])));
   const reportOf = (document: CampaignDocument) => {
@@ -207,10 +210,11 @@ async function runRounds(context: CliContext, flags: HuntFlags, parts: HuntParts
       await writeOutputs(context, files.outputs, reportOf(documentNow()));
       giveUpIfPointless();
       const isOver = (): boolean => signal.aborted || pointless.signal.aborted || leftMs() <= 0;
-      // While the system does not work at all, other failures are only side effects, and are not worth shrinking.
+      // While the system does not work at all, other failures are only side effects, and are not worth
+      // shrinking.
       if (testsNothing() && !isOver()) continue;
-      // Whether a scenario tested nothing depends on all runs together, so "untested" findings are reported only when the search
-      // ends.
+      // Whether a scenario tested nothing depends on all runs together, so "untested" findings are reported
+      // only when the search ends.
       const findings = findingsOf(hunt.report(), expectedViolations(registry, isStrict)).filter(({ kind }) =>
         kind === "untested" ? isOver() : !testsNothing(),
       );

@@ -99,7 +99,8 @@ export async function runScenarios(
   const plans = findingPlans(registry, prepared.jobs, documentFindings(searched), settings);
   const findingFiles = keepFindings(stderr, flags.reports, plans, searched.keptPlans);
   if (flags.corpus !== undefined) addToCorpus(context, plans, ran.corpus, flags.corpus, flags.strict);
-  // Save the report now, because rendering pages and shrinking can take minutes, and CI may kill the process meanwhile.
+  // Save the report now, because rendering pages and shrinking can take minutes, and CI may kill the process
+  // meanwhile.
   if (flags.html || flags.shrink || hasServices) {
     checkpoints.write(ran);
     await checkpoints.end();
@@ -141,7 +142,10 @@ export async function runScenarios(
   return isWritten && outOfTime === null ? EXIT.ok : EXIT.usage;
 }
 
-/** The lines that are kept free for the first note, the seeds and the saved plans, which come before the search. */
+/**
+ * The lines that are kept free for the first note, the seeds and the saved plans, which come before the
+ * search.
+ */
 const OPENING_LINES = 4;
 
 /** Prints the notes on the service for which the screen still has room, and then the closing lines. */
@@ -206,15 +210,17 @@ function prepareFolders({ reports, corpus }: RunFlags): void {
   if (corpus !== undefined) requireFolder("--corpus", corpus);
 }
 
-/** The jobs that this shard runs. Each trial job gets the range of request pairs that belongs to the shard. */
+/**
+ * The jobs that this shard runs. Each trial job gets the range of request pairs that belongs to the shard.
+ */
 function jobsOfShard(
   jobs: readonly FileJob[],
   flags: RunFlags,
   slice: SeedRange | null,
   hasSeeds: boolean,
 ): FileJob[] {
-  // In a trial job (a search over pairs of requests), a seed is the index of a pair. `--seeds` selects pairs only if all jobs are
-  // trial jobs. Otherwise it applies only to the other jobs.
+  // In a trial job (a search over pairs of requests), a seed is the index of a pair. `--seeds` selects pairs
+  // only if all jobs are trial jobs. Otherwise it applies only to the other jobs.
   const choosesPairs = hasSeeds && jobs.every(({ trials }) => trials !== undefined);
   const ofShard = jobs.flatMap((job) => {
     // Unless the user has chosen the seeds, a list of simple cases runs whole.
@@ -257,14 +263,17 @@ function campaignDocument(
 }
 
 /**
- * Returns notes on what the campaign did not test: skipped scenarios, requests that no search covered, and regression plans that
- * now test less.
+ * Returns notes on what the campaign did not test: skipped scenarios, requests that no search covered, and
+ * regression plans that now test less.
  */
 function untestedNotes({ jobs, skipped }: PreparedCampaign, { remarks = [] }: FinishedCampaign): string[] {
   return [...skipped, ...jobs.flatMap(({ trials }) => trials?.notes ?? []), ...remarks];
 }
 
-/** Prints the seed range before any run, so that a campaign with random seeds can be repeated even if it is interrupted. */
+/**
+ * Prints the seed range before any run, so that a campaign with random seeds can be repeated even if it is
+ * interrupted.
+ */
 function printSeeds(
   { process }: CliContext,
   flags: RunFlags,

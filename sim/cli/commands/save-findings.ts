@@ -1,4 +1,7 @@
-/** Saves the plans of findings, along with their HTML pages and shrunk plans. All commands that search for failures use this. */
+/**
+ * Saves the plans of findings, along with their HTML pages and shrunk plans. All commands that search for
+ * failures use this.
+ */
 import { join } from "node:path";
 import { findingCommand } from "../../campaign/report/campaign/cases.ts";
 import { renderFailures } from "../../campaign/report/campaign/failures.ts";
@@ -73,7 +76,10 @@ export function findingPlans(
   return plans;
 }
 
-/** The context for saving files. A write error is printed rather than thrown, so the report is still completed. */
+/**
+ * The context for saving files. A write error is printed rather than thrown, so the report is still
+ * completed.
+ */
 interface SaveContext {
   readonly stderr: NodeJS.WriteStream;
   readonly store: PlanStore;
@@ -122,7 +128,10 @@ export async function saveFindings(
   return [...lines, ...(await shrunk.finally(() => interrupt.release()))];
 }
 
-/** Adds a plan to the corpus for each failure that its existing plans do not already reproduce in the same way. */
+/**
+ * Adds a plan to the corpus for each failure that its existing plans do not already reproduce in the same
+ * way.
+ */
 export function addToCorpus(
   { process: { stderr } }: CliContext,
   plans: FindingPlans,
@@ -159,21 +168,21 @@ export interface CauseOptions {
   readonly invariantFiles: readonly string[];
   readonly signal: AbortSignal;
   /**
-   * The ids of the failures already printed, and the names of the files already attempted. `keepCauses` adds to it to avoid
-   * repeats.
+   * The ids of the failures already printed, and the names of the files already attempted. `keepCauses` adds
+   * to it to avoid repeats.
    */
   readonly done: Set<string>;
 }
 
 /**
- * A long search (`hunt`) shrinks at most this many plans per round, because it runs no new seeds while it shrinks. The other
- * plans wait for later rounds.
+ * A long search (`hunt`) shrinks at most this many plans per round, because it runs no new seeds while it
+ * shrinks. The other plans wait for later rounds.
  */
 const SHRUNK_AT_ONCE = 3;
 
 /**
- * Saves a plan, an HTML page and a shrunk plan for each distinct failure of a long search (`hunt`), and prints the new failures.
- * Existing files are kept, so an interrupted search continues where it stopped.
+ * Saves a plan, an HTML page and a shrunk plan for each distinct failure of a long search (`hunt`), and
+ * prints the new failures. Existing files are kept, so an interrupted search continues where it stopped.
  */
 export async function keepCauses(
   { process: { stdout, stderr, env } }: CliContext,
@@ -185,7 +194,10 @@ export async function keepCauses(
   const groups = groupFindings(plans.findings.filter(({ isExpected }) => !isExpected));
   const keptOf = ({ finding, findings }: FindingGroup): Finding | undefined =>
     [finding, ...findings].find((each) => store.has(planFileName(each)));
-  /** Whether a file still has to be created. Each is attempted only once, because some runs can never produce it. */
+  /**
+   * Whether a file still has to be created. Each is attempted only once, because some runs can never produce
+   * it.
+   */
   const isLacking = (name: string): boolean => !store.has(name) && !done.has(name);
 
   const fresh = groups.filter((group) => keptOf(group) === undefined && !done.has(group.id));
@@ -212,7 +224,10 @@ export async function keepCauses(
   if (!signal.aborted) for (const finding of next) done.add(shrunkName(finding));
 }
 
-/** Yields each distinct plan once, with the first of its failures recorded in it. Skips plans that cannot be generated. */
+/**
+ * Yields each distinct plan once, with the first of its failures recorded in it. Skips plans that cannot be
+ * generated.
+ */
 function* plansOf(
   plans: FindingPlans,
   findings: readonly Finding[],
@@ -275,7 +290,10 @@ async function keepPages(
 
 /** At most this many findings are shrunk, because users rerun the campaign after their first fix. */
 const SHRUNK_MAX = 10;
-/** The run limit for shrinking one finding. It is lower than for `cache-sim shrink`, to take seconds rather than minutes. */
+/**
+ * The run limit for shrinking one finding. It is lower than for `cache-sim shrink`, to take seconds rather
+ * than minutes.
+ */
 const CANDIDATES_MAX = 1000;
 
 const NOT_SHRUNK = {

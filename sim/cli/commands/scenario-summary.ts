@@ -2,9 +2,9 @@ import { firstSentence } from "../../campaign/report/listing.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 
 /**
- * Summaries for the built-in scenarios whose `story` (description) does not start with a clear one. The story itself cannot be
- * reworded, because it is part of the hash that identifies a campaign. Saved searches could then no longer be resumed, nor their
- * shards merged.
+ * Summaries for the built-in scenarios whose `story` (description) does not start with a clear one. The story
+ * itself cannot be reworded, because it is part of the hash that identifies a campaign. Saved searches could
+ * then no longer be resumed, nor their shards merged.
  */
 const SUMMARIES: Readonly<Record<string, string>> = {
   "behind-a-load-balancer":

@@ -43,7 +43,10 @@ export async function searchInStages(
   return { ...again, report, jobs: [...first.jobs, ...whole.jobs.slice(1)] };
 }
 
-/** A search that was stopped replaces the first stage only if it has got further. Failures count before warnings and pairs. */
+/**
+ * A search that was stopped replaces the first stage only if it has got further. Failures count before
+ * warnings and pairs.
+ */
 function supersedes({ tally: later, isComplete }: CampaignRow, { tally: earlier }: CampaignRow): boolean {
   if (isComplete) return true;
   for (const kind of ["violations", "errors", "warnings"] as const) {

@@ -140,7 +140,9 @@ async function writePage(
   return EXIT.ok;
 }
 
-/** Shrinks a plan. An interruption, or a run that never ends, is returned as a result instead of being thrown. */
+/**
+ * Shrinks a plan. An interruption, or a run that never ends, is returned as a result instead of being thrown.
+ */
 async function shrinkEnding(
   plan: Plan,
   options: ShrinkOptions & { readonly signal: AbortSignal },

@@ -5,7 +5,10 @@ import type { Shrunk } from "../../engine/shrink/shrink.ts";
 import { replay } from "../../engine/trace/replay.ts";
 import { withoutSecrets } from "../../engine/trace/without-secrets.ts";
 
-/** Reruns a shrunk plan of Node.js programs, and describes its failure in terms of their calls. Returns no lines for other systems. */
+/**
+ * Reruns a shrunk plan of Node.js programs, and describes its failure in terms of their calls. Returns no
+ * lines for other systems.
+ */
 export async function shrunkStory(
   { plan, violation, ended }: Shrunk,
   registry: Registry,

@@ -5,8 +5,8 @@ import type { Unchanged } from "../../services/machine-file/changes/held-pairs.t
 import { type CliContext, printText } from "../context.ts";
 
 /**
- * Implements `--changed`: marks the pairs of requests that need no new search for races because their code is unchanged, and
- * prints why the other pairs are still searched.
+ * Implements `--changed`: marks the pairs of requests that need no new search for races because their code is
+ * unchanged, and prints why the other pairs are still searched.
  */
 export function skippingUnchanged({ process }: CliContext, job: Job, unchanged: Unchanged | undefined): Job {
   const { trials, policy } = job;

@@ -17,8 +17,8 @@ export interface SpillFiles extends Spill {
 }
 
 /**
- * Stores the parts of a large history in temporary files. The files are unlinked as soon as they are open, so nothing is left
- * behind however the process ends. On Windows they are deleted at the end instead.
+ * Stores the parts of a large history in temporary files. The files are unlinked as soon as they are open, so
+ * nothing is left behind however the process ends. On Windows they are deleted at the end instead.
  */
 export function createSpillFiles(historyBytes: number): SpillFiles {
   const folder = inTemporaryFolder(tmpdir(), () => mkdtempSync(join(tmpdir(), "cache-sim-check-")));

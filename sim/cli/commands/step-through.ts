@@ -9,7 +9,9 @@ import { UsageError } from "../usage-error.ts";
 const CLEAR = "\u001b[2J\u001b[H";
 const [ENTER, LEAVE] = ["\u001b[?1049h\u001b[?25l", "\u001b[?25h\u001b[?1049l"];
 
-/** Throws a UsageError unless the terminal is interactive, which `--step` needs. Called before the run starts. */
+/**
+ * Throws a UsageError unless the terminal is interactive, which `--step` needs. Called before the run starts.
+ */
 export function requireTerminal({ stdin, stdout }: CliProcess): void {
   if (stdin.isTTY && stdout.isTTY) return;
   throw new UsageError(

@@ -26,14 +26,16 @@ export interface StudyReportsOptions {
 export interface WrittenReports {
   /** The file name of the study's HTML page, relative to the output folder. */
   readonly page: string;
-  /** Error messages: one for each file that could not be written, or a single one if the folder is unusable. */
+  /**
+   * Error messages: one for each file that could not be written, or a single one if the folder is unusable.
+   */
   readonly problems: readonly string[];
 }
 
 /**
- * Writes a study's results in every format. Each file is written atomically, and the HTML page comes last so that the files it
- * links to already exist. A failure to write one file does not stop the others. Run pages left from an earlier execution of the
- * study are removed.
+ * Writes a study's results in every format. Each file is written atomically, and the HTML page comes last so
+ * that the files it links to already exist. A failure to write one file does not stop the others. Run pages
+ * left from an earlier execution of the study are removed.
  */
 export async function writeStudyReports(
   study: Study,
@@ -88,8 +90,8 @@ async function removePages(folder: string): Promise<void> {
 }
 
 /**
- * Regenerates the plan of a failed run, or returns null if that fails. The study's page still shows the failure and its replay
- * command.
+ * Regenerates the plan of a failed run, or returns null if that fails. The study's page still shows the
+ * failure and its replay command.
  */
 function planOfRun(study: Study, { policy, under, seed }: BrokenRun, registry: Registry): Plan | null {
   const scenario = scenariosOf(study).get(under);

@@ -105,7 +105,10 @@ function plansIn(files: readonly string[]): (readonly [id: string, plan: Plan])[
   });
 }
 
-/** Whether a plan that failed in a campaign showed this finding. A shrunk plan has no id, so its scenario and failure decide. */
+/**
+ * Whether a plan that failed in a campaign showed this finding. A shrunk plan has no id, so its scenario and
+ * failure decide.
+ */
 function hasShown([name, other]: readonly [string, Plan], { id, plan }: Saved): boolean {
   if (!isSameSubject(other.policy, plan.policy)) return false;
   const isAlike = other.scenario === plan.scenario && other.failure?.invariant === plan.regression?.invariant;
@@ -113,8 +116,8 @@ function hasShown([name, other]: readonly [string, Plan], { id, plan }: Saved): 
 }
 
 /**
- * Turns a plan that records its failure into a regression, so that it is held to the conditions of one. A plan that will be saved
- * also gets the variations that `run` will try.
+ * Turns a plan that records its failure into a regression, so that it is held to the conditions of one. A
+ * plan that will be saved also gets the variations that `run` will try.
  */
 function planToVerify(plan: Plan, isToSave: boolean): Plan {
   const failure = plan.regression ? without(plan.regression, "expected", "variations") : plan.failure;
@@ -126,7 +129,8 @@ function planToVerify(plan: Plan, isToSave: boolean): Plan {
 /** A plan that passes proves no repair unless it is known to have failed. */
 function withEvidence({ regression, invariants, otherChoices }: Plan, verified: Verified): Verified {
   const { verdict, tried, notes } = verified.verification;
-  // Earlier versions recorded no failure in a shrunk plan, but left only the violated invariant in it, and fixed its choices.
+  // Earlier versions recorded no failure in a shrunk plan, but left only the violated invariant in it, and
+  // fixed its choices.
   const hasFailed = regression !== undefined || (invariants.length === 1 && otherChoices === "mildest");
   if (hasFailed || verdict !== "repaired") return verified;
   const reason =
@@ -135,8 +139,8 @@ function withEvidence({ regression, invariants, otherChoices }: Plan, verified: 
 }
 
 /**
- * Finds the scenario that generated a plan. If the plan names no file, or that file has moved, this looks for the scenario's name
- * in the plan's folder and the current folder.
+ * Finds the scenario that generated a plan. If the plan names no file, or that file has moved, this looks for
+ * the scenario's name in the plan's folder and the current folder.
  */
 async function originalJob(
   { scenario, policy, trials, regression }: Plan,
@@ -184,7 +188,8 @@ function filesOf(
 ): string[] {
   const { folder } = findingStore(reports);
   const named = words.map((word) => {
-    // An id also names the findings of other scenarios that have the same id, except for `--save`, which takes one.
+    // An id also names the findings of other scenarios that have the same id, except for `--save`, which
+    // takes one.
     const same = all.filter(
       (each) => idOf(each) === word || (save === undefined && idOf(each).startsWith(`${word}.`)),
     );
@@ -204,7 +209,9 @@ function filesOf(
   return files;
 }
 
-/** Verifies one finding in a worker. A timeout, an interruption or an error gives the verdict "not-tested". */
+/**
+ * Verifies one finding in a worker. A timeout, an interruption or an error gives the verdict "not-tested".
+ */
 async function perform(
   pool: WorkerPool<VerifyTask, Verified>,
   task: VerifyTask,
@@ -228,7 +235,10 @@ async function perform(
   }
 }
 
-/** Retests a failure in which a run's thread had to be stopped, or died. Only another thread can see that happen again. */
+/**
+ * Retests a failure in which a run's thread had to be stopped, or died. Only another thread can see that
+ * happen again.
+ */
 async function stillStuck(plan: Plan, signal: AbortSignal): Promise<Verified | null> {
   const { invariant = "", origin } = plan.regression ?? {};
   if (!isStuck(invariant)) return null;
@@ -256,7 +266,9 @@ interface VerifyOutputs {
   readonly problems: string[];
 }
 
-/** Writes the newly failing plan and the regression plan, if any, and returns the verdict with their paths. */
+/**
+ * Writes the newly failing plan and the regression plan, if any, and returns the verdict with their paths.
+ */
 async function written(
   { id, file, plan: saved }: Saved,
   { verification, story }: Verified,
@@ -294,8 +306,8 @@ async function written(
   const shownBy =
     (isSaved ? null : await write(join(useReportFolder(reports), "verify", `${id}.plan.json`))) ?? file;
   const { regression: was } = saved;
-  // Compare the shapes of the two counterexamples only for plans with `trials` (systematic tests of requests), where the shape
-  // identifies the cause. In other plans it changes with the timing of a fault.
+  // Compare the shapes of the two counterexamples only for plans with `trials` (systematic tests of
+  // requests), where the shape identifies the cause. In other plans it changes with the timing of a fault.
   const isSame =
     was === undefined ||
     (saved.trials === undefined ? was.invariant === invariant : isSameFailure(failure, was));

@@ -1,4 +1,7 @@
-/** Verifies one finding, and explains it if it still fails. This runs in a worker because user code may loop forever. */
+/**
+ * Verifies one finding, and explains it if it still fails. This runs in a worker because user code may loop
+ * forever.
+ */
 import { type FindingStory, ownStoryOf } from "../../campaign/search/diagnosis.ts";
 import { verifyBound } from "../../campaign/search/expectations/verify-bound.ts";
 import type { Plan } from "../../engine/contract/plan.ts";

@@ -45,7 +45,10 @@ export async function writeOutputs(
   return isWritten;
 }
 
-/** Renders the report in one format. The renderers are imported here, so that a campaign without `--output` never loads them. */
+/**
+ * Renders the report in one format. The renderers are imported here, so that a campaign without `--output`
+ * never loads them.
+ */
 async function textOf(
   { format, file }: ReportOutput,
   { document, comparison, pageFolders }: OutputsOptions,
@@ -95,9 +98,11 @@ export function createCheckpoints<Known>(
 }
 
 /**
- * Returns a function that makes a link from a report to a run's HTML page, or gives null if the page does not exist.
+ * Returns a function that makes a link from a report to a run's HTML page, or gives null if the page does not
+ * exist.
  *
- * @param report the report's path; "-" means standard output, which gets absolute links because its destination is unknown
+ * @param report the report's path; "-" means standard output, which gets absolute links because its
+ * destination is unknown
  * @param folders the folders to search for pages, in order
  */
 export function pageLinks(report: string, folders: readonly string[]): (page: string) => string | null {

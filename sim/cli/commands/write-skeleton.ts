@@ -7,7 +7,9 @@ import { writeProblem } from "../write-problem.ts";
 import { exampleSkeleton } from "./example-skeleton.ts";
 import { studySkeleton } from "./study-skeleton.ts";
 
-/** The templates that `init` can write, each with the text around the file name in the suggested next command. */
+/**
+ * The templates that `init` can write, each with the text around the file name in the suggested next command.
+ */
 const SKELETONS = {
   policy: { before: "run calm --policy ./", after: "" },
   system: { before: "run calm --system ./", after: "" },

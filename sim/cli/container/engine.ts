@@ -18,7 +18,9 @@ export interface Engine {
 export const ENGINE_ADVICE =
   "--container needs Docker or Podman, and found neither in PATH: see https://docs.docker.com/get-started/get-docker/ or https://podman.io/docs/installation";
 
-/** The output of `docker info` or `podman info`. The `host` field is Podman's, and the others are Docker's. */
+/**
+ * The output of `docker info` or `podman info`. The `host` field is Podman's, and the others are Docker's.
+ */
 const infoSchema = z.object({
   ServerErrors: z.array(z.string()).nullish(),
   OSType: z.string().optional(),
@@ -73,8 +75,8 @@ export interface EngineCall {
   readonly args: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
   /**
-   * How the command's streams are connected. A "step" is a setup command: it gets no input, and prints to stderr, as stdout may
-   * be JSON.
+   * How the command's streams are connected. A "step" is a setup command: it gets no input, and prints to
+   * stderr, as stdout may be JSON.
    */
   readonly mode: "step" | "streams" | "terminal";
 }
@@ -85,7 +87,10 @@ export interface EngineExit {
   readonly interruptCode: number | undefined;
 }
 
-/** Runs the container engine, forwarding each signal exactly once. A second Ctrl-C would kill the command before its report. */
+/**
+ * Runs the container engine, forwarding each signal exactly once. A second Ctrl-C would kill the command
+ * before its report.
+ */
 export async function callEngine(
   process: CliProcess,
   { program }: Engine,
@@ -95,8 +100,8 @@ export async function callEngine(
   const child = spawn(program, args, {
     env: { ...process.env, ...env },
     stdio: mode === "step" ? ["ignore", 2, 2] : "inherit",
-    // Detach the engine so that the terminal does not signal it as well. With --tty that is unnecessary, because Ctrl-C arrives
-    // as input.
+    // Detach the engine so that the terminal does not signal it as well. With --tty that is unnecessary,
+    // because Ctrl-C arrives as input.
     detached: !isWindows && mode !== "terminal",
   });
   let interruptCode: number | undefined;

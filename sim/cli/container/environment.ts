@@ -1,4 +1,7 @@
-/** Describes the container that a project needs: its image, volumes and packages. Used by `--container` and `init devcontainer`. */
+/**
+ * Describes the container that a project needs: its image, volumes and packages. Used by `--container` and
+ * `init devcontainer`.
+ */
 import { existsSync, readFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { packageFile } from "../../engine/files/package-files.ts";
@@ -21,7 +24,10 @@ import { UsageError } from "../usage-error.ts";
 import { installHash } from "./install-inputs.ts";
 import { readMachineFiles } from "./read-machine-files.ts";
 
-/** The home folder in the container. It is a volume that holds the disk cache and the package managers' downloads. */
+/**
+ * The home folder in the container. It is a volume that holds the disk cache and the package managers'
+ * downloads.
+ */
 export const HOME = "/home/cache-sim";
 
 /** The file that stores the hash of the inputs from which `node_modules` was installed. */
@@ -29,16 +35,22 @@ const STAMP = "node_modules/.cache-sim";
 
 export interface ContainerOptions {
   readonly cwd: string;
-  /** The system definition files that the container must be able to run. If empty, all such files in the project are used. */
+  /**
+   * The system definition files that the container must be able to run. If empty, all such files in the
+   * project are used.
+   */
   readonly systems: readonly string[];
   /**
-   * The database servers to install. `used` installs those that the system definition files name. `all` is for `init`, which does
-   * not know yet which are needed. `real` also adds PostgreSQL in place of PGlite, which real processes cannot use.
+   * The database servers to install. `used` installs those that the system definition files name. `all` is
+   * for `init`, which does not know yet which are needed. `real` also adds PostgreSQL in place of PGlite,
+   * which real processes cannot use.
    */
   readonly servers: "used" | "real" | "all";
   readonly nodeVersion: string;
   readonly isX64: boolean;
-  /** The id of the user to add to the image, because PostgreSQL refuses to run under a user without a name. */
+  /**
+   * The id of the user to add to the image, because PostgreSQL refuses to run under a user without a name.
+   */
   readonly uid?: number;
   /** Maps a host path to its path inside the container. */
   readonly inside: (path: string) => string;
@@ -49,11 +61,17 @@ export interface ContainerSetup {
   /** The host's `node_modules` folders, which are hidden by volumes inside the container. */
   readonly covered: readonly string[];
   readonly install: string;
-  /** Returns a shell command that installs the packages unless they are up to date. @param outputs the paths that cache-sim writes */
+  /**
+   * Returns a shell command that installs the packages unless they are up to date. @param outputs the paths
+   * that cache-sim writes
+   */
   readonly update: (outputs: readonly string[]) => string;
 }
 
-/** @throws UsageError if the project does not depend on cache-sim, or its system definition files cannot run in the container */
+/**
+ * @throws UsageError if the project does not depend on cache-sim, or its system definition files cannot run
+ * in the container
+ */
 export function environmentOf(wishes: ContainerOptions): ContainerSetup {
   const { cwd, systems, inside } = wishes;
   if (!hasCacheSim(cwd))
@@ -80,8 +98,8 @@ export function environmentOf(wishes: ContainerOptions): ContainerSetup {
     covered,
     install: inEach(({ folder }) => installCommand(folder)),
     update(outputs) {
-      // Leave every file that defines a simulated system out of the install hash. Otherwise, choosing a different `--system`
-      // would trigger a reinstall.
+      // Leave every file that defines a simulated system out of the install hash. Otherwise, choosing a
+      // different `--system` would trigger a reinstall.
       const own = [...files, ...[...projectFiles(cwd).systems, ...outputs].map((path) => resolve(cwd, path))];
       return inEach(({ folder, packages }) => updateCommand(folder, installHash({ root, packages, own })));
     },

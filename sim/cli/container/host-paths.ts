@@ -1,6 +1,6 @@
 /**
- * Maps host paths into the container. The repository keeps its host path, so that printed paths work on the host. On Windows,
- * `C:\shop` becomes `/c/shop`.
+ * Maps host paths into the container. The repository keeps its host path, so that printed paths work on the
+ * host. On Windows, `C:\shop` becomes `/c/shop`.
  */
 import { posix, win32 } from "node:path";
 import { HOST_ROOT_VARIABLE, mountPointOf } from "../../engine/files/container.ts";
@@ -8,7 +8,10 @@ import { UsageError } from "../usage-error.ts";
 
 export interface HostPaths {
   readonly inside: (path: string) => string;
-  /** Maps the paths in command-line arguments. @throws UsageError for a path that is not visible in the container */
+  /**
+   * Maps the paths in command-line arguments. @throws UsageError for a path that is not visible in the
+   * container
+   */
   readonly argumentsInside: (args: readonly string[], cwd: string) => string[];
   /** Environment variables, as `NAME=VALUE`, that let the command in the container print host paths. */
   readonly variables: readonly string[];
@@ -35,7 +38,8 @@ export function hostPaths(root: string, platform: NodeJS.Platform): HostPaths {
         `--container: ${value} is outside of ${root}, which is all that the container sees`,
       );
     if (!isWindows || !path.isAbsolute(value)) return slashed(value);
-    // Use a relative path, because the argument may be saved in a plan, which must work both in the container and on the host.
+    // Use a relative path, because the argument may be saved in a plan, which must work both in the container
+    // and on the host.
     const fromCwd = slashed(path.relative(cwd, path.resolve(cwd, value)));
     return fromCwd.startsWith("../") ? fromCwd : `./${fromCwd}`;
   }
@@ -44,7 +48,8 @@ export function hostPaths(root: string, platform: NodeJS.Platform): HostPaths {
     inside,
     argumentsInside: (args, cwd) =>
       args.map((word, at) => {
-        // Split off any `name=` prefixes before the path, as in `--reports=DIR`, `junit=FILE` and `--release=old=DIR`.
+        // Split off any `name=` prefixes before the path, as in `--reports=DIR`, `junit=FILE` and
+        // `--release=old=DIR`.
         const [prefix = ""] = /^(?:[\w-]+=)*/.exec(word) ?? [];
         const flag = word.startsWith("--") ? word.split("=")[0] : args[at - 1];
         return TEXT_FLAG.test(flag ?? "") ? word : prefix + valueInside(word.slice(prefix.length), cwd);

@@ -1,6 +1,6 @@
 /**
- * Hashes the files that can affect the contents of `node_modules`. Install scripts are arbitrary programs that may read anything,
- * so every file is included unless it is known to be irrelevant.
+ * Hashes the files that can affect the contents of `node_modules`. Install scripts are arbitrary programs
+ * that may read anything, so every file is included unless it is known to be irrelevant.
  */
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, readSync, statSync } from "node:fs";
 import { createHash, type Hash } from "node:crypto";
@@ -64,7 +64,10 @@ function filesIn(folder: string): string[] {
   });
 }
 
-/** Whether installing the package may run or copy the project's own code. If not, its source files cannot affect the installation. */
+/**
+ * Whether installing the package may run or copy the project's own code. If not, its source files cannot
+ * affect the installation.
+ */
 function usesOwnCode(folder: string): boolean {
   try {
     const text = readFileSync(join(folder, "package.json"), "utf8").replace(/^\uFEFF/, "");
@@ -87,7 +90,10 @@ function usesOwnCode(folder: string): boolean {
 
 const CHUNK_BYTES = 2 ** 16;
 
-/** Adds a file to the hash. Skips anything but readable regular files, since the container's user could not read those either. */
+/**
+ * Adds a file to the hash. Skips anything but readable regular files, since the container's user could not
+ * read those either.
+ */
 function addFile(hash: Hash, path: string): void {
   let file: number | undefined;
   try {

@@ -1,6 +1,6 @@
 /**
- * Finds the backends and programs that a user's system definitions (machine files) refer to. It parses the files instead of
- * importing them, because the host may be unable to run them.
+ * Finds the backends and programs that a user's system definitions (machine files) refer to. It parses the
+ * files instead of importing them, because the host may be unable to run them.
  */
 import { dirname, resolve } from "node:path";
 import { oxc } from "../../engine/files/syntax.ts";
@@ -75,7 +75,10 @@ function nodesIn(value: unknown): Node[] {
 
 const hasText = (nodes: readonly Node[], text: string): boolean => nodes.some(({ value }) => value === text);
 
-/** Lists the function calls among the AST nodes. A function that was imported under an alias is listed by its original name. */
+/**
+ * Lists the function calls among the AST nodes. A function that was imported under an alias is listed by its
+ * original name.
+ */
 function callsIn(nodes: readonly Node[]): (readonly [name: string | undefined, args: readonly Node[]])[] {
   const names = new Map(nodes.map(({ local, imported }) => [local?.name, imported?.name]));
   return nodes.flatMap(({ callee, arguments: args = [] }) =>
@@ -86,8 +89,8 @@ function callsIn(nodes: readonly Node[]): (readonly [name: string | undefined, a
 }
 
 /**
- * Whether a `postgres()` call selects the installed server. If its arguments are not literals, looks for "installed" in all
- * parsed files.
+ * Whether a `postgres()` call selects the installed server. If its arguments are not literals, looks for
+ * "installed" in all parsed files.
  */
 function isInstalled(args: readonly Node[], all: readonly Node[]): boolean {
   const own = nodesIn(args);

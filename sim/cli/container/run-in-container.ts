@@ -1,4 +1,7 @@
-/** Implements `--container`: builds the image, installs the packages, and reruns the command there without a network. */
+/**
+ * Implements `--container`: builds the image, installs the packages, and reruns the command there without a
+ * network.
+ */
 import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -15,7 +18,10 @@ import { callEngine, type EngineExit, type Engine, findEngine, mountOf } from ".
 import { environmentOf, HOME } from "./environment.ts";
 import { hostPaths } from "./host-paths.ts";
 
-/** Environment variables to pass into the container. Only their names go on the command line, so that their values stay private. */
+/**
+ * Environment variables to pass into the container. Only their names go on the command line, so that their
+ * values stay private.
+ */
 const FOR_INSTALL = ["NPM_TOKEN", "NODE_AUTH_TOKEN"];
 const FOR_RUN = [
   "CI",
@@ -27,7 +33,10 @@ const FOR_RUN = [
   ...RUNNER_VARIABLES,
 ];
 
-/** A shell script that executes the nearest installed cache-sim directly. Going through `npx` would intercept its signals. */
+/**
+ * A shell script that executes the nearest installed cache-sim directly. Going through `npx` would intercept
+ * its signals.
+ */
 const START =
   'd=$PWD; until [ -z "$d" ] || [ -x "$d/node_modules/.bin/cache-sim" ]; do d=${d%/*}; done; exec "$d/node_modules/.bin/cache-sim"';
 
@@ -125,7 +134,10 @@ function outputsIn(args: readonly string[]): string[] {
   return ["reports", "hunt", ...folders, ...files];
 }
 
-/** Builds the image unless it exists. The build context holds only the Dockerfile, so no project file can end up in the image. */
+/**
+ * Builds the image unless it exists. The build context holds only the Dockerfile, so no project file can end
+ * up in the image.
+ */
 async function buildImage(
   process: CliProcess,
   engine: Engine,

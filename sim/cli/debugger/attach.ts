@@ -1,4 +1,7 @@
-/** Runs a replay under a debugger. Pausing does not disturb the run, because virtual time only advances while the thread runs. */
+/**
+ * Runs a replay under a debugger. Pausing does not disturb the run, because virtual time only advances while
+ * the thread runs.
+ */
 import inspector from "node:inspector";
 import type { TraceSink } from "../../engine/kernel/trace-sink.ts";
 import { type CliContext, printLines } from "../context.ts";
@@ -17,7 +20,10 @@ export interface Debugging {
 /** Listen on loopback only, because anyone who connects to the inspector can run arbitrary code. */
 const HOST = "127.0.0.1";
 
-/** Opens the inspector and waits for a debugger. User code only gets source maps if it is loaded after this call. */
+/**
+ * Opens the inspector and waits for a debugger. User code only gets source maps if it is loaded after this
+ * call.
+ */
 export function openInspector({ process, takeOver }: CliContext, flags: ReplayFlags): Debugging {
   const { inspectPort: port = process.debugPort } = flags;
   // If an editor launched this command, it has already opened the inspector and set its breakpoints.
@@ -38,7 +44,8 @@ export function openInspector({ process, takeOver }: CliContext, flags: ReplayFl
       const progress = showProgress();
       if (isOurs && stop === null)
         pause("start", "The run has not begun. Set breakpoints in your files, then resume.");
-      // Order the callbacks so that, when the debugger pauses at an event, `$sim` shows that event and nothing later.
+      // Order the callbacks so that, when the debugger pauses at an event, `$sim` shows that event and
+      // nothing later.
       return {
         step(step) {
           stop?.step?.(step);
@@ -58,7 +65,9 @@ export function openInspector({ process, takeOver }: CliContext, flags: ReplayFl
   };
 }
 
-/** Keeps the global `$sim` up to date, and copies the simulated programs' output to the debugger's console. */
+/**
+ * Keeps the global `$sim` up to date, and copies the simulated programs' output to the debugger's console.
+ */
 function showProgress(): TraceSink {
   const now = { timeMs: 0, activity: "setup", event: null as unknown };
   Object.defineProperty(globalThis, "$sim", { value: now, configurable: true });

@@ -1,7 +1,7 @@
 /**
- * Pauses the debugger at an event. Events are recorded inside the simulator, whose stack frames are of no use to the user. So
- * this sets a breakpoint on every line of user code once the event occurs, and removes them at the first hit. If time advances or
- * another machine acts first, the run pauses at that point.
+ * Pauses the debugger at an event. Events are recorded inside the simulator, whose stack frames are of no use
+ * to the user. So this sets a breakpoint on every line of user code once the event occurs, and removes them
+ * at the first hit. If time advances or another machine acts first, the run pauses at that point.
  */
 import { type Debugger, Session } from "node:inspector";
 import { packageFile } from "../../engine/files/package-files.ts";
@@ -9,7 +9,10 @@ import type { TraceEvent, TraceSink } from "../../engine/kernel/trace-sink.ts";
 import type { BreakPlace } from "../routes/replay.ts";
 import { pause } from "./pause.ts";
 
-/** A trace sink that pauses the debugger. `end` pauses it if the run finishes before any user code has hit a breakpoint. */
+/**
+ * A trace sink that pauses the debugger. `end` pauses it if the run finishes before any user code has hit a
+ * breakpoint.
+ */
 type Stop = TraceSink & { end(): void };
 
 export function breakAt(place: BreakPlace): Stop {
@@ -58,8 +61,8 @@ function atEvent(index: number): Stop {
 }
 
 /**
- * Manages breakpoints on every line of user code. An inspector session in this thread responds synchronously, and its breakpoints
- * also pause external debuggers. Any pause clears them.
+ * Manages breakpoints on every line of user code. An inspector session in this thread responds synchronously,
+ * and its breakpoints also pause external debuggers. Any pause clears them.
  */
 function createLineBreakpoints(): { set(): void; clear(): void; areSet(): boolean } {
   const session = new Session();

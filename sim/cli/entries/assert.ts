@@ -1,13 +1,16 @@
 /**
- * Assertions inside your programs (`cache-sim/assert`): see `docs/simulator/assertions.md`. They never throw, and do nothing in
- * production. This module imports nothing at run time.
+ * Assertions inside your programs (`cache-sim/assert`): see `docs/simulator/assertions.md`. They never throw,
+ * and do nothing in production. This module imports nothing at run time.
  */
 import type { AssertionKind, AssertionSink } from "../../engine/contract/program-reports.ts";
 
 const sink =
   (Reflect.get(globalThis, Symbol.for("cache-sim.assert")) as AssertionSink | undefined) ?? antithesisSink();
 
-/** The run fails if the condition is ever false. The message names the assertion, so put what varies into `details`. */
+/**
+ * The run fails if the condition is ever false. The message names the assertion, so put what varies into
+ * `details`.
+ */
 export function always(condition: unknown, message: string, details?: object): void {
   sink?.assert("always", condition, message, details, always);
 }
@@ -32,7 +35,10 @@ export function fact(name: string, value?: unknown): void {
   sink?.fact(name, value, fact);
 }
 
-/** Inside Antithesis, logs the first true and the first false evaluation of each assertion, in its fallback SDK format. */
+/**
+ * Inside Antithesis, logs the first true and the first false evaluation of each assertion, in its fallback
+ * SDK format.
+ */
 function antithesisSink(): AssertionSink | undefined {
   const folder = globalThis.process?.env["ANTITHESIS_OUTPUT_DIR"];
   if (folder === undefined || folder === "") return undefined;
@@ -53,7 +59,8 @@ function antithesisSink(): AssertionSink | undefined {
       const declaration = declarationOf(kind, message);
       const evaluation = { ...declaration, hit: true, condition: Boolean(condition) };
       append({ antithesis_assert: declaration });
-      // If the details cannot be serialized as JSON, log the evaluation without them, so that a failure is not lost.
+      // If the details cannot be serialized as JSON, log the evaluation without them, so that a failure is
+      // not lost.
       if (!append({ antithesis_assert: { ...evaluation, details } }))
         append({ antithesis_assert: evaluation });
     },

@@ -8,7 +8,10 @@ import { arbitraryPlan } from "../../campaign/testing/plan-arbitrary.ts";
 import { defaultPolicyOf, type ScenarioGiven, scenarioToDraw } from "../../campaign/testing/scenario-of.ts";
 import { seedsOf } from "../../campaign/testing/seeds-of.ts";
 
-/** An `Arbitrary` of both fast-check 4 and 5. Their types differ in the random generator and in the iterator of shrunk values. */
+/**
+ * An `Arbitrary` of both fast-check 4 and 5. Their types differ in the random generator and in the iterator
+ * of shrunk values.
+ */
 export interface PortableArbitrary<T> {
   generate(random: { nextInt(min: number, max: number): number }, biasFactor: number | undefined): Value<T>;
   canShrinkWithoutContext(value: unknown): value is T;
@@ -35,8 +38,8 @@ export interface PlanArbitraryOptions {
  * Generates plans from a scenario. A failing plan shrinks to the parts that cause the failure: see
  * `docs/simulator/test-runners.md`.
  *
- * @param scenario a file path, the name of a scenario in `scenarios/`, a loaded scenario, or an object with the contents of a
- * file
+ * @param scenario a file path, the name of a scenario in `scenarios/`, a loaded scenario, or an object with
+ * the contents of a file
  * @throws RangeError if there is no such scenario or policy
  */
 export function planArbitrary(

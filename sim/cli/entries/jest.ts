@@ -1,6 +1,6 @@
 /**
- * Fault injection tests for Jest (`cache-sim/jest`). Each test runs in a child process, because Jest replaces `process`, the
- * module loader and the globals, and the simulator needs the originals.
+ * Fault injection tests for Jest (`cache-sim/jest`). Each test runs in a child process, because Jest replaces
+ * `process`, the module loader and the globals, and the simulator needs the originals.
  */
 import { fork } from "node:child_process";
 import { createRequire } from "node:module";
@@ -25,8 +25,8 @@ const JEST = "@jest/globals";
 /**
  * Defines a test that runs a scenario with many seeds, and fails at the first seed that violates a guarantee.
  *
- * @param scenario a file path, the name of a scenario in `scenarios/`, a loaded scenario, or an object with the contents of a
- * file
+ * @param scenario a file path, the name of a scenario in `scenarios/`, a loaded scenario, or an object with
+ * the contents of a file
  */
 export function simTest(name: string, scenario: ScenarioGiven, given?: SimTestOptions): void {
   const { timeoutMs, ...options } = readTestOptions(given);

@@ -13,8 +13,8 @@ export type { SimTestOptions } from "../../campaign/testing/test-options.ts";
 /**
  * Defines a test that runs a scenario with many seeds, and fails at the first seed that violates a guarantee.
  *
- * @param scenario a file path, the name of a scenario in `scenarios/`, a loaded scenario, or an object with the contents of a
- * file
+ * @param scenario a file path, the name of a scenario in `scenarios/`, a loaded scenario, or an object with
+ * the contents of a file
  */
 export function simTest(name: string, scenario: ScenarioGiven, given?: SimTestOptions): void {
   const { timeoutMs, ...options } = readTestOptions(given);
@@ -29,8 +29,8 @@ export function simTest(name: string, scenario: ScenarioGiven, given?: SimTestOp
 }
 
 /**
- * Wraps `test` so that it appears to be called from the user's file. Node.js reports a test's location as that of the caller, and
- * has no option to override it.
+ * Wraps `test` so that it appears to be called from the user's file. Node.js reports a test's location as
+ * that of the caller, and has no option to override it.
  */
 function testAtCaller(): typeof test {
   const caller = callerOfSimTest();
@@ -44,7 +44,10 @@ function testAtCaller(): typeof test {
   return ((...args: unknown[]) => call(test, args)) as typeof test;
 }
 
-/** The position that called `simTest`, without source maps applied, because the test runner applies them itself. */
+/**
+ * The position that called `simTest`, without source maps applied, because the test runner applies them
+ * itself.
+ */
 function callerOfSimTest(): NodeJS.CallSite | undefined {
   // oxlint-disable-next-line typescript/unbound-method -- It is only put back.
   const { prepareStackTrace } = Error;

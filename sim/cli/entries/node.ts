@@ -1,4 +1,7 @@
-/** Runs your own services, unchanged, on simulated machines (`cache-sim/node`): see `docs/simulator/services.md`. */
+/**
+ * Runs your own services, unchanged, on simulated machines (`cache-sim/node`): see
+ * `docs/simulator/services.md`.
+ */
 export {
   defineSystem,
   type Environment,

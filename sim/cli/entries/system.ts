@@ -1,4 +1,7 @@
-/** The types and helpers for writing your own system under test (`cache-sim/system`): see `docs/simulator/extending.md`. */
+/**
+ * The types and helpers for writing your own system under test (`cache-sim/system`): see
+ * `docs/simulator/extending.md`.
+ */
 export { ms } from "@phyxius/clock";
 export type { Call } from "../../engine/check/models/call.ts";
 export { models } from "../../engine/check/models/index.ts";

@@ -77,8 +77,9 @@ function chosen({ model, format, ...others }: CheckBytesChoice): CheckBytesOptio
 
 export interface CheckRecordingChoice extends CheckBytesChoice {
   /**
-   * The isolation level that transactions must satisfy, by any of its common names. Use `eventual` for a set, counter or queue,
-   * and `totals` for a bank. Default: strict serializability, or the workload's own guarantee.
+   * The isolation level that transactions must satisfy, by any of its common names. Use `eventual` for a set,
+   * counter or queue, and `totals` for a bank. Default: strict serializability, or the workload's own
+   * guarantee.
    */
   readonly expect?: string | undefined;
   /** Whether the transfers of a bank may overdraw an account. */
@@ -86,7 +87,8 @@ export interface CheckRecordingChoice extends CheckBytesChoice {
 }
 
 /**
- * Like `checkBytes`, but also accepts histories of transactions, which are checked against the expected isolation level.
+ * Like `checkBytes`, but also accepts histories of transactions, which are checked against the expected
+ * isolation level.
  *
  * @param file the file name to use in messages
  */

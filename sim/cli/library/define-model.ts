@@ -22,7 +22,10 @@ interface Part {
   readonly expected: string;
 }
 
-/** Defines a sequential model for the linearizability checker. @throws RangeError if a required property is missing */
+/**
+ * Defines a sequential model for the linearizability checker. @throws RangeError if a required property is
+ * missing
+ */
 export function defineModel<State>(spec: ModelSpec<State>): Model {
   const given = (spec ?? {}) as unknown as Readonly<Record<string, unknown>>;
   const problems = Object.entries(PARTS).flatMap(([name, { is, expected }]) =>

@@ -1,6 +1,7 @@
 /**
- * Draws a plan for a policy file, whose declarations decide which faults the plan may have. A module can only be imported
- * asynchronously, and `drawPlan` returns at once. So another thread imports the file and draws the plan, while this one waits.
+ * Draws a plan for a policy file, whose declarations decide which faults the plan may have. A module can only
+ * be imported asynchronously, and `drawPlan` returns at once. So another thread imports the file and draws
+ * the plan, while this one waits.
  */
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from "node:worker_threads";
 import type { createCacheSystem } from "../../cache/cache.ts";

@@ -25,8 +25,8 @@ export interface DrawOptions {
   /** The policy to test, as for `cache-sim run --policy`. Default: the scenario's policy, or else `abd`. */
   readonly policy?: string | undefined;
   /**
-   * The system under test. Default: the cache. A system object supplies its own hook points, operations and invariants. If you
-   * give only a name, pass those that the plan needs separately.
+   * The system under test. Default: the cache. A system object supplies its own hook points, operations and
+   * invariants. If you give only a name, pass those that the plan needs separately.
    */
   readonly system?: GivenSystem | string | undefined;
   readonly hooks?: GivenSystem["hooks"];
@@ -38,10 +38,11 @@ export interface DrawOptions {
 }
 
 /**
- * Generates a plan from a scenario, as a campaign does. The same scenario and options always give the same plan.
+ * Generates a plan from a scenario, as a campaign does. The same scenario and options always give the same
+ * plan.
  *
- * @param scenario a file path, the name of a scenario in `scenarios/`, a loaded scenario, or an object with the contents of a
- * file
+ * @param scenario a file path, the name of a scenario in `scenarios/`, a loaded scenario, or an object with
+ * the contents of a file
  * @throws RangeError for an invalid scenario or an unknown name
  */
 export function drawPlan(scenario: ScenarioGiven, options?: DrawOptions): Plan {
@@ -108,14 +109,19 @@ function usualSubject(system: GivenSystem | string): string {
   return system.policies[0]?.name ?? "abd";
 }
 
-/** Validates a seed. Accepts a numeric string too, because the seed may come from a program's command line. */
+/**
+ * Validates a seed. Accepts a numeric string too, because the seed may come from a program's command line.
+ */
 function seedGiven(given: unknown): number {
   const seed = typeof given === "string" && /^\d+$/.test(given) ? Number(given) : given;
   if (typeof seed === "number" && Number.isSafeInteger(seed) && seed >= 0) return seed;
   throw new RangeError(`seed: expected a whole number, zero or more, got ${shown(given)}`);
 }
 
-/** Validates a policy name. A policy from a user's file is not checked here: its problems are reported when the plan runs. */
+/**
+ * Validates a policy name. A policy from a user's file is not checked here: its problems are reported when
+ * the plan runs.
+ */
 function requireSubject(policy: string, system: System, replication: number): void {
   if (typeof policy !== "string") throw new RangeError(`policy: expected its name, got ${shown(policy)}`);
   const name = subjectBaseName(policy);

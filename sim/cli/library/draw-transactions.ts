@@ -1,6 +1,9 @@
 import type { Draw } from "../../engine/kernel/draw.ts";
 
-/** A read or a write in Jepsen's notation. In an operation's output, a read's null is replaced by the value that it found. */
+/**
+ * A read or a write in Jepsen's notation. In an operation's output, a read's null is replaced by the value
+ * that it found.
+ */
 export type TransactionPart = readonly ["r", string, null] | readonly ["append" | "w", string, string];
 
 export interface TransactionChoice {
@@ -13,8 +16,8 @@ export interface TransactionChoice {
 }
 
 /**
- * Generates a random transaction as an operation's `input`. On average, half of its parts are reads. Each written value is unique
- * and identifies its writer: the operation `c1#7` writes `c1:7`.
+ * Generates a random transaction as an operation's `input`. On average, half of its parts are reads. Each
+ * written value is unique and identifies its writer: the operation `c1#7` writes `c1:7`.
  */
 export function drawTransactions({
   keys,

@@ -26,7 +26,10 @@ export function recordedRun(
   );
 }
 
-/** Describes how far the plan's clock skew exceeds the allowed bound. Returns null if it stays within the bound. */
+/**
+ * Describes how far the plan's clock skew exceeds the allowed bound. Returns null if it stays within the
+ * bound.
+ */
 export function clocksBeyondSkew(plan: Parameters<typeof clocksOf>[0]): string | null {
   return clocksOf(withParts("clocksBeyondSkew: expected a plan", plan, "faults", "cluster"));
 }

@@ -17,8 +17,8 @@ import {
 import { knownNames } from "./registry.ts";
 
 /**
- * Parses a scenario from YAML or JSON text. Returns the scenario, or all its problems. The only file that it reads is the one
- * named by the scenario's `config`.
+ * Parses a scenario from YAML or JSON text. Returns the scenario, or all its problems. The only file that it
+ * reads is the one named by the scenario's `config`.
  *
  * @param file the file name to use in messages
  * @param known the names that the scenario may use; by default, the cache's
@@ -52,7 +52,10 @@ function asBefore(loaded: Loaded<PresentPlan>): Loaded<Plan> {
   return loaded.ok ? { ok: true, value: withFormerNames(loaded.value) } : loaded;
 }
 
-/** Parses a recorded run from the bytes of a trace file, without reading any file. Returns the run, or its problems. */
+/**
+ * Parses a recorded run from the bytes of a trace file, without reading any file. Returns the run, or its
+ * problems.
+ */
 export function loadTrace(
   bytes: Uint8Array,
   file = "trace",
@@ -66,7 +69,10 @@ export function readTrace(file: string, known?: Partial<KnownNames>): Loaded<Loa
   return readTraceOf(fileGiven(file), namesGiven(known));
 }
 
-/** Throws if `text` is not a string. Returns a failure if it looks like a file path rather than file contents, and otherwise null. */
+/**
+ * Throws if `text` is not a string. Returns a failure if it looks like a file path rather than file contents,
+ * and otherwise null.
+ */
 function textProblem(text: unknown, file: string, what: string, reader: string): Loaded<never> | null {
   const expected = `expected the text of ${what}`;
   if (typeof text !== "string") throw new RangeError(`${expected}, got ${shown(text)}`);
@@ -82,8 +88,8 @@ export function fileGiven(file: unknown): string {
 }
 
 /**
- * Adds defaults for the lists of systems, policies and invariants if the caller omitted them from `known`. Any other list that is
- * omitted stays absent, so names of that kind are not validated.
+ * Adds defaults for the lists of systems, policies and invariants if the caller omitted them from `known`.
+ * Any other list that is omitted stays absent, so names of that kind are not validated.
  */
 function namesGiven(known: Partial<KnownNames> | undefined): KnownNames {
   if (known === undefined || known === null) return knownNames;

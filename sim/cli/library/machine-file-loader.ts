@@ -24,8 +24,8 @@ export const machineFileLoader: SystemLoader = {
 };
 
 /**
- * Whether a file defines Node.js services to simulate, that is, whether it imports `cache-sim/node` directly or through relative
- * imports.
+ * Whether a file defines Node.js services to simulate, that is, whether it imports `cache-sim/node` directly
+ * or through relative imports.
  */
 export function isServiceFile(file: string): boolean {
   const path = resolve(file);

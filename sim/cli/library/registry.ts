@@ -17,7 +17,10 @@ export interface Harness extends Partial<
   readonly invariants?: readonly Exclude<GivenInvariant, string>[];
 }
 
-/** Builds a registry from the caller's `harness` option, filling in defaults. @throws RangeError if it is malformed */
+/**
+ * Builds a registry from the caller's `harness` option, filling in defaults. @throws RangeError if it is
+ * malformed
+ */
 export function registryGiven(given: Harness | undefined): Registry {
   if (given === undefined || given === null) return registry;
   const { systems, invariants } = given;

@@ -18,8 +18,8 @@ type Writer = PageOptions["writer"];
  * Returns a self-contained HTML page that shows a run.
  *
  * @param options.command the command that replays the run; by default, one that replays the plan from a file
- * @param options.whyExpected returns the reason why a violation is not a failure; by default, that the policy does not guarantee
- * the invariant
+ * @param options.whyExpected returns the reason why a violation is not a failure; by default, that the policy
+ * does not guarantee the invariant
  */
 export function htmlPage(replay: Replay, options?: Partial<PageOptions>): string {
   const given = optionsGiven("htmlPage", options, {

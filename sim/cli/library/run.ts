@@ -15,7 +15,10 @@ import { type RunSubject, readyPlan } from "../../engine/registry/ready-plan.ts"
 import { noteSubject } from "../../engine/registry/outcome-registry.ts";
 import { registry } from "./registry.ts";
 
-/** Options for running a plan, all optional. By default, the system and invariants are those that the plan names. */
+/**
+ * Options for running a plan, all optional. By default, the system and invariants are those that the plan
+ * names.
+ */
 export interface RunChoice
   extends
     RunSubject,
@@ -48,7 +51,8 @@ const OPTIONS: Readonly<Record<keyof RunChoice, true>> = {
 };
 
 /**
- * Runs a plan. The outcome depends only on the plan and the system's code. A thread executes one run at a time.
+ * Runs a plan. The outcome depends only on the plan and the system's code. A thread executes one run at a
+ * time.
  *
  * @param plan the plan, or the result of loading one
  * @throws RangeError for an invalid plan or an unknown name

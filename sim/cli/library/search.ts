@@ -18,7 +18,10 @@ import { type Harness, registryGiven } from "./registry.ts";
 import { fileGiven } from "./load.ts";
 import { readyPlan } from "../../engine/registry/ready-plan.ts";
 
-/** The same options with `registry` replaced by an optional `harness`, which defaults to the cache and its invariants. */
+/**
+ * The same options with `registry` replaced by an optional `harness`, which defaults to the cache and its
+ * invariants.
+ */
 type Usual<Options extends { readonly registry: Registry }> = Omit<Options, "registry"> & {
   readonly harness?: Harness | undefined;
 };
@@ -72,8 +75,8 @@ export function readRegression(file: string, harness?: Harness): Loaded<Regressi
 }
 
 /**
- * Runs a regression plan. If it is expected to pass, it must not violate its invariant at all. If it is expected to fail, it must
- * fail in the same way as when it was saved.
+ * Runs a regression plan. If it is expected to pass, it must not violate its invariant at all. If it is
+ * expected to fail, it must fail in the same way as when it was saved.
  *
  * @throws RangeError if the plan is not a regression plan, or cannot be run
  */

@@ -13,8 +13,8 @@ import { endingWith, runningVitestTest, throwingSoftFailures } from "./vitest-te
 import { warnOnce } from "../../campaign/testing/warn-once.ts";
 
 /**
- * Runs a test script under the faults of a scenario. First, it injects one fault per run: each call in turn fails, loses its
- * response, or is delayed. Then it runs each seed with several faults at random times.
+ * Runs a test script under the faults of a scenario. First, it injects one fault per run: each call in turn
+ * fails, loses its response, or is delayed. Then it runs each seed with several faults at random times.
  * @returns how many of the single faults were tested, and why the others were not
  */
 export function simulate(
@@ -22,21 +22,23 @@ export function simulate(
   script: Script,
 ): Promise<SimulationCoverage>;
 /**
- * Runs a test script on your own programs, as listed in a machine file (which says what each simulated machine runs), under the
- * faults of a scenario. The faults also hit the calls that the programs make to each other and to their databases.
+ * Runs a test script on your own programs, as listed in a machine file (which says what each simulated
+ * machine runs), under the faults of a scenario. The faults also hit the calls that the programs make to each
+ * other and to their databases.
  */
 export function simulate(
   options: SimulateSystemOptions & { readonly scenario: ScenarioGiven },
   script: (sim: SystemSim) => unknown,
 ): Promise<SimulationCoverage>;
 /**
- * Runs a test script on your own programs, as listed in a machine file (which says what each simulated machine runs), once for
- * each seed. The file's invariants are checked, and no program may crash.
+ * Runs a test script on your own programs, as listed in a machine file (which says what each simulated
+ * machine runs), once for each seed. The file's invariants are checked, and no program may crash.
  */
 export function simulate(options: SimulateSystemOptions, script: (sim: SystemSim) => unknown): Promise<void>;
 /**
- * Runs a fault test that is written as ordinary code, once for each seed, on a simulated cluster that has booted. Virtual time advances
- * whenever the script waits. Its calls are checked against the guarantees of the policy. A failing run is repeated for the report.
+ * Runs a fault test that is written as ordinary code, once for each seed, on a simulated cluster that has
+ * booted. Virtual time advances whenever the script waits. Its calls are checked against the guarantees of
+ * the policy. A failing run is repeated for the report.
  *
  * @throws SimulationFailure for the first run that fails
  * @throws RangeError for invalid options
@@ -86,8 +88,8 @@ async function setUpAndRun(
 let lastInQueue: Promise<unknown> = Promise.resolve();
 
 /**
- * Runs tasks one at a time. A running simulation replaces `process.cwd()` and other parts of Node.js, so a concurrent test must
- * not load its files meanwhile.
+ * Runs tasks one at a time. A running simulation replaces `process.cwd()` and other parts of Node.js, so a
+ * concurrent test must not load its files meanwhile.
  */
 function inQueue<Result>(task: () => Promise<Result>): Promise<Result> {
   const result = lastInQueue.then(task);
@@ -104,13 +106,14 @@ async function runSeeds(
   const coverage = await runScript(setup, script as (sim: unknown) => unknown, unchecked);
   const { onUnchecked = (calls) => warnOnce(`simulate() did not check ${calls}.`) } = setup.options;
   for (const calls of unchecked) onUnchecked(calls);
-  // Without a scenario, resolve with nothing, because fast-check treats a returned object as a failed property.
+  // Without a scenario, resolve with nothing, because fast-check treats a returned object as a failed
+  // property.
   if (setup.options.scenario !== undefined) return coverage;
 }
 
 async function setUpSystem(options: SimulateSystemOptions, caller: object): Promise<ScriptSetup> {
-  // Import only while no simulation is running. A simulation replaces Node's globals, and the imported modules would keep
-  // references to the replacements.
+  // Import only while no simulation is running. A simulation replaces Node's globals, and the imported
+  // modules would keep references to the replacements.
   const { setUpSystemScript } = await takeTurn(() => import("../../services/script/system-setup.ts"));
   return setUpSystemScript(registry, options, caller);
 }

@@ -1,4 +1,7 @@
-/** Adapts the optional hooks of a hand-written system to the service testing code, which is imported on first use. */
+/**
+ * Adapts the optional hooks of a hand-written system to the service testing code, which is imported on first
+ * use.
+ */
 import type { TrialSearch, TrialCatalog } from "../../services/trials/trial-catalog.ts";
 import type { FitPlan, System } from "../../engine/contract/system.ts";
 import { takeTurn } from "../../engine/run/turn.ts";
@@ -65,7 +68,8 @@ function fitHooks(given: System): FitPlan {
 
 function searchOf(system: HookedSystem): TrialSearch {
   const loadJobs = () => takeTurn(() => import("../../services/trials/trial-job.ts"));
-  // The lazily imported module that builds trial plans. `findPairs` loads it, and is always called before `pairPlan` needs it.
+  // The lazily imported module that builds trial plans. `findPairs` loads it, and is always called before
+  // `pairPlan` needs it.
   let plans: typeof TrialPlans;
   return {
     onlyBecause: system.onlyTrials ?? system.trials?.onlyBecause,

@@ -1,4 +1,7 @@
-/** The systems under test that are available to commands and their workers. The service testing code is imported on first use. */
+/**
+ * The systems under test that are available to commands and their workers. The service testing code is
+ * imported on first use.
+ */
 import type { BatchRunner } from "../../campaign/search/run-batch.ts";
 import type { SystemLoader } from "../../engine/registry/registry.ts";
 import { machineFileLoader } from "./machine-file-loader.ts";

@@ -10,7 +10,8 @@ const LINES_MAX = 200;
 const depthOf = (line: string): number => (line.trim() === "" ? Infinity : line.search(/\S/));
 
 /**
- * Returns the block of the enclosing test, or else the call itself. It relies on indentation to find where a block ends.
+ * Returns the block of the enclosing test, or else the call itself. It relies on indentation to find where a
+ * block ends.
  * @param runnerName the test's name, if the test runner has revealed it
  */
 export function testSourceAt(caller: object, runnerName?: string): TestSource | undefined {

@@ -1,4 +1,7 @@
-/** Ties a call of `simulate()` to the Vitest test that made it. Vitest exposes the running test only through the state of its worker. */
+/**
+ * Ties a call of `simulate()` to the Vitest test that made it. Vitest exposes the running test only through
+ * the state of its worker.
+ */
 
 interface StoredError {
   readonly name?: string;
@@ -17,8 +20,8 @@ export interface VitestTest {
 }
 
 /**
- * Returns the running Vitest test. Returns undefined outside Vitest, and for concurrent tests, where Vitest knows only the latest
- * one.
+ * Returns the running Vitest test. Returns undefined outside Vitest, and for concurrent tests, where Vitest
+ * knows only the latest one.
  */
 export function runningVitestTest(): VitestTest | undefined {
   const worker = Reflect.get(globalThis, "__vitest_worker__") as { current?: VitestTest } | undefined;
@@ -27,8 +30,8 @@ export function runningVitestTest(): VitestTest | undefined {
 }
 
 /**
- * Stops the work when the test ends, so that it does not run during later tests. If the test would pass without having waited for the
- * work, it fails instead.
+ * Stops the work when the test ends, so that it does not run during later tests. If the test would pass
+ * without having waited for the work, it fails instead.
  */
 export function endingWith<Result>(
   test: VitestTest,
@@ -45,15 +48,18 @@ export function endingWith<Result>(
     await ended;
     if (test.result?.state === "pass") throw notAwaited;
   });
-  // If the test has already ended, never settle the promise. Nobody waits for it, and Vitest would blame a rejection on a later
-  // test.
+  // If the test has already ended, never settle the promise. Nobody waits for it, and Vitest would blame a
+  // rejection on a later test.
   return running.catch((error: unknown) => {
     if (controller.signal.aborted) return new Promise<never>(() => {});
     throw error;
   });
 }
 
-/** Makes a run fail if `expect.soft` failed during its script, so that the failure gets a seed and a timeline like any other. */
+/**
+ * Makes a run fail if `expect.soft` failed during its script, so that the failure gets a seed and a timeline
+ * like any other.
+ */
 export function throwingSoftFailures<Sim>(
   { result, context }: VitestTest,
   script: (sim: Sim) => unknown,
@@ -65,7 +71,8 @@ export function throwingSoftFailures<Sim>(
     const errorsBefore = result.errors?.length ?? 0;
     const ownResult = (async () => script(sim))();
     const [own] = await Promise.allSettled([ownResult]);
-    // Leave the errors alone after a timeout, because Vitest stores the timeout in the same list as the soft failures.
+    // Leave the errors alone after a timeout, because Vitest stores the timeout in the same list as the soft
+    // failures.
     if (context?.signal?.aborted === true || signal.aborted) return ownResult;
     const soft = result.errors?.splice(errorsBefore) ?? [];
     const [first] = soft;

@@ -1,6 +1,6 @@
 /**
- * Describes how a job scheduler exposes an array job's index and size in environment variables. The `count` argument of `shardOf`
- * is the N of `--shard auto/N`, for schedulers that do not expose the size.
+ * Describes how a job scheduler exposes an array job's index and size in environment variables. The `count`
+ * argument of `shardOf` is the N of `--shard auto/N`, for schedulers that do not expose the size.
  */
 import type { Shard } from "../../engine/registry/job.ts";
 
@@ -38,8 +38,8 @@ const schedulers: readonly Scheduler[] = [
 export function shardOfTask(env: NodeJS.ProcessEnv, count: number | null): Shard {
   const read: ReadNumber = (name) => numberIn(env, name);
   const found = schedulers.filter(({ indexName }) => isSet(env, indexName));
-  // Prefer schedulers with several jobs. Some CI services label every job "1 of 1", and an array job submitted from there
-  // inherits those variables.
+  // Prefer schedulers with several jobs. Some CI services label every job "1 of 1", and an array job
+  // submitted from there inherits those variables.
   const arrays = found.filter(({ countName }) => countName === null || read(countName) !== 1);
   const asked = arrays.length > 0 ? arrays : found;
   const [shard, ...others] = asked.map(({ shardOf }) => shardOf(read, count));
@@ -75,8 +75,8 @@ function counted(name: string, indexName: string, first: 0 | 1, countName: strin
 }
 
 /**
- * Returns the shard of a Slurm task. The user chooses the task ids, and may rerun just a few. So if the shard count is given, the
- * task id is the shard index. Otherwise the ids must form a complete array.
+ * Returns the shard of a Slurm task. The user chooses the task ids, and may rerun just a few. So if the shard
+ * count is given, the task id is the shard index. Otherwise the ids must form a complete array.
  */
 function shardOfSlurm(read: ReadNumber, given: number | null): Shard {
   const id = read("SLURM_ARRAY_TASK_ID") ?? 0;

@@ -1,7 +1,10 @@
 import { parseDuration } from "../../engine/world/quantities/quantity-text.ts";
 import { wholeNumber } from "./whole-number.ts";
 
-/** Parses a duration such as "10s" into milliseconds. Throws an Error with a one-line message if it is invalid. */
+/**
+ * Parses a duration such as "10s" into milliseconds. Throws an Error with a one-line message if it is
+ * invalid.
+ */
 export function parseTimeBudget(input: string): number {
   const parsed = parseDuration(input);
   if ("expected" in parsed) throw new Error(`expected ${parsed.expected}`);

@@ -5,15 +5,17 @@ import { countSeeds, type SeedRange, SEEDS_MAX } from "../../engine/registry/job
 const FORM =
   "a seed such as 17, a range such as 1..200, random:200 for 200 new seeds, or TEXT:200 for seeds derived from a " +
   "text, such as a commit";
-/** Matches a command-line argument that requests random seeds, such as `random:200` or `--seeds=random:200`. */
+/**
+ * Matches a command-line argument that requests random seeds, such as `random:200` or `--seeds=random:200`.
+ */
 export const RANDOM_SEEDS = /(^|=)random:\d+$/;
 export const SEEDS_USUAL: SeedRange = { first: 1, last: 20 };
 /** Random and text-derived seed ranges start below this value, so that the numbers stay readable. */
 const FIRST_MAX = 1_000_000_000;
 
 /**
- * Parses "17", "1..200", "random:200", or "5f3c2e1:200", which derives 200 seeds deterministically from the text. Throws an Error
- * with a one-line message if the input is invalid.
+ * Parses "17", "1..200", "random:200", or "5f3c2e1:200", which derives 200 seeds deterministically from the
+ * text. Throws an Error with a one-line message if the input is invalid.
  */
 export function parseSeeds(input: string): SeedRange {
   const text = input.trim();
@@ -29,7 +31,10 @@ export function parseSeeds(input: string): SeedRange {
   return bounded({ first, last });
 }
 
-/** Returns a warning if `--seeds` was a single number. It is easily mistaken for a count, which is its meaning in `explore`. */
+/**
+ * Returns a warning if `--seeds` was a single number. It is easily mistaken for a count, which is its meaning
+ * in `explore`.
+ */
 export function oneSeedRemark(argv: readonly string[]): string[] {
   const given = argv.map((word, at) => (argv[at - 1] === "--seeds" ? word : /^--seeds=(.*)/.exec(word)?.[1]));
   const seed = Number(/^\s*(\d+)\s*$/.exec(given.findLast((text) => text !== undefined) ?? "")?.[1]);

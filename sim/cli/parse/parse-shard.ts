@@ -3,7 +3,10 @@ import { shardOfTask } from "./array-task.ts";
 
 const SHARDS_MAX = 10_000;
 
-/** Parses `--shard`: "3/8", "auto" to read it from the job scheduler, or "auto/8" if the scheduler gives only the index. */
+/**
+ * Parses `--shard`: "3/8", "auto" to read it from the job scheduler, or "auto/8" if the scheduler gives only
+ * the index.
+ */
 export function parseShard(input: string, env: NodeJS.ProcessEnv): Shard {
   const match = /^(?:(\d{1,6})|auto)(?:\/(\d{1,6}))?$/.exec(input.trim());
   const [, given, total] = match ?? [];

@@ -1,4 +1,7 @@
-/** Creates a parser for an integer flag. The parser throws an Error with a one-line message that gives the allowed range. */
+/**
+ * Creates a parser for an integer flag. The parser throws an Error with a one-line message that gives the
+ * allowed range.
+ */
 export function wholeNumber(min: number, max: number, unit?: string): (input: string) => number {
   return (input) => {
     const number = /^\d+$/.test(input.trim()) ? Number(input) : Number.NaN;

@@ -1,4 +1,7 @@
-/** Asks the user's permission before each data store is copied. A tunnel to production looks like any other local server. */
+/**
+ * Asks the user's permission before each data store is copied. A tunnel to production looks like any other
+ * local server.
+ */
 import { counted } from "../../campaign/report/text/units.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import { STORE_BYTES_MAX, type User } from "../../services/record/session.ts";
@@ -30,7 +33,10 @@ export const storeText = (peer: Peer): string =>
     `${TITLES[peer.protocol]} at ${addressOf(peer)}${peer.database === undefined ? "" : `, database ${peer.database}`}`,
   );
 
-/** Returns a store's size without the excluded tables, and the fewest additional tables to exclude to get below the size limit. */
+/**
+ * Returns a store's size without the excluded tables, and the fewest additional tables to exclude to get
+ * below the size limit.
+ */
 export function excessOf(
   { bytes, tables }: StoreSize,
   without: readonly string[],
@@ -55,8 +61,8 @@ export function createUser(
   return {
     async allow(peer, size) {
       const { bytes, largest, leftOut } = excessOf(size, without);
-      // Show which tables `--without` matched, so that the user notices a misspelled name. Skip this for Redis, whose key names
-      // are not known yet.
+      // Show which tables `--without` matched, so that the user notices a misspelled name. Skip this for
+      // Redis, whose key names are not known yet.
       const omitted =
         without.length === 0 || peer.protocol === "redis"
           ? ""

@@ -42,13 +42,19 @@ export interface RecordedSession {
 
 interface Task {
   readonly root: string;
-  /** Returns the machine file given with `--system`, or else that of an earlier recording of the same kind (tests or service). */
+  /**
+   * Returns the machine file given with `--system`, or else that of an earlier recording of the same kind
+   * (tests or service).
+   */
   readonly fileFor: (isOfTests: boolean) => string | undefined;
   /** The absolute path given with `--entry`. */
   readonly entry: string | undefined;
   readonly command: readonly string[];
   readonly flags: RecordFlags;
-  /** Replaces the signal listener. Calling it without a listener restores the default, which exits the process. */
+  /**
+   * Replaces the signal listener. Calling it without a listener restores the default, which exits the
+   * process.
+   */
   readonly listen: (listener?: (signal: NodeJS.Signals) => void) => void;
   /** Receives the command's exit code if it exits without being stopped. */
   readonly onEnd: (code: number) => void;
@@ -58,7 +64,10 @@ const POLL_MS = 100;
 /** If the service listens on a different port, wait this long for it to open the recorded port too. */
 const OTHER_PORT_MS = 10_000;
 
-/** Reads the request file before the service starts. Returns a function that sends it and resolves to the variables used. */
+/**
+ * Reads the request file before the service starts. Returns a function that sends it and resolves to the
+ * variables used.
+ */
 async function senderOf(
   { fileFor }: Task,
   project: Project,
@@ -146,7 +155,10 @@ function requireWhole(session: Session, chosen: readonly Starts[], exitCode: num
     throw new UsageError(["nothing is kept, since the service's state could not be copied:", ...failures]);
 }
 
-/** Picks the machine file for a new recording: the one that `init` wrote for this program, or else one named after its package. */
+/**
+ * Picks the machine file for a new recording: the one that `init` wrote for this program, or else one named
+ * after its package.
+ */
 function newFileOf(root: string, { programs: [{ entry, cwd }] }: Recording): string {
   const folder = resolve(root, cwd);
   const [ofProgram = "", ofPackage = "service.sim.ts"] = [resolve(root, entry), join(folder, "any")].map(
@@ -155,7 +167,10 @@ function newFileOf(root: string, { programs: [{ entry, cwd }] }: Recording): str
   return isFile(hostPath(join(root, ofProgram))) ? ofProgram : ofPackage;
 }
 
-/** Saves a recording of tests, replacing any earlier one. Its machine file is separate from that of the running service. */
+/**
+ * Saves a recording of tests, replacing any earlier one. Its machine file is separate from that of the
+ * running service.
+ */
 function keepTests(session: Session, { root, fileFor, entry }: Task, now: Recording): RecordedSession {
   const file = fileFor(true) ?? newFileOf(root, now).replace(".sim.", "-tests.sim.");
   if (isRecorded(root, file) && !isOfTests(root, file))

@@ -1,6 +1,6 @@
 /**
- * Takes requests that were recorded from a user's tests, writes the file that describes the simulated machines, replays the
- * requests on them, and reports which requests the search for bugs can use.
+ * Takes requests that were recorded from a user's tests, writes the file that describes the simulated
+ * machines, replays the requests on them, and reports which requests the search for bugs can use.
  */
 import { commandLine } from "../../campaign/report/text/command-line.ts";
 import { readUserText } from "../../engine/files/env-file.ts";
@@ -19,7 +19,10 @@ import { writeFiles, type Written } from "../../services/record/write-files.ts";
 import { countSearchedWrites } from "../commands/count-searched-writes.ts";
 import { UsageError } from "../usage-error.ts";
 
-/** The maximum number of replays. Once one external API is mocked, a request may reach another, which needs a further replay. */
+/**
+ * The maximum number of replays. Once one external API is mocked, a request may reach another, which needs a
+ * further replay.
+ */
 const ROUNDS_MAX = 4;
 
 interface Attempt {
@@ -67,8 +70,8 @@ export async function replayTests(
   }
   updateRecording(root, file, best.recording);
   const text = readUserText(join(root, file), file);
-  // Update the number of writes that the file requires to work only if that number has grown. CI makes a new recording each time,
-  // and a worse recording must not lower the requirement.
+  // Update the number of writes that the file requires to work only if that number has grown. CI makes a new
+  // recording each time, and a worse recording must not lower the requirement.
   if (best.tried.workedCount > (best.tried.expectedCount ?? 0)) {
     const searchedWrites = hasGuard(file, text, "searchedWrites")
       ? 0

@@ -13,7 +13,10 @@ export interface UserCommand {
   readonly say: (lines: readonly string[]) => void;
   /** Asks a yes/no question, and buffers the command's output until it is answered. Requires a terminal. */
   readonly confirm: (lines: readonly string[], question: string, signal: AbortSignal) => Promise<boolean>;
-  /** @param pids the command's descendant processes, which are signalled directly because a shell does not forward signals */
+  /**
+   * @param pids the command's descendant processes, which are signalled directly because a shell does not
+   * forward signals
+   */
   readonly stop: (signal: NodeJS.Signals, pids: readonly number[]) => void;
   /** Clears the status line, and stops forwarding terminal input. */
   readonly release: () => void;
@@ -22,7 +25,10 @@ export interface UserCommand {
 const ASSIGNMENT = /^([A-Za-z_]\w*)=(.*)$/s;
 const NEWLINE = 10;
 
-/** Spawns the command. Leading arguments such as `PORT=3000` set environment variables, and a lone argument is run by the shell. */
+/**
+ * Spawns the command. Leading arguments such as `PORT=3000` set environment variables, and a lone argument is
+ * run by the shell.
+ */
 function start(words: readonly string[], given: NodeJS.ProcessEnv, stdio: "pipe" | "inherit"): ChildProcess {
   if (words.length === 1) return spawn(words[0] as string, { env: given, stdio, shell: true });
   const count = Math.max(
@@ -42,7 +48,9 @@ function start(words: readonly string[], given: NodeJS.ProcessEnv, stdio: "pipe"
   return spawn(quoted.join(" "), { env, stdio, shell: true });
 }
 
-/** @param isTerminal whether the terminal is interactive; if not, the command inherits this process's streams */
+/**
+ * @param isTerminal whether the terminal is interactive; if not, the command inherits this process's streams
+ */
 export function startCommand(
   { stdin, stdout, stderr }: CliProcess,
   words: readonly string[],
@@ -87,7 +95,8 @@ export function startCommand(
       line.clear();
       held = [];
       stdin.unpipe();
-      // With `terminal: false`, the terminal itself handles line editing, and Ctrl-C still signals every process.
+      // With `terminal: false`, the terminal itself handles line editing, and Ctrl-C still signals every
+      // process.
       const reader = createInterface({ input: stdin, output: stderr, terminal: false });
       const closed = new Promise<undefined>((resolve) => reader.once("close", () => resolve(undefined)));
       const answer = await Promise.race([closed, reader.question(`${question} [y/N] `, { signal })]).catch(

@@ -29,8 +29,8 @@ function statusOf({ processes: { all }, failures, runsTests, capture }: Session,
 }
 
 /**
- * Calls the listener on SIGINT, SIGTERM and SIGHUP. A signal within a second of the previous one is ignored, because npx forwards
- * signals that this process has already received.
+ * Calls the listener on SIGINT, SIGTERM and SIGHUP. A signal within a second of the previous one is ignored,
+ * because npx forwards signals that this process has already received.
  *
  * @returns a function that removes the listener
  */
@@ -63,7 +63,8 @@ export async function watchCommand(
     (ended) => void (code = ended),
     (error: unknown) => void (failure = error as Error),
   );
-  // Wait for the service's processes too, because a command such as `pm2 start` exits immediately and leaves them running.
+  // Wait for the service's processes too, because a command such as `pm2 start` exits immediately and leaves
+  // them running.
   const isOver = (): boolean =>
     code !== undefined &&
     !session.processes.all.some(({ pid, launch }) => launch !== undefined && session.running.includes(pid));

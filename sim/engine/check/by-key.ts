@@ -5,8 +5,9 @@ import type { RegisterOperation } from "./register/register-operation.ts";
 import { sharedView } from "../contract/shared-views.ts";
 
 /**
- * Groups a history by key and converts each group to register operations (see `asRegister`), keeping the order of the history.
- * Linearizability is local (Herlihy and Wing 1990), so each key can be checked separately.
+ * Groups a history by key and converts each group to register operations (see `asRegister`), keeping the
+ * order of the history. Linearizability is local (Herlihy and Wing 1990), so each key can be checked
+ * separately.
  */
 export function byKey(history: History): ReadonlyMap<string, readonly RegisterOperation[]> {
   return sharedView(history, groupByKey);

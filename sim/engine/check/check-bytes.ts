@@ -27,7 +27,10 @@ import {
   withKeysInPairs,
 } from "./readings.ts";
 
-/** Options for reading and checking a history. An omitted option is guessed, or takes the default of the format. */
+/**
+ * Options for reading and checking a history. An omitted option is guessed, or takes the default of the
+ * format.
+ */
 export interface CheckBytesOptions
   extends Omit<CheckHistoryOptions, "dialect" | "model">, ReadHistoryOptions {
   readonly dialect?: Partial<Omit<Dialect, "initial">> | undefined;
@@ -48,8 +51,8 @@ export interface CheckedHistory {
 }
 
 /**
- * Reads a history from the bytes of a file and checks it. An ambiguous history is checked under both interpretations, and
- * rejected if their verdicts differ.
+ * Reads a history from the bytes of a file and checks it. An ambiguous history is checked under both
+ * interpretations, and rejected if their verdicts differ.
  *
  * @param file the file name to use in error messages
  */

@@ -16,7 +16,10 @@ export interface CheckHistoryOptions {
   readonly stepsMax?: number | undefined;
   /** The maximum estimated memory of the search of one key, in bytes; see `SEARCH_BYTES_USUAL`. */
   readonly bytesMax?: number | undefined;
-  /** How to interpret a read that finds nothing. The default is `strict`; the other modes require unique written values. */
+  /**
+   * How to interpret a read that finds nothing. The default is `strict`; the other modes require unique
+   * written values.
+   */
   readonly misses?: MissMode | undefined;
   /** Overrides the clock skew that the history declares. */
   readonly clockSkewMs?: number | undefined;
@@ -33,7 +36,9 @@ export interface HistoryReport {
   /** The number of operations that succeeded. */
   readonly okCount: number;
   readonly keyCount: number;
-  /** The number of keys checked by the fast algorithm for registers with unique values: see register-zones.ts. */
+  /**
+   * The number of keys checked by the fast algorithm for registers with unique values: see register-zones.ts.
+   */
   readonly zoneKeys: number;
   readonly searchedKeys: number;
   /** The total number of model transitions that the searches tried. */
@@ -49,8 +54,8 @@ export interface HistoryReport {
 }
 
 /**
- * Checks whether a recorded history is linearizable, key by key. A register with unique written values is checked by the zone
- * algorithm in O(n log n). Every other object is checked by a search with a budget.
+ * Checks whether a recorded history is linearizable, key by key. A register with unique written values is
+ * checked by the zone algorithm in O(n log n). Every other object is checked by a search with a budget.
  *
  * @throws HistoryProblem if the history has an operation or a value that the model does not support
  */

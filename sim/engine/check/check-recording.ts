@@ -17,7 +17,8 @@ import type { CheckedRecording, CheckRecordingOptions } from "./checked-recordin
  * Reads a history from the bytes of a file, and checks it with the checker that fits its operations.
  *
  * @param file the file name to use in error messages
- * @param spill temporary storage for a history that is too large for memory, or null to hold the history in memory
+ * @param spill temporary storage for a history that is too large for memory, or null to hold the history in
+ * memory
  */
 export async function checkRecording(
   bytes: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
@@ -60,8 +61,8 @@ async function checkHeld(
   const { operations } = read.value.history;
   const isEventual = expect === "eventual";
   const lenient = model === undefined || models.includes(model) ? findWorkload(operations, true) : undefined;
-  // If an expected level is given and the history fits a sequential model (such as a set, a counter, or a queue without `drain`),
-  // use that model, because it is stricter than the workload's own checker.
+  // If an expected level is given and the history fits a sequential model (such as a set, a counter, or a
+  // queue without `drain`), use that model, because it is stricter than the workload's own checker.
   const wantsModel = model !== undefined || (expect !== undefined && fitsSomeModel(operations));
   const workload = isEventual ? lenient : wantsModel ? undefined : findWorkload(operations, false);
   if (workload !== undefined) return { ok: true, value: checkWorkload(workload, read.value, options) };
@@ -73,8 +74,8 @@ async function checkHeld(
 }
 
 /**
- * Applies `--expect` to the result of a model check. A linearizable history meets every expectation. A model cannot tell whether
- * any other history meets a weaker level.
+ * Applies `--expect` to the result of a model check. A linearizable history meets every expectation. A model
+ * cannot tell whether any other history meets a weaker level.
  *
  * @throws HistoryProblem if a weaker level is expected and the history is not linearizable
  */

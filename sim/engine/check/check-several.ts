@@ -96,7 +96,8 @@ export function checkWorkload(
 ): CheckedRecording {
   const checked = inBothOrders(history.operations, remarks, (operations) => {
     const findings = createFindings(workload);
-    // If any operation has no key, check the whole history as one object. The keys of the other operations are then only labels.
+    // If any operation has no key, check the whole history as one object. The keys of the other operations
+    // are then only labels.
     const objects = operations.every(({ key }) => key !== null)
       ? byObject(operations).values()
       : [operations];
@@ -177,7 +178,10 @@ function remarkNotes({ uncalledCount, ignoredFields }: Remarks): string[] {
   ];
 }
 
-/** Checks transactions from a stream. Only their reads and writes stay in memory, so the file may have any size. */
+/**
+ * Checks transactions from a stream. Only their reads and writes stay in memory, so the file may have any
+ * size.
+ */
 async function checkStream(
   { chosen, text }: OpenedHistory,
   options: CheckRecordingOptions,

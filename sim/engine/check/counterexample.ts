@@ -48,8 +48,8 @@ export function checkKeys(
 const SHOWN_MAX = 3;
 
 /**
- * Keeps only the first few operations of a counterexample, with a note of the total. Use it when many operations are wrong in the
- * same way.
+ * Keeps only the first few operations of a counterexample, with a note of the total. Use it when many
+ * operations are wrong in the same way.
  */
 export function firstFew(operations: readonly Operation[]): Pick<Violation, "operations" | "notes"> {
   const { length } = operations;

@@ -42,8 +42,8 @@ export async function splitByKey(
 ): Promise<SplitSummary> {
   const sizes = Array.from({ length: spill.partCount }, () => 0);
   /**
-   * Make two guesses at the data type: one from the operations as written, and one in case their values turn out to be [key,
-   * value] pairs.
+   * Make two guesses at the data type: one from the operations as written, and one in case their values turn
+   * out to be [key, value] pairs.
    */
   const guesses = { plain: createModelGuess(), keyed: createModelGuess() };
   const keyNotes = createKeyNotes();
@@ -88,8 +88,8 @@ export async function splitByKey(
         "--keys pairs, otherwise --keys none",
     );
   }
-  // The history was split on the assumption that its values are [key, value] pairs. If they were not, one object's operations are
-  // now spread over several parts and cannot be checked.
+  // The history was split on the assumption that its values are [key, value] pairs. If they were not, one
+  // object's operations are now spread over several parts and cannot be checked.
   if (isLackingKeys && keysIn !== "pairs" && sizes.filter((size) => size > 0).length > 1) {
     throw new HistoryProblem(firstLine, tooLarge(null, spill));
   }

@@ -1,4 +1,6 @@
-/** Finds the reads that give a guarantee a chance to fail: those for which some result would have violated it. */
+/**
+ * Finds the reads that give a guarantee a chance to fail: those for which some result would have violated it.
+ */
 import type { Operation } from "../contract/history.ts";
 import type { Evidence, Invariant, IsWaived, RunRecord } from "../contract/invariant.ts";
 import { memoized } from "../kernel/collections.ts";
@@ -6,7 +8,10 @@ import { byKey } from "./by-key.ts";
 import { ttlUs } from "./operation-times.ts";
 import { keySessions } from "./sessions/session-reads.ts";
 
-/** Successful reads, grouped by what had happened to their key before. A final read is one after the system has settled. */
+/**
+ * Successful reads, grouped by what had happened to their key before. A final read is one after the system
+ * has settled.
+ */
 interface DecisiveReads {
   readonly hits: Operation[];
   readonly ofWrittenKey: Operation[];
@@ -27,14 +32,17 @@ export function decisiveReads(run: RunRecord): DecisiveReads {
   return memoized(readsByRun, run, () => classifyReads(run));
 }
 
-/** Builds an invariant's `evidence` function, which counts how many reads of the given class the invariant checked in a run. */
+/**
+ * Builds an invariant's `evidence` function, which counts how many reads of the given class the invariant
+ * checked in a run.
+ */
 export function countingReads(which: keyof DecisiveReads): NonNullable<Invariant["evidence"]> {
   return (run, isWaived) => countOperations(decisiveReads(run)[which], isWaived);
 }
 
 /**
- * Builds an invariant's `evidence` function, which counts how many successful calls of the named operation the invariant checked
- * in a run.
+ * Builds an invariant's `evidence` function, which counts how many successful calls of the named operation
+ * the invariant checked in a run.
  */
 export function countingCalls(name: string): NonNullable<Invariant["evidence"]> {
   const isCounted = ({ kind, f = kind, result }: Operation): boolean => f === name && result === "ok";
@@ -88,7 +96,9 @@ function classifyReads({ history, plan, clockErrorUs = 0 }: RunRecord): Decisive
   return reads;
 }
 
-/** @returns when a client first overwrote its own write, and when one first overwrote a value that it had read */
+/**
+ * @returns when a client first overwrote its own write, and when one first overwrote a value that it had read
+ */
 function classifyBySession(
   sessions: readonly (readonly Operation[])[],
   reads: DecisiveReads,

@@ -21,8 +21,8 @@ export interface DrawnOperation {
   readonly what: string;
   readonly result: "ok" | "fail" | "indeterminate";
   /**
-   * The position of the call in the sequence of all calls and returns. `returnAt` is that of the return, or null if there was
-   * none.
+   * The position of the call in the sequence of all calls and returns. `returnAt` is that of the return, or
+   * null if there was none.
    */
   readonly callAt: number;
   readonly returnAt: number | null;

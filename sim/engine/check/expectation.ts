@@ -1,8 +1,8 @@
 import { type IsolationLevel, levelNamed, whyNoLevel } from "./transactions/isolation-levels.ts";
 
 /**
- * The guarantee that a history is checked against: an isolation level; `eventual`, for a set, counter or queue that only has to
- * be correct at the end; or `totals`, for a bank whose balances only have to add up.
+ * The guarantee that a history is checked against: an isolation level; `eventual`, for a set, counter or
+ * queue that only has to be correct at the end; or `totals`, for a bank whose balances only have to add up.
  */
 export type Expectation = IsolationLevel | "eventual" | "totals";
 

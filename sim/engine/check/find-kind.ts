@@ -10,8 +10,8 @@ import { isTransaction } from "./formats/transaction-parts.ts";
 import { isLogValue } from "./workloads/read-log-operation.ts";
 
 /**
- * What the operations of a history act on: several keys at once, bank accounts, message logs, values that are written one by one
- * and read together, or single objects.
+ * What the operations of a history act on: several keys at once, bank accounts, message logs, values that are
+ * written one by one and read together, or single objects.
  */
 export type HistoryKind = "transactions" | "accounts" | "logs" | "written-values" | "objects";
 
@@ -19,8 +19,8 @@ export type HistoryKind = "transactions" | "accounts" | "logs" | "written-values
 const CUT_TRANSACTION = /[[:"](?:value|input)"?\s*:?\s*\[\s*\[\s*:?"?(?:append|w|r)\b/;
 
 /**
- * Determines the kind of a history from its beginning. A history that starts with only writes is scanned to the end, because its
- * only read, or an operation of another kind, may come last.
+ * Determines the kind of a history from its beginning. A history that starts with only writes is scanned to
+ * the end, because its only read, or an operation of another kind, may come last.
  *
  * @param hasLevel whether an isolation level is expected, in which case adds to a set also count as writes
  * @param canBeHeld whether the whole text fits in memory
@@ -40,7 +40,10 @@ export async function findKind(
   return { kind: kind === "unread-values" ? "objects" : kind, opened: whole };
 }
 
-/** Classifies the sampled text of a history. Returns `unread-values` if it has only writes, so that the kind is still open. */
+/**
+ * Classifies the sampled text of a history. Returns `unread-values` if it has only writes, so that the kind
+ * is still open.
+ */
 async function kindOf(
   format: HistoryFormat,
   beginning: string,

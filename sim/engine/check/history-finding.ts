@@ -11,7 +11,10 @@ export interface HistoryFinding {
   readonly operations: readonly RecordedOperation[];
   /** Further details for the reader, one sentence each. */
   readonly notes: readonly string[];
-  /** Alternative options under which the key would be linearizable. Present only with `findsRemedies`, and never empty. */
+  /**
+   * Alternative options under which the key would be linearizable. Present only with `findsRemedies`, and
+   * never empty.
+   */
   readonly remedies?: readonly Remedy[];
 }
 

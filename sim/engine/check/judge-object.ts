@@ -26,7 +26,10 @@ export interface Judging {
 }
 
 export interface Judgement {
-  /** The violation, or the reason why the check was inconclusive. Null if the object's history is linearizable. */
+  /**
+   * The violation, or the reason why the check was inconclusive. Null if the object's history is
+   * linearizable.
+   */
   readonly finding: Omit<HistoryFinding, "key"> | null;
   readonly isByZones: boolean;
   readonly steps: number;
@@ -81,7 +84,10 @@ export function prepare(
 
 type Searched = Pick<Judgement, "finding" | "steps">;
 
-/** Runs the zone algorithm. Returns null if the object is linearizable, and undefined if the algorithm does not apply. */
+/**
+ * Runs the zone algorithm. Returns null if the object is linearizable, and undefined if the algorithm does
+ * not apply.
+ */
 function checkZones(
   prepared: readonly PreparedOperation[],
   judging: Judging,
@@ -175,8 +181,8 @@ export function searchProblemOf(prepared: readonly PreparedOperation[], automato
 }
 
 /**
- * Warns if a number was written and the string with the same digits was read, or vice versa. Such a conversion in a client causes
- * a violation that is hard to see in the history.
+ * Warns if a number was written and the string with the same digits was read, or vice versa. Such a
+ * conversion in a client causes a violation that is hard to see in the history.
  *
  * @param wrong the operations of the counterexample
  * @param all all operations on the same object

@@ -3,7 +3,10 @@ import { memoized } from "../kernel/collections.ts";
 
 const sampled = new WeakMap<RunRecord, RunRecord>();
 
-/** Limits an invariant to the plan's sample of keys, if it has one. Use it only for invariants that check each key separately. */
+/**
+ * Limits an invariant to the plan's sample of keys, if it has one. Use it only for invariants that check each
+ * key separately.
+ */
 export function onKeySample(invariant: Invariant): Invariant {
   const { evidence } = invariant;
   return {

@@ -13,7 +13,10 @@ import { inOrderOfTimes, settle } from "./readings.ts";
 
 export type { Spill };
 
-/** Checks a history that is too large for memory, by splitting it by key into parts and checking one part at a time. */
+/**
+ * Checks a history that is too large for memory, by splitting it by key into parts and checking one part at a
+ * time.
+ */
 export async function checkLargeOpened(
   { chosen, text }: OpenedHistory,
   file: string,
@@ -64,8 +67,8 @@ function firstCalls(operations: readonly RecordedOperation[]): Map<string | null
 }
 
 /**
- * Merges the reports for all parts of a split history. As for an unsplit history, violations come before undecided findings, and
- * keys are in the order of their first operation.
+ * Merges the reports for all parts of a split history. As for an unsplit history, violations come before
+ * undecided findings, and keys are in the order of their first operation.
  */
 function merged(parts: readonly PartReport[]): HistoryReport {
   const sum = (of: (report: HistoryReport) => number): number => sumOf(parts, ({ report }) => of(report));

@@ -3,8 +3,8 @@ import type { RunRecord } from "../contract/invariant.ts";
 import type { RegisterOperation } from "./register/register-operation.ts";
 
 /**
- * The latest time at which a write may take effect. An indeterminate write has none, because it may still be in flight after its
- * client gives up.
+ * The latest time at which a write may take effect. An indeterminate write has none, because it may still be
+ * in flight after its client gives up.
  */
 export function effectEndUs(write: Operation): number {
   return write.result === "indeterminate" ? Number.POSITIVE_INFINITY : write.returnUs;
@@ -27,11 +27,12 @@ export interface Expiry {
 }
 
 /**
- * The earliest time at which a written value may have expired: the write's call plus the TTL, minus the allowance for clock skew.
- * A touch that certainly applied before that time postpones it.
+ * The earliest time at which a written value may have expired: the write's call plus the TTL, minus the
+ * allowance for clock skew. A touch that certainly applied before that time postpones it.
  *
- * Expiry is not final if there is an allowance, because each machine then expires the value at its own time. Nor is it final if a
- * touch overlapped the expiry or may have applied to another value, because that touch may revive this one.
+ * Expiry is not final if there is an allowance, because each machine then expires the value at its own time.
+ * Nor is it final if a touch overlapped the expiry or may have applied to another value, because that touch
+ * may revive this one.
  */
 export function expiryOf(write: RegisterOperation, allowanceUs: number): Expiry {
   const { callUs, touches = [] } = write;
@@ -49,9 +50,10 @@ export function expiresFromUs(write: RegisterOperation, allowanceUs: number): nu
 }
 
 /**
- * How much earlier than its TTL a value may expire on some machine: twice the plan's maximum clock skew. The writer's clock may
- * be behind by the skew, and the reader must allow for as much again, since it cannot know that the writer's was not ahead. With
- * relative TTLs wall clocks do not matter, and the run supplies its own allowance.
+ * How much earlier than its TTL a value may expire on some machine: twice the plan's maximum clock skew. The
+ * writer's clock may be behind by the skew, and the reader must allow for as much again, since it cannot know
+ * that the writer's was not ahead. With relative TTLs wall clocks do not matter, and the run supplies its own
+ * allowance.
  */
 export function expiryAllowanceUs({
   plan,

@@ -36,8 +36,8 @@ export interface Alternative<T = Judged> {
   /** The name and command-line flag of the default interpretation, then those of the alternative. */
   readonly ways: readonly [Way, Way];
   /**
-   * If true, this interpretation never affects the verdict. It is only mentioned in a note when the default interpretation finds
-   * a violation.
+   * If true, this interpretation never affects the verdict. It is only mentioned in a note when the default
+   * interpretation finds a violation.
    */
   readonly isUnlikely?: boolean;
   /** @throws HistoryProblem if the history is invalid under this interpretation */
@@ -56,7 +56,8 @@ export type Settled<T = Judged> = T & {
 };
 
 /**
- * Checks a history under the default interpretation and each alternative, and returns the result if their verdicts agree.
+ * Checks a history under the default interpretation and each alternative, and returns the result if their
+ * verdicts agree.
  *
  * @throws HistoryProblem if they disagree, naming the flags that choose between them
  */
@@ -132,7 +133,10 @@ export function inOrderOfTimes<T>(
   };
 }
 
-/** The alternative of reading each value as a [key, value] pair, when only the shape of the values suggests it. */
+/**
+ * The alternative of reading each value as a [key, value] pair, when only the shape of the values suggests
+ * it.
+ */
 export function withKeysInPairs(line: number, judge: Alternative["judge"]): Alternative {
   return {
     reading: { keys: "pairs" },

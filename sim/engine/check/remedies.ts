@@ -9,15 +9,15 @@ import type { Remedy } from "./history-finding.ts";
 const FIRST_VALUES_MAX = 4;
 
 /**
- * When a failed check is repeated with other options, it may take `STEPS_TIMES` times as many search steps as the original, or
- * `STEPS_LEAST` if that is more. The user's step limit still applies.
+ * When a failed check is repeated with other options, it may take `STEPS_TIMES` times as many search steps as
+ * the original, or `STEPS_LEAST` if that is more. The user's step limit still applies.
  */
 const STEPS_TIMES = 2;
 const STEPS_LEAST = 10_000;
 
 /**
- * Looks for options under which a violating object would be linearizable: another initial value, a weaker model, or another
- * dialect. The violation may come from how the history was interpreted.
+ * Looks for options under which a violating object would be linearizable: another initial value, a weaker
+ * model, or another dialect. The violation may come from how the history was interpreted.
  *
  * @param steps the number of steps that the original check took
  */

@@ -21,16 +21,16 @@ export interface Untested {
 }
 
 /**
- * Whether the reason why a run tested nothing points to a defect in the system or its description, rather than to how the
- * scenario was set up.
+ * Whether the reason why a run tested nothing points to a defect in the system or its description, rather
+ * than to how the scenario was set up.
  */
 export function isBroken(reason: string): boolean {
   return reason !== "skipped" && reason !== "policy-unused";
 }
 
 /**
- * A run counts as untested if at least this many operations ran before the final reads and all failed, even if the final reads
- * succeed.
+ * A run counts as untested if at least this many operations ran before the final reads and all failed, even
+ * if the final reads succeed.
  */
 const MANY_OPERATIONS = 20;
 
@@ -80,7 +80,10 @@ export function blockedText(run: RunRecord, { title, cause }: Blocked): string {
   return `${title}: ${cause}${programTroubles(run, { callUs: run.endUs, returnUs: run.endUs })}`;
 }
 
-/** Whether an operation did its work. An HTTP 4xx response is recorded as `ok`, but the service rejected the request. */
+/**
+ * Whether an operation did its work. An HTTP 4xx response is recorded as `ok`, but the service rejected the
+ * request.
+ */
 export function hasSucceeded(operation: Operation): boolean {
   return operation.result === "ok" && clientErrorOf(operation) === null;
 }
@@ -102,7 +105,9 @@ function clientErrorOf({ output }: Operation): number | null {
 
 const ENDS_SHOWN = 3;
 
-/** Summarizes the most frequent outcomes, such as "add got HTTP 404 (57 times), list got HTTP 404 (56 times)". */
+/**
+ * Summarizes the most frequent outcomes, such as "add got HTTP 404 (57 times), list got HTTP 404 (56 times)".
+ */
 export function usualEnds(operations: readonly Operation[]): string {
   const texts = operations.map((operation) => {
     const status = clientErrorOf(operation);

@@ -16,8 +16,8 @@ const FLAGS = {
 export type Flag = keyof typeof FLAGS;
 
 /**
- * Returns a note on the given options that a checker does not use. They are not an error, because a folder may mix kinds of
- * history.
+ * Returns a note on the given options that a checker does not use. They are not an error, because a folder
+ * may mix kinds of history.
  */
 export function unusedOptionNotes(options: CheckRecordingOptions, used: readonly Flag[]): string[] {
   const unused = (Object.keys(FLAGS) as Flag[]).filter(

@@ -31,9 +31,9 @@ const VERDICTS: Readonly<Record<string, RecordedVerdict | null>> = {
 };
 
 /**
- * Reads a verdict table: the header `file<tab>linearizable`, then one line per history with `true` or `false`. Other delimiters
- * and extra columns are accepted, as spreadsheets save them. A table for transactions has a column per isolation level, with
- * `valid`, `invalid` or `unknown`.
+ * Reads a verdict table: the header `file<tab>linearizable`, then one line per history with `true` or
+ * `false`. Other delimiters and extra columns are accepted, as spreadsheets save them. A table for
+ * transactions has a column per isolation level, with `valid`, `invalid` or `unknown`.
  *
  * @param name the table's file name, for error messages
  * @param level the column to use if there is no `linearizable` column
@@ -75,7 +75,10 @@ const DELIMITERS = ["\t", ",", ";"];
 /** The number of rows searched for the header, since title rows may precede it. */
 const HEADER_ROWS_MAX = 10;
 
-/** Returns the rows below the header and the indexes of the file and verdict columns, or null if there is no header. */
+/**
+ * Returns the rows below the header and the indexes of the file and verdict columns, or null if there is no
+ * header.
+ */
 function tableIn(text: string, delimiter: string, level: IsolationLevel | undefined) {
   const reader = createCsvReader(delimiter);
   const rows = [...reader.push(text), ...reader.end()].filter((row) => !isBlank(row));

@@ -6,9 +6,10 @@ import { asRegister } from "./register/as-register.ts";
 import { findLinearization } from "./register/linearization.ts";
 
 /**
- * Picks the operation to highlight in a counterexample: the earliest response that the longest valid order cannot explain. This
- * is often not the last one. After set 1 and set 2, a get of 1 is stale, while a later get of 2 that proves it is correct.
- * Returns null if the violation is not about the order of register operations.
+ * Picks the operation to highlight in a counterexample: the earliest response that the longest valid order
+ * cannot explain. This is often not the last one. After set 1 and set 2, a get of 1 is stale, while a later
+ * get of 2 that proves it is correct. Returns null if the violation is not about the order of register
+ * operations.
  */
 export function wrongOperation({ invariant, operations }: Violation, allowanceUs: number): Operation | null {
   const isOfOrder = invariant === linearizable.name || isImpliedBy(invariant, linearizable.name);

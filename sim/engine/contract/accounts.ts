@@ -1,6 +1,6 @@
 /**
- * Collects the counters and gauges that machines report, so that invariants can compare counters with journal entries and client
- * operations, and gauges with their bounds.
+ * Collects the counters and gauges that machines report, so that invariants can compare counters with journal
+ * entries and client operations, and gauges with their bounds.
  */
 import type { Mutable } from "../kernel/collections.ts";
 import type { SystemNote } from "./system-note.ts";
@@ -12,11 +12,16 @@ export interface Tally {
   /** The system's name for the counter, such as "hits". */
   readonly name: string;
   readonly count: number;
-  /** The types of journal entries whose total must equal `count`. An entry counts as one, or as its `amount`. */
+  /**
+   * The types of journal entries whose total must equal `count`. An entry counts as one, or as its `amount`.
+   */
   readonly entries?: readonly string[];
   /** The client operations whose number must equal `count`. */
   readonly answers?: {
-    /** The kinds of operation to count. An operation that received no response may or may not be included in `count`. */
+    /**
+     * The kinds of operation to count. An operation that received no response may or may not be included in
+     * `count`.
+     */
     readonly kinds: readonly OperationKind[];
     /** Whether a completed operation must be counted, or `perhaps` if its response does not show that. */
     readonly counts: (answered: Operation) => boolean | "perhaps";

@@ -1,6 +1,6 @@
 /**
- * Types for the simulated application, which uses the system under test in front of an origin database: the application's
- * settings in a plan, and the record of its requests in a run.
+ * Types for the simulated application, which uses the system under test in front of an origin database: the
+ * application's settings in a plan, and the record of its requests in a run.
  */
 import { z } from "zod";
 import { millis, positiveMillis, probability } from "../world/faults/fault-kind.ts";
@@ -31,12 +31,17 @@ export const applicationSchema = z.strictObject({
   valueLength: z.int().min(0).max(65_536).optional(),
   waitForOthersMs: millis.optional(),
   retries: retriesSchema.optional(),
-  /** Pre-warms the system: these keys are stored before the first request, which is due at `untilMs` or later. */
+  /**
+   * Pre-warms the system: these keys are stored before the first request, which is due at `untilMs` or later.
+   */
   warm: z
     .strictObject({
       keys: z.array(z.string().min(1).max(1024)).max(1_000_000),
       untilMs: millis,
-      /** Each key's remaining TTL at `untilMs`, which is negative for a stale value. Default: a random fraction of the TTL. */
+      /**
+       * Each key's remaining TTL at `untilMs`, which is negative for a stale value. Default: a random
+       * fraction of the TTL.
+       */
       remainingMs: z.array(z.number()).max(1_000_000).optional(),
     })
     .optional(),
@@ -58,10 +63,16 @@ export function requestMsMax({ timeoutMs, retries }: ApplicationSettings): numbe
   return ms;
 }
 
-/** A request to the application, from its due time to the end of its last attempt. A read has a `value` only if it was a hit. */
+/**
+ * A request to the application, from its due time to the end of its last attempt. A read has a `value` only
+ * if it was a hit.
+ */
 export interface ApplicationRequest extends Operation {
   readonly attempts: number;
-  /** The staleness of a read: how long the origin had already held a newer value when the read was due. 0 if it held none. */
+  /**
+   * The staleness of a read: how long the origin had already held a newer value when the read was due. 0 if
+   * it held none.
+   */
   readonly staleUs: number;
 }
 

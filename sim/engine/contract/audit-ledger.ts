@@ -54,7 +54,10 @@ function isPacked(packed: ReadonlyMap<string, number>, name: string): boolean {
   return packed.size > 0 && ((packed.get(name.slice(0, -1)) ?? 0) & digitBit(name)) !== 0;
 }
 
-/** Moves complete operations into bit masks to save memory. Operation ids are numbered, so ten of them can share one map entry. */
+/**
+ * Moves complete operations into bit masks to save memory. Operation ids are numbered, so ten of them can
+ * share one map entry.
+ */
 function pack(entries: Map<string, Entries | null>, packed: Map<string, number>): void {
   for (const [name, odd] of entries) {
     if (odd !== null || digitBit(name) === 0) continue;
@@ -69,8 +72,8 @@ export function createAuditLedger(): AuditLedger {
     /** The journal entries seen for each operation id, or null once the operation is complete. */
     entries: new Map<string, Entries | null>(),
     /**
-     * Complete operations removed from `entries`. The key is the id without its last digit, and the value has a bit for each last
-     * digit.
+     * Complete operations removed from `entries`. The key is the id without its last digit, and the value has
+     * a bit for each last digit.
      */
     packed: new Map<string, number>(),
     packsAtSize: UNPACKED_MAX,
@@ -97,8 +100,8 @@ export function createAuditLedger(): AuditLedger {
 }
 
 /**
- * Adds a start or end event to an operation's counts. Returns null once the operation is complete, with one start followed by one
- * end. `before` is null if it was already complete, and undefined for its first event.
+ * Adds a start or end event to an operation's counts. Returns null once the operation is complete, with one
+ * start followed by one end. `before` is null if it was already complete, and undefined for its first event.
  */
 function next(before: Entries | null | undefined, event: AuditEvent): Entries | null {
   const { operation, edge } = event;

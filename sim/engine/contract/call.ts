@@ -1,12 +1,12 @@
 /**
- * A call between programs: its caller, receiver, request and outcome, and the line of the user's code that made it. It is plain
- * data without secrets. `sim/services/calls` decodes calls from the bytes of connections. Calls are stored beside the events of a
- * trace, and are not included in its hash.
+ * A call between programs: its caller, receiver, request and outcome, and the line of the user's code that
+ * made it. It is plain data without secrets. `sim/services/calls` decodes calls from the bytes of
+ * connections. Calls are stored beside the events of a trace, and are not included in its hash.
  */
 
 /**
- * The protocol of a call. `tcp` means unrecognized bytes, or a failed connection attempt. `disk` is a write to a file or to
- * SQLite, which only the search for partial failures records.
+ * The protocol of a call. `tcp` means unrecognized bytes, or a failed connection attempt. `disk` is a write
+ * to a file or to SQLite, which only the search for partial failures records.
  */
 export type CallProtocol =
   | "http"
@@ -84,23 +84,35 @@ export interface CallAnswer extends CallMessage {
   readonly status: string;
   readonly isError: boolean;
   /**
-   * Set if a database reports that it has changed nothing. `no-match`: it found no row or key to return or to write.
-   * `same-values`: the documents that it found already had the new values, which only MongoDB reports.
+   * Set if a database reports that it has changed nothing. `no-match`: it found no row or key to return or to
+   * write. `same-values`: the documents that it found already had the new values, which only MongoDB reports.
    */
   readonly noChange?: "no-match" | "same-values";
 }
 
 /** What a database call asks for, as far as its request shows. A call may hold several statements. */
 export interface DatabaseAction {
-  /** True if it has a statement that only controls transactions, such as `BEGIN`, `SAVEPOINT`, `EXEC` or `commitTransaction`. */
+  /**
+   * True if it has a statement that only controls transactions, such as `BEGIN`, `SAVEPOINT`, `EXEC` or
+   * `commitTransaction`.
+   */
   readonly isControl?: boolean;
-  /** How it ends the transaction in which it is sent. `prepare` is the first phase of PostgreSQL's two-phase commit. */
+  /**
+   * How it ends the transaction in which it is sent. `prepare` is the first phase of PostgreSQL's two-phase
+   * commit.
+   */
   readonly ends?: "commit" | "rollback" | "prepare";
-  /** True if it leaves a new transaction open on its connection. `COMMIT AND CHAIN` both ends one and begins one. */
+  /**
+   * True if it leaves a new transaction open on its connection. `COMMIT AND CHAIN` both ends one and begins
+   * one.
+   */
   readonly begins?: boolean;
   /** True if it rolls back to a savepoint. */
   readonly undoesPart?: boolean;
-  /** How it writes. `append` adds to a list or stream of Redis, and `mixed` is `MERGE` or several kinds of writes. */
+  /**
+   * How it writes. `append` adds to a list or stream of Redis, and `mixed` is `MERGE` or several kinds of
+   * writes.
+   */
   readonly write?: "insert" | "insert-or-ignore" | "upsert" | "update" | "delete" | "append" | "mixed";
 }
 
@@ -123,7 +135,10 @@ export interface Call {
   readonly connection: number;
   /** The route or statement without its values, the same in every run: `GET /orders/:id`, `SET lock:*`. */
   readonly kind: string;
-  /** True for calls that a client library makes by itself, such as logging in, preparing a statement or sending a ping. */
+  /**
+   * True for calls that a client library makes by itself, such as logging in, preparing a statement or
+   * sending a ping.
+   */
   readonly isHousekeeping: boolean;
   readonly request: CallMessage;
   /** The response that the receiver sent, even if the caller never read it. */
@@ -152,9 +167,15 @@ export interface Call {
   readonly parent: number | null;
   /** The id of the call that began this call's database transaction. That first call has its own id here. */
   readonly transaction: number | null;
-  /** The stack frames of the user's code that made the call, innermost first, across `await`. Empty if there are none. */
+  /**
+   * The stack frames of the user's code that made the call, innermost first, across `await`. Empty if there
+   * are none.
+   */
   readonly stack: readonly SourceLine[];
-  /** The stack frame to show in reports: the innermost one, skipping helper functions that make calls of several kinds. */
+  /**
+   * The stack frame to show in reports: the innermost one, skipping helper functions that make calls of
+   * several kinds.
+   */
   readonly source: SourceLine | null;
 }
 
@@ -162,7 +183,10 @@ export interface Call {
 export interface LostWrite {
   readonly machine: string;
   readonly what: "write" | "rename" | "removal";
-  /** The path, relative to the folder in which the command was started, or absolute if it is outside that folder. */
+  /**
+   * The path, relative to the folder in which the command was started, or absolute if it is outside that
+   * folder.
+   */
   readonly file: string;
   readonly operation: string | null;
   readonly source: SourceLine | null;
@@ -181,12 +205,18 @@ export interface UncaughtError {
 }
 
 export interface RecordedCalls {
-  /** The calls between programs, in the order in which they were made. The hash of a trace does not cover them. */
+  /**
+   * The calls between programs, in the order in which they were made. The hash of a trace does not cover
+   * them.
+   */
   readonly calls: readonly Call[];
   /** The unsynced file changes that crashes have undone. Set only for programs. */
   readonly lostWrites?: readonly LostWrite[];
   readonly uncaught?: readonly UncaughtError[];
-  /** Returns a copy of logs or operations with all secrets hidden, including those seen only in calls. Set only for programs. */
+  /**
+   * Returns a copy of logs or operations with all secrets hidden, including those seen only in calls. Set
+   * only for programs.
+   */
   readonly hideSecrets?: <T>(data: T) => T;
 }
 

@@ -3,7 +3,10 @@ import { compareTexts, groupBy } from "../kernel/collections.ts";
 /** The `CodePoint` name that marks a statement which writes to a data store. */
 export const WRITE = "write";
 
-/** A coverage point, with a line and column counted from 1. Its name is a function name, the number of a branch's arm, or `WRITE`. */
+/**
+ * A coverage point, with a line and column counted from 1. Its name is a function name, the number of a
+ * branch's arm, or `WRITE`.
+ */
 export type CodePoint = readonly [
   kind: "statement" | "function" | "branch" | "catch",
   line: number,
@@ -29,7 +32,10 @@ export function mergeCoverage(all: readonly FileCoverage[]): FileCoverage[] {
   return files.map((own) => own.reduce(mergeFile)).sort((a, b) => compareTexts(a.file, b.file));
 }
 
-/** Merges two coverages of one file. Their points can differ, if two bundles contain different parts of the file. */
+/**
+ * Merges two coverages of one file. Their points can differ, if two bundles contain different parts of the
+ * file.
+ */
 function mergeFile(a: FileCoverage, b: FileCoverage): FileCoverage {
   const points: CodePoint[] = [];
   const counts: number[] = [];

@@ -3,10 +3,12 @@ import type { SubjectGuarantees } from "./system.ts";
 import { promisesOf } from "./subject-text.ts";
 
 /**
- * Finds the probe (an event that the system reports, such as a failover) that ended a conditional guarantee in this run. A
- * violation of that guarantee is then only counted, and does not fail the run as it otherwise would.
+ * Finds the probe (an event that the system reports, such as a failover) that ended a conditional guarantee
+ * in this run. A violation of that guarantee is then only counted, and does not fail the run as it otherwise
+ * would.
  * @param reached the probes that fired
- * @returns a function that gives the probe for an invariant, or undefined if its guarantee holds or never existed
+ * @returns a function that gives the probe for an invariant, or undefined if its guarantee holds or never
+ * existed
  */
 export function endedPromises(
   guarantees: SubjectGuarantees | undefined,
@@ -20,7 +22,10 @@ export function endedPromises(
   };
 }
 
-/** The probes that ended conditional guarantees, in the order of `promisesUntil`, each with the time at which it first fired. */
+/**
+ * The probes that ended conditional guarantees, in the order of `promisesUntil`, each with the time at which
+ * it first fired.
+ */
 export function excusesOf(
   guarantees: SubjectGuarantees | undefined,
   reached: ReadonlyMap<string, number>,
@@ -32,8 +37,8 @@ export function excusesOf(
 }
 
 /**
- * Returns when the system stopped guaranteeing `invariant`: the first time that it reported an event (a probe) which ends that
- * guarantee, or Infinity if it reported none.
+ * Returns when the system stopped guaranteeing `invariant`: the first time that it reported an event (a
+ * probe) which ends that guarantee, or Infinity if it reported none.
  */
 export function promiseEndUs(
   { promisesUntil = {} }: SubjectGuarantees,
@@ -44,12 +49,18 @@ export function promiseEndUs(
   return Math.min(...ending.map(({ atUs }) => atUs));
 }
 
-/** The invariants that the system under test guarantees only until it reports a certain event (a probe), such as a failover. */
+/**
+ * The invariants that the system under test guarantees only until it reports a certain event (a probe), such
+ * as a failover.
+ */
 export function promisedUntil({ promisesUntil = {} }: SubjectGuarantees): readonly string[] {
   return Object.values(promisesUntil).flatMap((conditional) => conditional ?? []);
 }
 
-/** The invariants that a subject guarantees at this replication factor, including those that it guarantees only conditionally. */
+/**
+ * The invariants that a subject guarantees at this replication factor, including those that it guarantees
+ * only conditionally.
+ */
 export function promisesFor(
   guarantees: SubjectGuarantees | undefined,
   subject: string,

@@ -1,6 +1,6 @@
 /**
- * Converts plans of format version 1. There, each kind of operation had its own fields, and only the kind `call` had a name and
- * an input.
+ * Converts plans of format version 1. There, each kind of operation had its own fields, and only the kind
+ * `call` had a name and an input.
  */
 import { z } from "zod";
 import { isSubjectFile } from "./subject-file.ts";
@@ -42,12 +42,13 @@ type FormerFields = Partial<Pick<z.infer<typeof formerOperationSchema>, "kind" |
 type AnyOperation = Omit<PlanOperation, "f"> & FormerFields & { f?: string | undefined };
 
 /**
- * Converts an operation to the current format. If it mixes both formats, the version 1 fields win, because a program set them
- * last.
+ * Converts an operation to the current format. If it mixes both formats, the version 1 fields win, because a
+ * program set them last.
  */
 function presentOperation(given: AnyOperation): PlanOperation {
   if (given.f !== undefined && !Object.keys(given).some(isFormerName)) return { ...given, f: given.f };
-  // The spread skips the non-enumerable version 1 aliases added by `withFormerNames`, which only repeat other fields.
+  // The spread skips the non-enumerable version 1 aliases added by `withFormerNames`, which only repeat other
+  // fields.
   const { kind, value, ttlMs, loadMs, waitForOthersMs, input, f = "", ...others } = { ...given };
   const fields = Object.entries({ value, ttlMs, loadMs, waitForOthersMs }).filter(
     (entry): entry is [string, string | number] => entry[1] !== undefined,
@@ -76,8 +77,8 @@ export function formerPath(path: readonly (string | number)[], plan: Plan): read
  */
 export function withFormerNames(plan: Plan): Plan {
   const names = isSubjectFile(plan.system) ? callNames : registerNames;
-  // Only operations of the built-in system may inherit the version 1 field names. Those of a user's system may contain secrets,
-  // which are redacted only in plain objects.
+  // Only operations of the built-in system may inherit the version 1 field names. Those of a user's system
+  // may contain secrets, which are redacted only in plain objects.
   const inherits = names === registerNames && plan.operations.length > OWN_NAMES_MAX;
   const inherited = inherits ? Object.defineProperties({}, names) : null;
   const named = (operation: PlanOperation): PlanOperation =>
@@ -88,9 +89,9 @@ export function withFormerNames(plan: Plan): Plan {
 }
 
 /**
- * In plans with up to this many operations, each operation gets its own getters for the version 1 field names. That is slow, so
- * in larger plans they are inherited. Small plans keep plain objects because tests compare them with literals, and
- * `assert.deepStrictEqual` also compares prototypes.
+ * In plans with up to this many operations, each operation gets its own getters for the version 1 field
+ * names. That is slow, so in larger plans they are inherited. Small plans keep plain objects because tests
+ * compare them with literals, and `assert.deepStrictEqual` also compares prototypes.
  */
 const OWN_NAMES_MAX = 10_000;
 
@@ -106,8 +107,8 @@ const registerNames = {
 };
 
 /**
- * Defines an accessor for a version 1 field name. It is not enumerable, so copies of the operation omit it unless a program has
- * assigned to it.
+ * Defines an accessor for a version 1 field name. It is not enumerable, so copies of the operation omit it
+ * unless a program has assigned to it.
  */
 function formerName(name: string, read: (operation: PlanOperation) => unknown): PropertyDescriptor {
   return {

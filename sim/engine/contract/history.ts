@@ -1,6 +1,6 @@
 /**
- * The history of a run as its clients saw it: every operation with its start, its end and its result, in virtual time. It is the
- * only input of the consistency checkers.
+ * The history of a run as its clients saw it: every operation with its start, its end and its result, in
+ * virtual time. It is the only input of the consistency checkers.
  */
 import type { KeyCommand } from "./key-command.ts";
 
@@ -24,18 +24,23 @@ export const REFUSED = "not-supported";
 /** The name prefix of the extra clients that probe whether a quorum makes progress. Plans cannot use it. */
 export const PROGRESS_CLIENT = "progress:";
 
-/** Whether an operation was called by one of the plan's clients, rather than by a client of the progress check. */
+/**
+ * Whether an operation was called by one of the plan's clients, rather than by a client of the progress
+ * check.
+ */
 export function isPlanned({ client }: { readonly client: string }): boolean {
   return !client.startsWith(PROGRESS_CLIENT);
 }
 
 /**
- * The effect of a successful operation. It is recorded only for kinds that have more than one possible effect:
+ * The effect of a successful operation. It is recorded only for kinds that have more than one possible
+ * effect:
  *
- * - `wrote`: its value was stored. For compareAndSet, it replaced the expected value atomically. For getOrLoad, its own loader
- *   returned the value.
- * - `found`: it read a value or a miss. For compareAndSet, the value was not the expected one, or the operation only read. For
- *   getOrLoad, the value may have come from another client's loader. For touch, it is always a miss.
+ * - `wrote`: its value was stored. For compareAndSet, it replaced the expected value atomically. For
+ *   getOrLoad, its own loader returned the value.
+ * - `found`: it read a value or a miss. For compareAndSet, the value was not the expected one, or the
+ *   operation only read. For getOrLoad, the value may have come from another client's loader. For touch, it
+ *   is always a miss.
  * - `touched`: the TTL of the existing value was renewed.
  * - `loaded`: a loader returned the value, and the system did not confirm that it stored it.
  */
@@ -62,17 +67,20 @@ export interface Operation extends RegisterView {
   readonly output?: Data;
   readonly callUs: number;
   /**
-   * When the machine began to work on the request, if it was busy at the time of the call. For a load whose client had already
-   * given up, it is when the machine called the loader. The value's TTL counts from this time.
+   * When the machine began to work on the request, if it was busy at the time of the call. For a load whose
+   * client had already given up, it is when the machine called the loader. The value's TTL counts from this
+   * time.
    */
   readonly takenUs?: number;
-  /** When the client got its result or gave up. `Infinity` if the operation was open at the end of the run. */
+  /**
+   * When the client got its result or gave up. `Infinity` if the operation was open at the end of the run.
+   */
   readonly returnUs: number;
   /** When the system must have responded: the time of the call plus the deadline. */
   readonly deadlineUs: number;
   /**
-   * Set in a run that measures performance, if the client's own machine was down or its region has none. `callUs` and
-   * `returnUs` are then the times at the called `machine`.
+   * Set in a run that measures performance, if the client's own machine was down or its region has none.
+   * `callUs` and `returnUs` are then the times at the called `machine`.
    */
   readonly remote?: {
     /** The client's own machine, which determines its location in the network. */
@@ -83,13 +91,22 @@ export interface Operation extends RegisterView {
     /** When the response reached the client, or the client gave up. */
     readonly receivedUs: number;
   };
-  /** In a run that measures performance, set if a getOrLoad had to wait for a loader, even another client's loader. */
+  /**
+   * In a run that measures performance, set if a getOrLoad had to wait for a loader, even another client's
+   * loader.
+   */
   readonly isLoaded?: true;
   /** For background work that no client waits for: the id of the call that started it. */
   readonly startedBy?: string;
-  /** In a script, everything that the call did to this key. The fields of `RegisterView` show only a part of that. */
+  /**
+   * In a script, everything that the call did to this key. The fields of `RegisterView` show only a part of
+   * that.
+   */
   readonly commands?: readonly KeyCommand[];
-  /** In a script, how stale the result is allowed to be, because it may have come from a client's or node's local copy. */
+  /**
+   * In a script, how stale the result is allowed to be, because it may have come from a client's or node's
+   * local copy.
+   */
   readonly outdatedUs?: number;
   readonly result: ResultKind;
   /**
@@ -103,8 +120,8 @@ export interface Operation extends RegisterView {
 export interface RegisterView {
   readonly kind: OperationKind;
   /**
-   * For set, compareAndSet and getOrLoad: the value that it writes or would write, unique in the run. For get: the value that it
-   * read, or null for a miss or no response. Otherwise null.
+   * For set, compareAndSet and getOrLoad: the value that it writes or would write, unique in the run. For
+   * get: the value that it read, or null for a miss or no response. Otherwise null.
    */
   readonly value: string | null;
   /** How long a written value may be returned, counted from the write. Null if it never expires. */
@@ -128,8 +145,8 @@ export function readsInsteadOfComparing({ kind, expected = null, expectsAbsent }
 }
 
 /**
- * Orders events within one microsecond. For each operation id: how many responses preceded its call, and its response, in the
- * same microsecond. Zeros are omitted.
+ * Orders events within one microsecond. For each operation id: how many responses preceded its call, and its
+ * response, in the same microsecond. Zeros are omitted.
  */
 export interface TieRanks {
   readonly calls: ReadonlyMap<string, number>;

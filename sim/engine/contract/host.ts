@@ -17,7 +17,9 @@ export interface Extras {
   readonly warns?: boolean | undefined;
   /** Whether to measure the coverage of the user's code. */
   readonly covers?: boolean | undefined;
-  /** Called after each pair of requests has been tested for races. @returns false to skip the remaining pairs */
+  /**
+   * Called after each pair of requests has been tested for races. @returns false to skip the remaining pairs
+   */
   readonly afterPair?: ((result: Opaque<"result">) => boolean) | undefined;
 }
 
@@ -26,12 +28,15 @@ export interface SentOperation {
 }
 
 /**
- * Hosts one run of a system whose machines run whole programs. Its clients are programs too. They have their own machine and
- * reach the others over the network, so they see what real clients see: a crash resets their connections, and a partition makes
- * them wait.
+ * Hosts one run of a system whose machines run whole programs. Its clients are programs too. They have their
+ * own machine and reach the others over the network, so they see what real clients see: a crash resets their
+ * connections, and a partition makes them wait.
  */
 export interface Host {
-  /** Replaces the usual detector for uses of real time and real randomness, because hosted programs cannot access either. */
+  /**
+   * Replaces the usual detector for uses of real time and real randomness, because hosted programs cannot
+   * access either.
+   */
   readonly tripwire: Tripwire;
   readonly quiescence: Quiescence;
   /** The machine on which the client programs run. Null if they run outside the simulation. */
@@ -53,7 +58,10 @@ export interface Host {
   terminate(machine: string): boolean;
   /** Called when an incarnation of a machine has ended, for whatever reason. */
   crashed(machine: string): void;
-  /** Returns the node through which a client calls a machine, or null if clients cannot send to that machine now. */
+  /**
+   * Returns the node through which a client calls a machine, or null if clients cannot send to that machine
+   * now.
+   */
   through(machine: string): SystemNode | null;
   /** The programs that have ended by themselves, in time order. */
   endings?(): readonly ProgramEnding[];

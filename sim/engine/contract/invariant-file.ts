@@ -1,6 +1,7 @@
 /**
- * Validates users' invariants and fills in their defaults, for every entry point. An invariant file is named by its path. It is
- * loaded before a run and by every worker, so a plan that names it can be replayed, shrunk and explained.
+ * Validates users' invariants and fills in their defaults, for every entry point. An invariant file is named
+ * by its path. It is loaded before a run and by every worker, so a plan that names it can be replayed, shrunk
+ * and explained.
  */
 import { z } from "zod";
 import { shortened } from "../text/shortened.ts";
@@ -14,7 +15,9 @@ import { aFunction, oneLineText, shapeProblem } from "./module-shape.ts";
 /** Whether the name of an invariant is a path. */
 export const isInvariantFile: (invariant: string) => boolean = isSubjectFile;
 
-/** An invariant file that cannot be used, or that throws. The message is one line that begins with the file. */
+/**
+ * An invariant file that cannot be used, or that throws. The message is one line that begins with the file.
+ */
 export class InvariantFileError extends Error {
   override readonly name = "InvariantFileError";
 }
@@ -23,12 +26,17 @@ export class InvariantFileError extends Error {
 export interface OwnInvariant {
   /** One line for `cache-sim list`. */
   readonly summary: string;
-  /** Whether a violation is a failure even if the policy does not guarantee this invariant. True by default. */
+  /**
+   * Whether a violation is a failure even if the policy does not guarantee this invariant. True by default.
+   */
   readonly isUnconditional?: boolean;
   /** True if cutting a run short can never cause a violation. */
   readonly isPrefixClosed?: boolean;
   readonly dependsOnClocks?: boolean | "indirectly";
-  /** Returns the violations in a run. It must be pure: the same record gives the same violations in the same order. */
+  /**
+   * Returns the violations in a run. It must be pure: the same record gives the same violations in the same
+   * order.
+   */
   check(run: RunRecord): readonly OwnViolation[];
 }
 
@@ -107,12 +115,14 @@ export function invariantOf(
 
 const objects = new WeakSet<Invariant>();
 
-/** Whether the invariant is a result of {@link normalizeInvariant}, and so exists only in the calling program. */
+/**
+ * Whether the invariant is a result of {@link normalizeInvariant}, and so exists only in the calling program.
+ */
 export const isInvariantObject = (invariant: Invariant): boolean => objects.has(invariant);
 
 /**
- * Validates an invariant that was passed as an object and fills in its defaults, as {@link invariantOf} does for a file. Any
- * additional fields of `Invariant` and `Violation` are kept.
+ * Validates an invariant that was passed as an object and fills in its defaults, as {@link invariantOf} does
+ * for a file. Any additional fields of `Invariant` and `Violation` are kept.
  * @throws RangeError if the object is not an invariant
  */
 export function normalizeInvariant(own: NamedInvariant, isUnconditionalByDefault: boolean): Invariant {

@@ -23,11 +23,14 @@ export interface ReplicaEntry {
   /** The stored value; null for a tombstone. */
   readonly value: string | null;
   /**
-   * Set if `value` is only a description of the record rather than the written value, so that checks cannot tell which write it
-   * came from or when it expires.
+   * Set if `value` is only a description of the record rather than the written value, so that checks cannot
+   * tell which write it came from or when it expires.
    */
   readonly isOpaque?: true | undefined;
-  /** Set if the record is about to expire, so that a machine whose clock is slightly ahead may have removed it already. */
+  /**
+   * Set if the record is about to expire, so that a machine whose clock is slightly ahead may have removed it
+   * already.
+   */
   readonly isEnding?: true | undefined;
   /** The value's remaining TTL on this machine. Set only if each machine keeps its own expiry time. */
   readonly remainingMs?: number | undefined;
@@ -40,8 +43,8 @@ export interface MachineEnd {
   readonly bootedAtUs: number;
   readonly replicas: readonly ReplicaEntry[];
   /**
-   * The resources that the node still held once it was idle: see `SystemNode.leftovers`. Omitted if the system reports none, or
-   * was not idle.
+   * The resources that the node still held once it was idle: see `SystemNode.leftovers`. Omitted if the
+   * system reports none, or was not idle.
    */
   readonly leftovers?: readonly Gauge[] | undefined;
   /** See `SystemNode.isFull`. */
@@ -102,8 +105,8 @@ export interface FinalDatabase {
 }
 
 /**
- * An event that the system reported (a probe), such as a failover, and that ended the guarantees which hold only until then: see
- * `endedPromises`.
+ * An event that the system reported (a probe), such as a failover, and that ended the guarantees which hold
+ * only until then: see `endedPromises`.
  */
 export interface Excuse {
   readonly probe: string;
@@ -115,7 +118,10 @@ export interface Rejection {
   readonly message: string;
 }
 
-/** The maximum number of round trips that each operation needs in the absence of faults. `fill` stores a loader's result. */
+/**
+ * The maximum number of round trips that each operation needs in the absence of faults. `fill` stores a
+ * loader's result.
+ */
 export interface RoundTrips {
   readonly get: number;
   readonly set: number;
@@ -123,7 +129,10 @@ export interface RoundTrips {
   readonly touch: number;
   readonly fill: number;
   readonly compareAndSet?: number | undefined;
-  /** The round trips of a write whose key was last written through the same node. Default: as many as any other write. */
+  /**
+   * The round trips of a write whose key was last written through the same node. Default: as many as any
+   * other write.
+   */
   readonly again?: number | undefined;
   /** The extra round trips that a get may need to complete another client's write. Default: 0. */
   readonly help?: number | undefined;
@@ -133,11 +142,20 @@ export interface RoundTrips {
 
 /** Describes how the system measures operation deadlines under the settings of one plan. */
 export interface Recovery {
-  /** True if a machine queues the operations on each key, and an operation's deadline counts from when it leaves the queue. */
+  /**
+   * True if a machine queues the operations on each key, and an operation's deadline counts from when it
+   * leaves the queue.
+   */
   readonly queuesByKey?: boolean;
-  /** True if the client protocol carries no deadline, so that machines use the plan's deadline for every read and write. */
+  /**
+   * True if the client protocol carries no deadline, so that machines use the plan's deadline for every read
+   * and write.
+   */
   readonly hasOneDeadline?: boolean;
-  /** @deprecated No check reads this or the following fields. A scenario bounds how long recovery takes with `expect`. */
+  /**
+   * @deprecated No check reads this or the following fields. A scenario bounds how long recovery takes with
+   * `expect`.
+   */
   readonly boundMs?: number;
   readonly changeMs?: number;
   readonly givenUpChangeMs?: number;
@@ -146,27 +164,35 @@ export interface Recovery {
   readonly longCalls?: Readonly<Record<string, number>>;
 }
 
-/** The liveness requirements that the system had to meet in a run. Only plans with a `progress` setting have them. */
+/**
+ * The liveness requirements that the system had to meet in a run. Only plans with a `progress` setting have
+ * them.
+ */
 export interface Progress {
   /** The ids of the operations that had to succeed. For a retried operation, this is its last attempt. */
   readonly demanded: ReadonlySet<string>;
-  /** The machines that had to serve clients when the faults had ended. Left out if only the final reads had to succeed. */
+  /**
+   * The machines that had to serve clients when the faults had ended. Left out if only the final reads had to
+   * succeed.
+   */
   readonly quorum?: readonly string[];
   /** The fault that stayed active on the machines outside the quorum, if any. */
   readonly kept?: Plan["faults"][number] | null;
 }
 
-/** Everything that an invariant may know about a finished run. Only runs of programs have `ProgramReports`. */
+/**
+ * Everything that an invariant may know about a finished run. Only runs of programs have `ProgramReports`.
+ */
 export interface RunRecord extends Partial<ProgramReports> {
   /**
-   * The plan of the run. If it has `progress`, it is updated with the actual phase times, all operations that were called, and
-   * the fault that stayed active during the liveness check.
+   * The plan of the run. If it has `progress`, it is updated with the actual phase times, all operations that
+   * were called, and the fault that stayed active during the liveness check.
    */
   readonly plan: Plan;
   readonly history: History;
   /**
-   * The requests that the simulated application served and its queries to the origin database, if the plan has an application.
-   * `history` then holds the application's calls to the system under test.
+   * The requests that the simulated application served and its queries to the origin database, if the plan
+   * has an application. `history` then holds the application's calls to the system under test.
    */
   readonly origin?: OriginRecord | undefined;
   readonly progress?: Progress | undefined;
@@ -174,21 +200,35 @@ export interface RunRecord extends Partial<ProgramReports> {
   readonly isKeyed?: boolean;
   /** The operations that never use the cluster: see `Workload.standalone`. */
   readonly standalone?: readonly string[] | undefined;
-  /** By how many microseconds a value may expire early, as measured in this run. Omitted if the plan's `clockSkewMs` determines it. */
+  /**
+   * By how many microseconds a value may expire early, as measured in this run. Omitted if the plan's
+   * `clockSkewMs` determines it.
+   */
   readonly expiryAllowanceUs?: number;
-  /** By how many more microseconds a value may expire early or late, because clocks were further off than the plan declares. */
+  /**
+   * By how many more microseconds a value may expire early or late, because clocks were further off than the
+   * plan declares.
+   */
   readonly clockErrorUs?: number;
-  /** The clock errors that the system tolerates. Omitted if it tolerates only those that the plan declares. */
+  /**
+   * The clock errors that the system tolerates. Omitted if it tolerates only those that the plan declares.
+   */
   readonly clockBounds?: ClockBounds | undefined;
   /** The calls of loaders, in the order in which they began. */
   readonly loads: readonly Load[];
-  /** What machines have reported about stored keys, such as evictions, in time order. Left out for real processes. */
+  /**
+   * What machines have reported about stored keys, such as evictions, in time order. Left out for real
+   * processes.
+   */
   readonly keyEvents?: readonly { readonly event: string; readonly key: string; readonly atUs: number }[];
-  /** The commits and elections that machines have reported, compared across machines. Omitted if they reported none. */
+  /**
+   * The commits and elections that machines have reported, compared across machines. Omitted if they reported
+   * none.
+   */
   readonly claims?: ClaimsByKind;
   /**
-   * Whether `term` faults, which force elections, have seen a leader. `ambiguous` means that two machines claimed to lead the
-   * same term. Omitted if the plan has no such faults.
+   * Whether `term` faults, which force elections, have seen a leader. `ambiguous` means that two machines
+   * claimed to lead the same term. Omitted if the plan has no such faults.
    */
   readonly leadership?: "unseen" | "seen" | "ambiguous";
   /** The order of simultaneous calls and responses in `history`. Without it, they count as concurrent. */
@@ -207,9 +247,15 @@ export interface RunRecord extends Partial<ProgramReports> {
   readonly machines: readonly MachineEnd[];
   /** The machines' state before the final reads, if the driver inspected it. */
   readonly settled?: readonly SettledMachine[];
-  /** The machines that must store `key`, or null if the system under test does not assign keys to fixed replicas. */
+  /**
+   * The machines that must store `key`, or null if the system under test does not assign keys to fixed
+   * replicas.
+   */
   readonly owners: (key: string) => readonly string[] | null;
-  /** How many of a key's owners may be unreachable while operations on the other machines still succeed. Default: 0. */
+  /**
+   * How many of a key's owners may be unreachable while operations on the other machines still succeed.
+   * Default: 0.
+   */
   readonly ownersLost?: number | undefined;
   readonly replicasNeeded?: { readonly read: number; readonly write: number } | undefined;
   /** How the system measures deadlines. Omitted if each deadline counts from its call. */
@@ -223,7 +269,10 @@ export interface RunRecord extends Partial<ProgramReports> {
   readonly calls?: readonly Call[] | undefined;
   /** The findings of the built-in checks for programs, if those checks ran. */
   readonly checkFindings?: readonly Violation[];
-  /** Which operations and kinds of bugs a run of services has exercised. Set only for runs with the built-in checks. */
+  /**
+   * Which operations and kinds of bugs a run of services has exercised. Set only for runs with the built-in
+   * checks.
+   */
   readonly tested?: Tested;
   /** For services: which routes succeeded, and which error responses the others received. */
   readonly routes?: readonly Route[] | undefined;
@@ -233,26 +282,35 @@ export interface RunRecord extends Partial<ProgramReports> {
   /** The program steps at which `aimed` faults were injected. Omitted if there were none. */
   readonly hits?: readonly Hit[];
   /**
-   * The kinds of steps that programs took during the fault phase. Set only if the plan has an `aimed` fault, which is injected at
-   * such a step.
+   * The kinds of steps that programs took during the fault phase. Set only if the plan has an `aimed` fault,
+   * which is injected at such a step.
    */
   readonly steps?: readonly StepKind[];
   /**
-   * The planned faults that did not happen, because their step, crash point or process never occurred, or the fault budget
-   * blocked them. Omitted if there are none.
+   * The planned faults that did not happen, because their step, crash point or process never occurred, or the
+   * fault budget blocked them. Omitted if there are none.
    */
   readonly missedFaults?: Plan["faults"];
-  /** Descriptions of the contradictions between machines that monitors found. Omitted if no monitor compared them. */
+  /**
+   * Descriptions of the contradictions between machines that monitors found. Omitted if no monitor compared
+   * them.
+   */
   readonly contradictions?: readonly string[];
   /** The programs that exited unexpectedly, in time order. Omitted if the machines run no programs. */
   readonly endings?: readonly ProgramEnding[];
-  /** The addresses that programs tried to reach and that never existed. Omitted if the machines run no programs. */
+  /**
+   * The addresses that programs tried to reach and that never existed. Omitted if the machines run no
+   * programs.
+   */
   readonly unreachable?: readonly Unreachable[];
-  /** The final contents of the backends, to be read with `mailsOf` and `objectsOf`. Omitted if the machines run no programs. */
+  /**
+   * The final contents of the backends, to be read with `mailsOf` and `objectsOf`. Omitted if the machines
+   * run no programs.
+   */
   readonly contents?: readonly BackendContents[];
   /**
-   * The databases of simulated programs, to be queried with `rowsOf`, `documentsOf` and `replyOf`. Available only inside
-   * invariants.
+   * The databases of simulated programs, to be queried with `rowsOf`, `documentsOf` and `replyOf`. Available
+   * only inside invariants.
    */
   readonly databases?: readonly FinalDatabase[];
   /**
@@ -261,17 +319,26 @@ export interface RunRecord extends Partial<ProgramReports> {
    */
   readonly ownTimeUs: (machine: string, fromUs: number, untilUs: number) => number;
   /**
-   * How far a machine's monotonic clock advanced in a time span, in microseconds, including time in which the machine was paused
-   * or busy. Omitted if that is the same as `ownTimeUs`.
+   * How far a machine's monotonic clock advanced in a time span, in microseconds, including time in which the
+   * machine was paused or busy. Omitted if that is the same as `ownTimeUs`.
    */
   readonly clockTimeUs?: (machine: string, fromUs: number, untilUs: number) => number;
-  /** The periods in which some message was in flight for at least half the client deadline. They are disjoint and in time order. */
+  /**
+   * The periods in which some message was in flight for at least half the client deadline. They are disjoint
+   * and in time order.
+   */
   readonly longJourneys: readonly TimeSpan[];
   /** When each response came that arrived after its client had given up, by operation id. */
   readonly lateAnswersUs?: ReadonlyMap<string, number>;
-  /** How many messages of each kind have arrived since the settle phase ended. Omitted if the driver did not count them. */
+  /**
+   * How many messages of each kind have arrived since the settle phase ended. Omitted if the driver did not
+   * count them.
+   */
   readonly sentWhenSettled?: ReadonlyMap<string | null, number> | undefined;
-  /** The probes that ended conditional guarantees in this run, with their times. Omitted if probes were not observed. */
+  /**
+   * The probes that ended conditional guarantees in this run, with their times. Omitted if probes were not
+   * observed.
+   */
   readonly excuses?: readonly Excuse[];
   readonly endUs: number;
 }
@@ -284,73 +351,91 @@ export interface Violation {
   readonly summary: string;
   /** The counterexample: the few operations that cannot all be right, in time order. */
   readonly operations: readonly Operation[];
-  /** For a trial (a targeted test of a service's requests): the calls that the requests made, in order, one line each. */
+  /**
+   * For a trial (a targeted test of a service's requests): the calls that the requests made, in order, one
+   * line each.
+   */
   readonly steps?: readonly string[] | undefined;
   /**
-   * A description that distinguishes this bug from others, without values, times or line numbers. Default: the kinds of its
-   * operations.
+   * A description that distinguishes this bug from others, without values, times or line numbers. Default:
+   * the kinds of its operations.
    */
   readonly cause?: string | undefined;
   /** For a trial (a targeted test of a service): the request, pair of requests or job that it tested. */
   readonly route?: string | undefined;
   /**
-   * For a trial (a targeted test of a service's request or job): the `cause` that older baselines and plans saved for this
-   * violation. They identified findings by route.
+   * For a trial (a targeted test of a service's request or job): the `cause` that older baselines and plans
+   * saved for this violation. They identified findings by route.
    */
   readonly formerCause?: string | undefined;
   /** The line of the user's code that is nearest to the bug. */
   readonly source?: { readonly file: string; readonly line: number } | undefined;
-  /** For a trial (a targeted test of a service's request or job): the source lines around `source`, without secrets. */
+  /**
+   * For a trial (a targeted test of a service's request or job): the source lines around `source`, without
+   * secrets.
+   */
   readonly code?: CodeExcerpt | undefined;
-  /** For a trial (a targeted test of a service's request or job): the damage that the bug did to the service or its users. */
+  /**
+   * For a trial (a targeted test of a service's request or job): the damage that the bug did to the service
+   * or its users.
+   */
   readonly damage?: Opaque<"damage", string> | undefined;
   /**
-   * For a trial (a targeted test of a service's request or job): an observed effect of the bug. If it is set, it determines the
-   * severity instead of `damage`.
+   * For a trial (a targeted test of a service's request or job): an observed effect of the bug. If it is set,
+   * it determines the severity instead of `damage`.
    */
   readonly impact?: Opaque<"impact", string> | undefined;
   /**
-   * For a trial (a targeted test of a service's request or job): the name of the detection rule that was violated, as it appears
-   * in the manual.
+   * For a trial (a targeted test of a service's request or job): the name of the detection rule that was
+   * violated, as it appears in the manual.
    */
   readonly rule?: string | undefined;
-  /** For a trial (a targeted test of a service's request or job): the data that is needed, besides the seed, to rebuild its plan. */
+  /**
+   * For a trial (a targeted test of a service's request or job): the data that is needed, besides the seed,
+   * to rebuild its plan.
+   */
   readonly suspect?: Opaque<"suspect", object> | undefined;
   /** The uncaught error, or the last output of the program that exited. */
   readonly error?: string | undefined;
   /**
-   * In a report on services: true if another violation came earlier in the same run. The command that reproduces this violation
-   * must then name it explicitly.
+   * In a report on services: true if another violation came earlier in the same run. The command that
+   * reproduces this violation must then name it explicitly.
    */
   readonly isLater?: boolean | undefined;
   /** Further facts a reader needs, one sentence each. */
   readonly notes: readonly string[];
   /**
-   * Why the guarantee was waived in this run: the name of a probe that fired (see `endedPromises`), or `LOSSY_NETWORK`,
-   * `OVER_BUDGET` or `REAL_TIME`.
+   * Why the guarantee was waived in this run: the name of a probe that fired (see `endedPromises`), or
+   * `LOSSY_NETWORK`, `OVER_BUDGET` or `REAL_TIME`.
    */
   readonly endedBy?: string;
 }
 
-/** How many operations could have violated an invariant. A check of stored data counts keys or machines instead. */
+/**
+ * How many operations could have violated an invariant. A check of stored data counts keys or machines
+ * instead.
+ */
 export interface Evidence {
   /** The number of operations that were checked. */
   readonly checked: number;
-  /** The number of operations that were exempt from the check, for a reason such as eviction or an exceeded fault budget. */
+  /**
+   * The number of operations that were exempt from the check, for a reason such as eviction or an exceeded
+   * fault budget.
+   */
   readonly waived: number;
   /**
-   * A fixed message that says why the check lacked the data that it needs, and what to do. If every run sets it, the invariant is
-   * reported as untested.
+   * A fixed message that says why the check lacked the data that it needs, and what to do. If every run sets
+   * it, the invariant is reported as untested.
    */
   readonly blindSpot?: string | undefined;
   /**
-   * Set if the check gave up its search, for the reason in `blindSpot`. One run with this flag is enough to report the invariant
-   * as untested.
+   * Set if the check gave up its search, for the reason in `blindSpot`. One run with this flag is enough to
+   * report the invariant as untested.
    */
   readonly isUndecided?: true | undefined;
   /**
-   * Set if the check needs the system to report or declare something. If the user requested the check and no such data exists, it
-   * does not pass.
+   * Set if the check needs the system to report or declare something. If the user requested the check and no
+   * such data exists, it does not pass.
    */
   readonly needsReports?: true | undefined;
 }
@@ -372,11 +457,15 @@ export interface Invariant {
   /** True if a violation is a failure even if the system under test does not guarantee this invariant. */
   readonly isUnconditional?: boolean;
   /**
-   * True if the invariant can be guaranteed only while clocks are as accurate as the plan says. With `indirectly`, it is waived
-   * only beyond the `clockBounds` of the system, and its check allows for `clockErrorUs` where a value may have expired.
+   * True if the invariant can be guaranteed only while clocks are as accurate as the plan says. With
+   * `indirectly`, it is waived only beyond the `clockBounds` of the system, and its check allows for
+   * `clockErrorUs` where a value may have expired.
    */
   readonly dependsOnClocks?: boolean | "indirectly";
-  /** True if the invariant must hold even after more replicas have lost their data than the fault budget allows. */
+  /**
+   * True if the invariant must hold even after more replicas have lost their data than the fault budget
+   * allows.
+   */
   readonly holdsAfterDataLoss?: boolean;
   /** True if the invariant can be guaranteed only while the network delivers enough retransmissions. */
   readonly dependsOnDelivery?: boolean;
@@ -386,37 +475,54 @@ export interface Invariant {
    */
   readonly isPrefixClosed?: boolean;
   /**
-   * For a prefix-closed invariant: the only part of a run that the check depends on, so that a run may end once that part is
-   * final. This is the history, or the first conflict between claims of one kind.
+   * For a prefix-closed invariant: the only part of a run that the check depends on, so that a run may end
+   * once that part is final. This is the history, or the first conflict between claims of one kind.
    */
   readonly decidedBy?: "history" | ClaimKind;
-  /** True if the invariant applies to a healed, quiescent system. A run waits until it holds, up to the plan's time limit. */
+  /**
+   * True if the invariant applies to a healed, quiescent system. A run waits until it holds, up to the plan's
+   * time limit.
+   */
   readonly isAtRest?: boolean;
-  /** The invariant that supersedes this one. Plans may still name this one, but new plans omit it by default. */
+  /**
+   * The invariant that supersedes this one. Plans may still name this one, but new plans omit it by default.
+   */
   readonly replacedBy?: string;
   /** True if a new plan includes this invariant only when its scenario names it. */
   readonly isOptIn?: boolean;
   /**
-   * True if the invariant checks the implementation rather than a guarantee. New plans include it only if their scenario names it
-   * or asks for more `monitors`.
+   * True if the invariant checks the implementation rather than a guarantee. New plans include it only if
+   * their scenario names it or asks for more `monitors`.
    */
   readonly isInternal?: boolean;
   /**
-   * True if the invariant applies only to trials (targeted tests of a service's requests), so that plans drawn from a scenario
-   * omit it.
+   * True if the invariant applies only to trials (targeted tests of a service's requests), so that plans
+   * drawn from a scenario omit it.
    */
   readonly needsTrials?: boolean;
-  /** True if the check needs the internal state of machines, such as their stored records, which only the simulator can see. */
+  /**
+   * True if the check needs the internal state of machines, such as their stored records, which only the
+   * simulator can see.
+   */
   readonly looksInside?: boolean;
-  /** The operations that the check leaves out, such as misses in a system that evicts. Reports use this to agree with the check. */
+  /**
+   * The operations that the check leaves out, such as misses in a system that evicts. Reports use this to
+   * agree with the check.
+   */
   readonly exemptOperations?: (run: RunRecord) => readonly Operation[];
   /** True if a busy computer can cause a violation in a run on real processes. */
   readonly dependsOnSpeed?: boolean;
   /** The invariants that hold in every run in which this one does. */
   readonly implies?: readonly string[];
-  /** Counts the operations that `check` examines in a run, and those that it exempts. By default, each run counts as one check. */
+  /**
+   * Counts the operations that `check` examines in a run, and those that it exempts. By default, each run
+   * counts as one check.
+   */
   readonly evidence?: (run: RunRecord, isWaived: IsWaived, waivedFromUs?: number) => Evidence;
-  /** Returns the violations in a run. It must be pure: the same record gives the same violations in the same order. */
+  /**
+   * Returns the violations in a run. It must be pure: the same record gives the same violations in the same
+   * order.
+   */
   check(run: RunRecord): readonly Violation[];
 }
 

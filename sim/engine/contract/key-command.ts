@@ -1,6 +1,6 @@
 /**
- * The command that a key-value API call issued for one key, and its result. Values are strings that need not be unique, and null
- * means no value. The result fields are missing if the call returned no result.
+ * The command that a key-value API call issued for one key, and its result. Values are strings that need not
+ * be unique, and null means no value. The result fields are missing if the call returned no result.
  */
 export type KeyCommand =
   | {

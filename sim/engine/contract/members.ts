@@ -8,7 +8,10 @@ export interface MembersChange {
   readonly drain: readonly string[];
   /** The members to remove without a handover. They are down, or may be treated as down. */
   readonly remove: readonly string[];
-  /** How long to wait for the membership change before giving up without a retry. Default: the system's own time limit. */
+  /**
+   * How long to wait for the membership change before giving up without a retry. Default: the system's own
+   * time limit.
+   */
   readonly withinMs?: number | undefined;
 }
 
@@ -21,7 +24,10 @@ export interface KnownMembers {
   readonly names?: readonly string[];
   /** Whether a change has begun, as far as this machine knows, and is not complete. */
   readonly isChanging: boolean;
-  /** Former members that were replaced while they were absent. By design, they do not join again until a member is lost. */
+  /**
+   * Former members that were replaced while they were absent. By design, they do not join again until a
+   * member is lost.
+   */
   readonly standbys?: readonly string[];
 }
 
@@ -40,16 +46,16 @@ export function membersAtFirst({ cluster }: Pick<Members, "cluster">): readonly 
 }
 
 /**
- * Whether membership changes are made by starting and stopping machines, which then discover each other, instead of by an
- * operator's command.
+ * Whether membership changes are made by starting and stopping machines, which then discover each other,
+ * instead of by an operator's command.
  */
 export function movesMachines({ cluster, changes = [] }: Pick<Plan, "cluster" | "changes">): boolean {
   return cluster.discovery === true && changes.length > 0;
 }
 
 /**
- * Whether any machine may be outside the cluster during part of the run, because the plan has spare machines or membership
- * changes.
+ * Whether any machine may be outside the cluster during part of the run, because the plan has spare machines
+ * or membership changes.
  */
 export function hasOutsiders({ cluster: { spares = [] }, changes = [] }: Members): boolean {
   return spares.length + changes.length > 0;
@@ -103,20 +109,23 @@ export function latestMembers(
   );
 }
 
-/** Appends a membership change to the plan that removes the standbys: former members that were replaced while they were absent. */
+/**
+ * Appends a membership change to the plan that removes the standbys: former members that were replaced while
+ * they were absent.
+ */
 export function withoutStandbys(plan: Plan, latest: KnownMembers | null): Plan {
   if (latest?.standbys === undefined) return plan;
   return { ...plan, changes: [...(plan.changes ?? []), { atMs: 0, remove: [...latest.standbys] }] };
 }
 
 /**
- * Rewrites the plan's membership changes to match the membership that the machines report. If the operator gave up on a change,
- * only the machines know whether it happened.
+ * Rewrites the plan's membership changes to match the membership that the machines report. If the operator
+ * gave up on a change, only the machines know whether it happened.
  */
 export function withMembers(plan: Plan, latest: KnownMembers | null): Plan {
   const isCertain = !(plan.changes ?? []).some(({ givesUpMs }) => givesUpMs !== undefined);
-  // If membership changes by starting and stopping machines, no change can time out and be abandoned. So the plan is already
-  // accurate, except for members that were replaced.
+  // If membership changes by starting and stopping machines, no change can time out and be abandoned. So the
+  // plan is already accurate, except for members that were replaced.
   if (movesMachines(plan)) return withoutStandbys(plan, latest);
   if (isCertain || latest === null) return plan;
   const first = membersAtFirst(plan);

@@ -1,4 +1,7 @@
-/** Schemas that validate the exports of users' modules at load time, because those modules may not have been type-checked. */
+/**
+ * Schemas that validate the exports of users' modules at load time, because those modules may not have been
+ * type-checked.
+ */
 import { z } from "zod";
 
 export const aFunction = z.custom((value) => typeof value === "function", "expected a function");
@@ -13,7 +16,10 @@ export const smallName = z
   .string()
   .regex(/^[a-z][a-z0-9-]{0,63}$/, "expected a name of lowercase letters, digits and '-'");
 
-/** Validates a module's export. Returns its first problem, such as `system.summary: expected one line`, or null. */
+/**
+ * Validates a module's export. Returns its first problem, such as `system.summary: expected one line`, or
+ * null.
+ */
 export function shapeProblem(schema: z.ZodType, name: string, exported: unknown): string | null {
   const [issue] = schema.safeParse(exported).error?.issues ?? [];
   return issue === undefined ? null : `${[name, ...issue.path].map(String).join(".")}: ${issue.message}`;

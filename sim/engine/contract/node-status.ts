@@ -5,7 +5,10 @@ import type { KnownMembers } from "./members.ts";
 export interface NodeStatus {
   /** The response of the readiness probe: null if the node is ready, or else the reason. */
   readonly whyNotReady: string | null;
-  /** How many log writes and syncs the disk has rejected since the node started. The simulator counts them, not the node. */
+  /**
+   * How many log writes and syncs the disk has rejected since the node started. The simulator counts them,
+   * not the node.
+   */
   readonly rejectedWrites: number;
   readonly metrics: Alarms;
   readonly events: Alarms;

@@ -1,8 +1,12 @@
 /**
- * The types of data that the engine carries in plans, jobs and results without interpreting it. `sim/cli/library/system-hooks.ts`
- * adds them to this interface by declaration merging, so that higher layers and users need no casts.
+ * The types of data that the engine carries in plans, jobs and results without interpreting it.
+ * `sim/cli/library/system-hooks.ts` adds them to this interface by declaration merging, so that higher layers
+ * and users need no casts.
  */
 export interface OpaqueTypes extends Record<never, never> {}
 
-/** The type that a higher layer has declared under `Name` in `OpaqueTypes`. `Known` is the part that the engine may read. */
+/**
+ * The type that a higher layer has declared under `Name` in `OpaqueTypes`. `Known` is the part that the
+ * engine may read.
+ */
 export type Opaque<Name, Known = unknown> = Name extends keyof OpaqueTypes ? OpaqueTypes[Name] : Known;

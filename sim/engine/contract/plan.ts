@@ -41,7 +41,9 @@ const name = z
 const clientName = z
   .string()
   .regex(/^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$/, "a name of letters, digits, '.', '_' or '-'");
-/** A path, or a string that the simulator writes itself. Its length is limited only by the size of the file. */
+/**
+ * A path, or a string that the simulator writes itself. Its length is limited only by the size of the file.
+ */
 const text = z.string().min(1);
 
 const probability = z.number().min(0).max(1);
@@ -61,18 +63,21 @@ const data: z.ZodType<Data> = z
   );
 
 export const planOperationSchema = z.strictObject({
-  /** A stable name, from which the operation's random choices are derived. Do not change it when you remove other operations. */
+  /**
+   * A stable name, from which the operation's random choices are derived. Do not change it when you remove
+   * other operations.
+   */
   id: z.string().min(1).max(128),
   client: clientName,
   atMs: millis,
   /**
-   * Ties the operation to a `term` fault (a forced election), which decides when and to which machine it is sent. `atMs` is then
-   * ignored.
+   * Ties the operation to a `term` fault (a forced election), which decides when and to which machine it is
+   * sent. `atMs` is then ignored.
    */
   during: duringSchema.optional(),
   /**
-   * Delays the operation until `delayMs` after the named operation has ended. Ignored if the plan lacks the named operation, or
-   * if either of the two has `during`.
+   * Delays the operation until `delayMs` after the named operation has ended. Ignored if the plan lacks the
+   * named operation, or if either of the two has `during`.
    */
   after: z.strictObject({ operation: z.string().min(1).max(128), delayMs: millis }).optional(),
   /** Think time: the minimum delay after the end of the client's previous operation. */
@@ -83,7 +88,10 @@ export const planOperationSchema = z.strictObject({
   f: callName,
   key: z.string().min(1).max(1024),
   input: data.optional(),
-  /** In a trial (a targeted test of a service's requests), which of the two test users sends the operation. Default: 1. */
+  /**
+   * In a trial (a targeted test of a service's requests), which of the two test users sends the operation.
+   * Default: 1.
+   */
   user: z.int().min(1).max(2).optional(),
 });
 
@@ -116,10 +124,13 @@ const clientSchema = z.strictObject({
 /** The protocol name for clients that call the system directly, as an embedding program does. */
 export const CALLS = "calls";
 
-/** Opt-in behaviours of the simulator, called rules. An older saved plan does not list newer rules, so it still replays unchanged. */
+/**
+ * Opt-in behaviours of the simulator, called rules. An older saved plan does not list newer rules, so it
+ * still replays unchanged.
+ */
 const ruleSchema = z.enum([
-  // If the services' first start is slow, it is skipped: databases and disks begin in the state that this start would leave. See
-  // `ProgramSystem.firstStart`.
+  // If the services' first start is slow, it is skipped: databases and disks begin in the state that this
+  // start would leave. See `ProgramSystem.firstStart`.
   "after-first-start",
   // Programs get the environment variable ANTITHESIS_OUTPUT_DIR.
   "antithesis-output",
@@ -129,13 +140,17 @@ const ruleSchema = z.enum([
   "confirmed-recovery",
   // The run ends as soon as the final reads have ended.
   "ends-after-audit",
-  // `aimed` faults can also be triggered by writes, renames and removals of files that have not been synced yet.
+  // `aimed` faults can also be triggered by writes, renames and removals of files that have not been synced
+  // yet.
   "file-steps",
-  // The background threads of an idle MongoDB, and the polls of `fs.watchFile`, sleep for as long as their work is unobservable.
+  // The background threads of an idle MongoDB, and the polls of `fs.watchFile`, sleep for as long as their
+  // work is unobservable.
   "idle-sleep",
-  // Each time an `aimed` fault is triggered, it draws new random choices, such as the latency of a connection reset.
+  // Each time an `aimed` fault is triggered, it draws new random choices, such as the latency of a connection
+  // reset.
   "independent-hits",
-  // Messages are also labelled with the policy's own message type, and messages between nodes can trigger `aimed` faults.
+  // Messages are also labelled with the policy's own message type, and messages between nodes can trigger
+  // `aimed` faults.
   "message-kinds",
   // With `monitors: "basic"`, the system's internal accounting is not checked either.
   "no-accounting",
@@ -147,10 +162,11 @@ const ruleSchema = z.enum([
   "patient-clients",
   // `term` faults follow the leader among a program's replicas, and leave the links of clients alone.
   "program-leaders",
-  // For operations that were recorded from a real system: the clock starts no earlier than the time of the recording, and dates
-  // in the operations are relative to that time.
+  // For operations that were recorded from a real system: the clock starts no earlier than the time of the
+  // recording, and dates in the operations are relative to that time.
   "recorded-time",
-  // Machines draw their random numbers from the seed even with `otherChoices: "mildest"`. Otherwise all UUIDs would be equal.
+  // Machines draw their random numbers from the seed even with `otherChoices: "mildest"`. Otherwise all UUIDs
+  // would be equal.
   "seeded-randomness",
   // An idle Redis does its periodic work only every ten seconds, so that a run can last for days.
   "slow-idle-ticks",
@@ -194,23 +210,32 @@ const failureSchema = z.strictObject({
   story: text,
   /** The kind of failure. Default: `violation`. */
   kind: z.enum(["violation", "bound", "error", "runaway", "nondeterminism"]).optional(),
-  /** The name of the invariant. For other kinds: the text of the bound, the name of the error, or `nondeterminism`. */
+  /**
+   * The name of the invariant. For other kinds: the text of the bound, the name of the error, or
+   * `nondeterminism`.
+   */
   invariant: text,
   /** The kinds of operations in the counterexample at the time when the plan was saved, without their ids. */
   shape: z.array(z.string()).min(1),
-  /** The kinds of operations that succeeded in the failing run. A fix that merely rejects them does not count as verified. */
+  /**
+   * The kinds of operations that succeeded in the failing run. A fix that merely rejects them does not count
+   * as verified.
+   */
   worked: z.array(z.string()).optional(),
   /**
-   * The ids of the operations that succeeded in the original failure. A later run is evidence of a fix only if these
-   * operations complete in it too.
+   * The ids of the operations that succeeded in the original failure. A later run is evidence of a fix only
+   * if these operations complete in it too.
    */
   operations: z.array(z.string()).optional(),
   /**
-   * For a failure found by testing a service's requests: the requests in which the bug occurred. A fix that makes the service
-   * reject one of them does not count as verified.
+   * For a failure found by testing a service's requests: the requests in which the bug occurred. A fix that
+   * makes the service reject one of them does not count as verified.
    */
   routes: z.array(z.string()).optional(),
-  /** Set if the guarantee had been waived when it was violated. Such violations count as this failure, though as no other. */
+  /**
+   * Set if the guarantee had been waived when it was violated. Such violations count as this failure, though
+   * as no other.
+   */
   isWaived: z.literal(true).optional(),
   origin: originOfFailureSchema.optional(),
   /** The version of the simulator that found the failure. For information only. */
@@ -243,13 +268,14 @@ export const planSchema = z.strictObject({
      */
     ttlMode: z.enum(["absolute", "relative"]).optional(),
     /**
-     * What the monotonic clock of each machine's first incarnation shows at the start. The clocks of later incarnations
-     * begin at 0. Without this field, a machine has one monotonic clock for all incarnations, which begins at 0.
+     * What the monotonic clock of each machine's first incarnation shows at the start. The clocks of later
+     * incarnations begin at 0. Without this field, a machine has one monotonic clock for all incarnations,
+     * which begins at 0.
      */
     uptimesMs: z.record(name, millis).optional(),
     /**
-     * From this time, all clocks stand still for a millisecond, and no timer fires. The behaviour of the machines then depends
-     * only on the order of events.
+     * From this time, all clocks stand still for a millisecond, and no timer fires. The behaviour of the
+     * machines then depends only on the order of events.
      */
     clocksStopMs: millis.optional(),
     /** The name of the release that all machines run at first. Default: the current code. */
@@ -266,7 +292,10 @@ export const planSchema = z.strictObject({
   network: networkSchema,
   /** The database behind the system under test. */
   origin: originSchema.optional(),
-  /** If this is set, the operations before the final reads are requests to an application, which calls the system and the origin. */
+  /**
+   * If this is set, the operations before the final reads are requests to an application, which calls the
+   * system and the origin.
+   */
   application: applicationSchema.optional(),
   clients: z.array(clientSchema).max(CLIENTS_MAX),
   /**
@@ -278,23 +307,26 @@ export const planSchema = z.strictObject({
   deadlineMs: millis.min(1),
   operations: z.array(planOperationSchema).max(1_200_000),
   /**
-   * Describes further operations, which are generated during the run instead of being listed. A client sends its listed
-   * operations after these.
+   * Describes further operations, which are generated during the run instead of being listed. A client sends
+   * its listed operations after these.
    */
   traffic: trafficSchema.optional(),
   /** Set if the operations and capacities are a sample of a larger workload. The origin has its real size. */
   sampling: samplingSchema.optional(),
-  /** Restricts consistency checks to these keys. `of` is the total number of keys. Default: all keys are checked. */
+  /**
+   * Restricts consistency checks to these keys. `of` is the total number of keys. Default: all keys are
+   * checked.
+   */
   keySample: z.strictObject({ keys: z.array(text).min(1).max(KEYS_MAX), of: z.int().min(1) }).optional(),
   /**
-   * Describes the trials: targeted tests of requests, which the system schedules by itself. The plan's operations then have no
-   * times. `SystemLoader.planSchema` validates this field.
+   * Describes the trials: targeted tests of requests, which the system schedules by itself. The plan's
+   * operations then have no times. `SystemLoader.planSchema` validates this field.
    */
   trials: opaqueTrials.optional(),
   faults: z.array(faultSchema).max(100_000),
   /**
-   * The most machines that may be missing acknowledged data at one time. A fault with `when` ignores its trigger if
-   * firing would exceed this limit. Default: no limit.
+   * The most machines that may be missing acknowledged data at one time. A fault with `when` ignores its
+   * trigger if firing would exceed this limit. Default: no limit.
    */
   forgettingMax: z.number().int().min(0).max(1000).optional(),
   /** Membership changes. Each waits for the previous one to complete, unless its `meanwhile` field is set. */
@@ -304,13 +336,13 @@ export const planSchema = z.strictObject({
   /** The probability of each enabled detour: a rare code path that is forced until the faults end. */
   detours: z.record(z.string().min(1).max(128), probability).optional(),
   /**
-   * Set if the run is a measurement. Clients then incur network latency when they call a machine other than their own. In an open
-   * loop, they send each operation when it is due, even if earlier ones have not ended.
+   * Set if the run is a measurement. Clients then incur network latency when they call a machine other than
+   * their own. In an open loop, they send each operation when it is due, even if earlier ones have not ended.
    */
   measurement: z.enum(["open-loop", "closed-loop"]).optional(),
   /**
-   * The times at which the faults first cause more data loss, or more clock error, than the system is meant to tolerate.
-   * Guarantees that assume these limits are not required from then on.
+   * The times at which the faults first cause more data loss, or more clock error, than the system is meant
+   * to tolerate. Guarantees that assume these limits are not required from then on.
    */
   overBudget: z
     .strictObject({ forgettingFromMs: millis.optional(), clocksFromMs: millis.optional() })
@@ -330,17 +362,17 @@ export const planSchema = z.strictObject({
     endMs: millis,
   }),
   /**
-   * Enables the liveness check, and makes the times of `phases` lower bounds. When the faults end, a quorum must make progress.
-   * Then the run waits until the system is quiescent, and retries final reads that fail. Operations planned after `healMs` are
-   * delayed to match.
+   * Enables the liveness check, and makes the times of `phases` lower bounds. When the faults end, a quorum
+   * must make progress. Then the run waits until the system is quiescent, and retries final reads that fail.
+   * Operations planned after `healMs` are delayed to match.
    */
   progress: z
     .strictObject({
       /** The time limit for each phase of the liveness check. */
       limitMs: millis,
       /**
-       * The minimum time for which machines outside a healthy quorum stay faulty during the liveness check. If omitted, only the
-       * reads at the end of the run must succeed.
+       * The minimum time for which machines outside a healthy quorum stay faulty during the liveness check.
+       * If omitted, only the reads at the end of the run must succeed.
        */
       keepMs: millis.optional(),
     })
@@ -350,13 +382,19 @@ export const planSchema = z.strictObject({
    * in a band of this width around the true time. Default: 0.
    */
   clockSkewMs: millis.optional(),
-  /** The maximum drift of monotonic clocks that the system may assume for relative TTLs, in parts per million. Default: 0. */
+  /**
+   * The maximum drift of monotonic clocks that the system may assume for relative TTLs, in parts per million.
+   * Default: 0.
+   */
   clockDriftPpm: z.number().min(0).max(200_000).optional(),
   /** Intervals and durations of the system, by its own names for them. Default: those of the system. */
   timing: z.record(z.string().min(1).max(64), millis).optional(),
   /** Thresholds of the system, by its own names for them. Default: those of the system. */
   thresholds: z.record(z.string().min(1).max(64), thresholdCount).optional(),
-  /** Further options for every node, from a deployed configuration. The workload never reaches the `limits` given here. */
+  /**
+   * Further options for every node, from a deployed configuration. The workload never reaches the `limits`
+   * given here.
+   */
   nodeOptions: z
     .strictObject({
       limits: z.record(z.string().min(1).max(64), z.int().min(1)).optional(),
@@ -366,27 +404,38 @@ export const planSchema = z.strictObject({
     .optional(),
   /** The invariants to check: names, or paths of the user's files. */
   invariants: z.array(text),
-  /** Which of the system's monitors check its internal state during the run: `all` (the default), or only the `basic` ones. */
+  /**
+   * Which of the system's monitors check its internal state during the run: `all` (the default), or only the
+   * `basic` ones.
+   */
   monitors: z.enum(["all", "basic"]).optional(),
   /** A factor for the number of events that the run may fire before it fails as a runaway. Default: 1. */
   eventBudget: eventBudgetSchema.optional(),
   /** The opt-in simulator behaviours that apply to this plan. Default: none. */
   rules: z.array(ruleSchema).optional(),
   /**
-   * Random choices that are fixed by hand. Maps each choice's identity to a quantile in [0, 1), which overrides the value drawn
-   * from the seed.
+   * Random choices that are fixed by hand. Maps each choice's identity to a quantile in [0, 1), which
+   * overrides the value drawn from the seed.
    */
   choices: z.record(z.string(), z.number().min(0).lt(1)).optional(),
-  /** Where all other choices come from: the seed (`drawn`, the default), or the mildest outcome of each (0). */
+  /**
+   * Where all other choices come from: the seed (`drawn`, the default), or the mildest outcome of each (0).
+   */
   otherChoices: z.enum(["drawn", "mildest"]).optional(),
   /**
-   * The scheduling strategy. With PCT, message delays follow link priorities that change `depth` - 1 times. Default: independent
-   * delays.
+   * The scheduling strategy. With PCT, message delays follow link priorities that change `depth` - 1 times.
+   * Default: independent delays.
    */
   strategy: z.strictObject({ kind: z.literal("pct"), depth: z.int().min(1).max(100) }).optional(),
-  /** The bounds of the scenario that apply to the policy, such as `availability >= 99%`. The run does not depend on them. */
+  /**
+   * The bounds of the scenario that apply to the policy, such as `availability >= 99%`. The run does not
+   * depend on them.
+   */
   expect: z.array(text).optional(),
-  /** The failure that the plan showed when it was saved. A regression has it in `regression`. The run does not depend on it. */
+  /**
+   * The failure that the plan showed when it was saved. A regression has it in `regression`. The run does not
+   * depend on it.
+   */
   failure: failureSchema.optional(),
   /** Why this plan is kept as a regression, and its expected result. The run does not depend on it. */
   regression: z
@@ -405,7 +454,10 @@ export function clusterOf({ cluster }: Pick<Plan, "cluster">): FaultyCluster {
   return { machines: cluster.machines, durability: cluster.durability ?? "memory" };
 }
 
-/** The faults that are certain to happen. The other faults wait for a trigger, and happen only if the system can survive them then. */
+/**
+ * The faults that are certain to happen. The other faults wait for a trigger, and happen only if the system
+ * can survive them then.
+ */
 export function certainFaults({
   faults,
   forgettingMax,
@@ -413,7 +465,9 @@ export function certainFaults({
   return forgettingMax === undefined ? faults : faults.filter(({ when }) => when === undefined);
 }
 
-/** Whether the plan has no client activity before `settleMs`, when the reads that check the final state begin. */
+/**
+ * Whether the plan has no client activity before `settleMs`, when the reads that check the final state begin.
+ */
 export function isQuiet({
   operations,
   traffic,

@@ -6,8 +6,8 @@ export type AssertionKind = "always" | "sometimes" | "reachable" | "unreachable"
 export type Callee = (...args: never[]) => void;
 
 /**
- * The object that `cache-sim/assert` finds at `globalThis[Symbol.for("cache-sim.assert")]`. Programs bundle that module, so
- * members may be added to this interface, but never changed or removed.
+ * The object that `cache-sim/assert` finds at `globalThis[Symbol.for("cache-sim.assert")]`. Programs bundle
+ * that module, so members may be added to this interface, but never changed or removed.
  */
 export interface AssertionSink {
   assert(kind: AssertionKind, condition: unknown, message: string, details: unknown, callee: Callee): void;
@@ -45,7 +45,10 @@ export interface Assertion {
   readonly details?: string;
 }
 
-/** Everything that programs reported in a run. Each list is in time order, and includes reports from before crashes. */
+/**
+ * Everything that programs reported in a run. Each list is in time order, and includes reports from before
+ * crashes.
+ */
 export interface ProgramReports {
   /** The first occurrence of each assertion with each status. */
   readonly assertions: readonly (Assertion & ReportOrigin)[];

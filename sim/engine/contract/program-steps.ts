@@ -5,7 +5,10 @@ import type { Plan } from "./plan.ts";
 /** The machine from which clients call programs. */
 export const CLIENTS = "clients";
 
-/** The step name of any message between a program's replicas. It is empty, like the name that the network gives a datagram. */
+/**
+ * The step name of any message between a program's replicas. It is empty, like the name that the network
+ * gives a datagram.
+ */
 export const REPLICA_MESSAGE = "";
 
 export function runsPrograms({ cluster }: Pick<Plan, "cluster">): boolean {
@@ -36,8 +39,8 @@ export interface Hit {
   readonly machine: string;
   readonly atUs: number;
   /**
-   * To hit the same step again in a replay, a fault must start counting at `startUs` and trigger at occurrence `number` of the
-   * step.
+   * To hit the same step again in a replay, a fault must start counting at `startUs` and trigger at
+   * occurrence `number` of the step.
    */
   readonly startUs: number;
   readonly number: number;
@@ -50,14 +53,14 @@ export const ANSWER = "the answer to ";
 export const CLIENT_RESULT = "a result to its client";
 
 /**
- * The prefix of two coverage features. `with-fault/EFFECT/STEP` counts the runs in which that effect was injected at that step,
- * and `with-fault//STEP` counts the runs in which the step occurred at all.
+ * The prefix of two coverage features. `with-fault/EFFECT/STEP` counts the runs in which that effect was
+ * injected at that step, and `with-fault//STEP` counts the runs in which the step occurred at all.
  */
 export const HIT_FEATURE = "with-fault/";
 
 /**
- * The name parts of the coverage features for events that a campaign expects to see. One feature says that the event is wanted,
- * and another that it happened. See `sim/campaign/search/assertion-tally.ts`.
+ * The name parts of the coverage features for events that a campaign expects to see. One feature says that
+ * the event is wanted, and another that it happened. See `sim/campaign/search/assertion-tally.ts`.
  */
 export const WATCH = { prefix: "watch/", wanted: ": wanted", happened: ": happened" } as const;
 

@@ -11,7 +11,8 @@ export interface ProcessIncarnation {
   /** Aborted at the end of the incarnation. Clients then close their connections. */
   readonly signal: AbortSignal;
   /**
-   * A free port of 127.0.0.1 for the program to listen on. The same name means the same port in all incarnations.
+   * A free port of 127.0.0.1 for the program to listen on. The same name means the same port in all
+   * incarnations.
    *
    * @param name such as "clients"
    */
@@ -43,7 +44,10 @@ export interface ProgramStart {
 /** Performs a client operation. `machine` is the machine to which the client sends it. */
 export type Perform = (request: OperationRequest, machine: string) => Promise<OperationAnswer>;
 
-/** The control connection through which a program reports to the simulator: see `sim/experiments/real/link.ts`. */
+/**
+ * The control connection through which a program reports to the simulator: see
+ * `sim/experiments/real/link.ts`.
+ */
 export interface ProgramLink {
   /** The address at which the simulator listens for the program. */
   readonly address: string;
@@ -57,13 +61,13 @@ export interface ProgramLink {
 }
 
 /**
- * Access to the internals of instrumented programs, which apply a plan's settings such as `timing`, and report their hook points
- * to the simulator: see `sim/experiments/real/link.ts`.
+ * Access to the internals of instrumented programs, which apply a plan's settings such as `timing`, and
+ * report their hook points to the simulator: see `sim/experiments/real/link.ts`.
  */
 export interface ProgramInside {
   /**
-   * Creates a parser for one direction of a connection between machines. For each chunk of bytes, the parser returns the kinds of
-   * the messages that the chunk completes.
+   * Creates a parser for one direction of a connection between machines. For each chunk of bytes, the parser
+   * returns the kinds of the messages that the chunk completes.
    */
   messages(): (bytes: Uint8Array) => readonly string[];
   /** The names of the background processes that a fault can kill. */
@@ -72,21 +76,30 @@ export interface ProgramInside {
 
 /** Runs the machines of a system as real processes on this computer. */
 export interface Programs {
-  /** Access to the programs' internals. Without it, no fault can act inside a program, and the membership cannot change. */
+  /**
+   * Access to the programs' internals. Without it, no fault can act inside a program, and the membership
+   * cannot change.
+   */
   readonly inside?: ProgramInside | undefined;
   /** Host names that each resolve to several machines. */
   readonly groups?: Readonly<Record<string, readonly string[]>>;
-  /** The machine whose program does the operations of all clients. Default: each machine has clients of its own. */
+  /**
+   * The machine whose program does the operations of all clients. Default: each machine has clients of its
+   * own.
+   */
   readonly clientMachine?: string;
   /** The policy to run if the user names none. */
   readonly usualPolicy?: string;
   /** Why the programs cannot run the plan at all, in one sentence. Null if they can. */
   problem?(plan: Plan): string | null;
-  /** Describes in a few words each feature of the plan that the programs do not support. The rest of the plan is run. */
+  /**
+   * Describes in a few words each feature of the plan that the programs do not support. The rest of the plan
+   * is run.
+   */
   limits?(plan: Plan): readonly string[];
   /**
-   * Converts an operation to one that clients can send over the network. With null, it is performed inside the program, or
-   * omitted if `inside` is not set. Default: the operation is unchanged.
+   * Converts an operation to one that clients can send over the network. With null, it is performed inside
+   * the program, or omitted if `inside` is not set. Default: the operation is unchanged.
    */
   adapt?(operation: PlanOperation, plan: Plan): PlanOperation | null;
   /** Returns the plan with which a simulated run best matches the real programs. Default: the same plan. */

@@ -1,6 +1,6 @@
 /**
- * Defines what runs must have exercised before they count as a pass. Every entry point sums these counts over its runs, and then
- * calls `missingEvidence`.
+ * Defines what runs must have exercised before they count as a pass. Every entry point sums these counts over
+ * its runs, and then calls `missingEvidence`.
  */
 import type { Evidence } from "./invariant.ts";
 import { compareTexts } from "../kernel/collections.ts";
@@ -13,11 +13,13 @@ export interface GuaranteeEvidence extends Evidence {
 
 export interface FaultEvidence {
   readonly planned: number;
-  /** How many planned faults happened. The others were never triggered, or were blocked by the fault budget. */
+  /**
+   * How many planned faults happened. The others were never triggered, or were blocked by the fault budget.
+   */
   readonly happened: number;
   /**
-   * For each fault kind that waits for a trigger (a step, a crash point or a process), how many such faults happened. Campaigns
-   * omit this for the package's own scenarios.
+   * For each fault kind that waits for a trigger (a step, a crash point or a process), how many such faults
+   * happened. Campaigns omit this for the package's own scenarios.
    */
   readonly triggered?: Readonly<Record<string, number>> | undefined;
   /** True if the faults come from a scenario that the user wrote, rather than from a built-in one. */
@@ -28,7 +30,10 @@ export interface FaultEvidence {
 export interface RunEvidence {
   /** The number of reads that returned a stored value. */
   readonly hits: number;
-  /** The number of reads that missed a value which should have been there. It is counted only in runs without any hit. */
+  /**
+   * The number of reads that missed a value which should have been there. It is counted only in runs without
+   * any hit.
+   */
   readonly unexplainedMisses: number;
   /** The invariants whose violation would have been a failure, sorted by name. */
   readonly guarantees: readonly GuaranteeEvidence[];
@@ -42,8 +47,8 @@ export const MANY_MISSES = 10;
 export interface Requested {
   readonly invariants?: readonly string[] | undefined;
   /**
-   * True for one of the package's own scenarios. Such a scenario is written for all policies, so a fault trigger need not fire
-   * under each of them.
+   * True for one of the package's own scenarios. Such a scenario is written for all policies, so a fault
+   * trigger need not fire under each of them.
    */
   readonly isShipped?: boolean | undefined;
 }
@@ -68,7 +73,10 @@ export function withRequested(
   };
 }
 
-/** Sums the evidence of two runs. The sum is associative and commutative, so it does not depend on workers or shards. */
+/**
+ * Sums the evidence of two runs. The sum is associative and commutative, so it does not depend on workers or
+ * shards.
+ */
 export function mergeEvidence(
   a: RunEvidence | undefined,
   b: RunEvidence | undefined,
@@ -110,7 +118,10 @@ export function missedFaultsText(policy: string, scenarios: readonly string[]): 
   return `No planned fault happened under ${policy} in: ${scenarios.join(", ")}`;
 }
 
-/** The warnings for the kinds of faults whose trigger never fired, in a scenario whose other faults did happen. */
+/**
+ * The warnings for the kinds of faults whose trigger never fired, in a scenario whose other faults did
+ * happen.
+ */
 export function untriggeredTexts(
   policy: string,
   scenario: string,
@@ -150,8 +161,8 @@ export interface MissingEvidence {
 }
 
 /**
- * Lists the reasons why runs do not pass even though nothing was violated, such as planned faults that never happened. A
- * guarantee that applied to no operation is not enough on its own to fail them.
+ * Lists the reasons why runs do not pass even though nothing was violated, such as planned faults that never
+ * happened. A guarantee that applied to no operation is not enough on its own to fail them.
  */
 export function missingEvidence(evidence: RunEvidence | undefined): MissingEvidence[] {
   if (evidence === undefined) return [];

@@ -4,8 +4,8 @@ import type { OriginSampling } from "../world/origin/full-traffic.ts";
 
 export const REAL_KEYS_MAX = 100_000_000;
 /**
- * The most requests that a sampled workload may represent. The queue of the origin (the backing database) is simulated without
- * sampling, so a run's cost grows with this number.
+ * The most requests that a sampled workload may represent. The queue of the origin (the backing database) is
+ * simulated without sampling, so a run's cost grows with this number.
  */
 export const REAL_REQUESTS_MAX = 20_000_000;
 export const SAMPLING_FACTOR_MAX = 10_000;

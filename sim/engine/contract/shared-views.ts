@@ -1,6 +1,6 @@
 /**
- * Memoizes views of a history, such as its grouping by key, which many invariants compute. They are kept only while one run is
- * checked, because a history may change between two checks.
+ * Memoizes views of a history, such as its grouping by key, which many invariants compute. They are kept only
+ * while one run is checked, because a history may change between two checks.
  */
 import type { History } from "./history.ts";
 import { memoized } from "../kernel/collections.ts";

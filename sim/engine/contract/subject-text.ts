@@ -2,8 +2,8 @@ import { unknownName } from "../text/suggest.ts";
 import type { SubjectGuarantees, SubjectParameters } from "./system.ts";
 
 /**
- * The parsed name of a subject (the policy or system under test). The command line, scenarios and plans write it as a name
- * followed by the parameters that differ from their defaults, as in `quorum(read=1,write=1)`.
+ * The parsed name of a subject (the policy or system under test). The command line, scenarios and plans write
+ * it as a name followed by the parameters that differ from their defaults, as in `quorum(read=1,write=1)`.
  */
 export interface SubjectText {
   readonly name: string;
@@ -72,9 +72,9 @@ export function subjectProblem(
 }
 
 /**
- * The invariants that a subject guarantees with the parameters in `text` at this replication factor. A subject with the defaults
- * must keep all its declared guarantees at any replication factor. Otherwise a default quorum that is too small would excuse its
- * own violations.
+ * The invariants that a subject guarantees with the parameters in `text` at this replication factor. A
+ * subject with the defaults must keep all its declared guarantees at any replication factor. Otherwise a
+ * default quorum that is too small would excuse its own violations.
  */
 export function promisesOf(
   guarantees: SubjectGuarantees,
@@ -90,8 +90,9 @@ export function promisesOf(
 }
 
 /**
- * Whether the policy named by `text` keeps all its guarantees with the replication factor `drawn` instead of the scenario's
- * `usual` one. The policy's parameters, and the guarantees that runs check, were chosen for `usual`.
+ * Whether the policy named by `text` keeps all its guarantees with the replication factor `drawn` instead of
+ * the scenario's `usual` one. The policy's parameters, and the guarantees that runs check, were chosen for
+ * `usual`.
  */
 export function suitsReplication(
   text: string,
@@ -112,8 +113,8 @@ const FIRST_NAMES: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * Replaces a subject's name by its original name. Use this to compare subjects: it is the same for all aliases, and values
- * computed from it, such as the ids of findings, do not change when a policy is renamed.
+ * Replaces a subject's name by its original name. Use this to compare subjects: it is the same for all
+ * aliases, and values computed from it, such as the ids of findings, do not change when a policy is renamed.
  */
 export function subjectIdentity(subject: string): string {
   const name = subjectBaseName(subject);

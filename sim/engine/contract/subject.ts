@@ -3,7 +3,10 @@ import { isSubjectFile } from "./subject-file.ts";
 
 /** The subject of a run, which is what it tests: a policy, or a variant of the user's own system. */
 export interface Subject {
-  /** The name of the policy. For a user's own system, this is the path of its file, or `FILE#VARIANT` for one of its variants. */
+  /**
+   * The name of the policy. For a user's own system, this is the path of its file, or `FILE#VARIANT` for one
+   * of its variants.
+   */
   readonly policy: string;
   /** The path of the system file, for a user's own system. */
   readonly system?: string | undefined;

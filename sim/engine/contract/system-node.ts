@@ -16,8 +16,8 @@ export interface Snapshot {
    */
   describe(): unknown;
   /**
-   * The machine's copy of a key as text, such as `a (3.n1@1)`, or null if it has none. Failure explanations show how it changes
-   * during the run.
+   * The machine's copy of a key as text, such as `a (3.n1@1)`, or null if it has none. Failure explanations
+   * show how it changes during the run.
    */
   copyOf?(key: string): string | null;
   /** The protocol's variables as JSON data. Failure explanations show how they change during the run. */
@@ -37,13 +37,14 @@ export interface SystemNode {
    */
   administer?(change: MembersChange): Promise<string | null>;
   /**
-   * Shuts the node down gracefully, before its program exits. If the membership can change, it first hands its data over to the
-   * others. Returns null if it cannot do that now. Without this method, the program exits at once.
+   * Shuts the node down gracefully, before its program exits. If the membership can change, it first hands
+   * its data over to the others. Returns null if it cannot do that now. Without this method, the program
+   * exits at once.
    */
   leave?(): Promise<void> | null;
   /**
-   * This machine's view of the membership, or null if it has none yet. Operators abandon a change only if the system has this
-   * method, because the outcome of the change would otherwise be unknown.
+   * This machine's view of the membership, or null if it has none yet. Operators abandon a change only if the
+   * system has this method, because the outcome of the change would otherwise be unknown.
    */
   members?(): KnownMembers | null;
   /** The records that this machine stores now. The convergence checks compare them across machines. */
@@ -53,39 +54,55 @@ export interface SystemNode {
    * every event. So it must be fast, change nothing, and return the same object while the state is the same.
    */
   snapshot?(): Snapshot | null;
-  /** The status that monitoring sees (see `System.reportsStatus`), or null while the node starts. It must have no side effects. */
+  /**
+   * The status that monitoring sees (see `System.reportsStatus`), or null while the node starts. It must have
+   * no side effects.
+   */
   status?(): NodeStatus | null;
-  /** The state that determines the node's future behaviour. Needed only with `BootOptions.recalls`. It must have no side effects. */
+  /**
+   * The state that determines the node's future behaviour. Needed only with `BootOptions.recalls`. It must
+   * have no side effects.
+   */
   recall?(): Memory;
-  /** The counters of this incarnation. It is called when the incarnation or the run ends, and must have no side effects. */
+  /**
+   * The counters of this incarnation. It is called when the incarnation or the run ends, and must have no
+   * side effects.
+   */
   tallies?(): readonly Tally[];
   /**
-   * The current level of each bounded resource. It is called often, even during an event, so it must be fast and have no side
-   * effects.
+   * The current level of each bounded resource. It is called often, even during an event, so it must be fast
+   * and have no side effects.
    */
   gauges?(): readonly Gauge[];
   /**
-   * Reports the resources that should be released when operations finish: how much of each is in use, and how much background
-   * work may keep. It is called while the run waits for the system to become idle.
+   * Reports the resources that should be released when operations finish: how much of each is in use, and how
+   * much background work may keep. It is called while the run waits for the system to become idle.
    */
   leftovers?(): readonly Gauge[];
   /**
-   * Frees any resources in the simulator's process that would outlive this incarnation. It is called when the incarnation or the
-   * run ends. The node must do nothing afterwards, but its stored data may still be inspected.
+   * Frees any resources in the simulator's process that would outlive this incarnation. It is called when the
+   * incarnation or the run ends. The node must do nothing afterwards, but its stored data may still be
+   * inspected.
    */
   cutOff?(): void;
-  /** Whether this machine has recovered all the data that it had acknowledged in earlier incarnations. See `System.tellsRecovery`. */
+  /**
+   * Whether this machine has recovered all the data that it had acknowledged in earlier incarnations. See
+   * `System.tellsRecovery`.
+   */
   hasRecovered?(): boolean;
   /**
-   * The term in which this machine believes that it leads the key, or null. A later leader has a higher term. Used by `among:
-   * leader`.
+   * The term in which this machine believes that it leads the key, or null. A later leader has a higher term.
+   * Used by `among: leader`.
    */
   termLed?(key: string): number | null;
-  /** Whether this machine has dropped its memory without a crash, and has not recovered. It counts against the fault budget. */
+  /**
+   * Whether this machine has dropped its memory without a crash, and has not recovered. It counts against the
+   * fault budget.
+   */
   isStartingOver?(): boolean;
   /**
-   * Whether this machine has no capacity for a new key. The progress check then requires only reads, and the machine may lack
-   * keys.
+   * Whether this machine has no capacity for a new key. The progress check then requires only reads, and the
+   * machine may lack keys.
    */
   isFull?(): boolean;
   /** The distinct names of the background processes that a fault can kill. */
@@ -104,8 +121,8 @@ export function leaderAmong(
 }
 
 /**
- * A stand-in node for a machine that runs a whole program. Such a program can be reached only over the network, so this node
- * refuses direct operations.
+ * A stand-in node for a machine that runs a whole program. Such a program can be reached only over the
+ * network, so this node refuses direct operations.
  */
 export const SILENT_NODE: SystemNode = {
   perform: () => Promise.resolve({ result: "fail", value: null, error: "refused" }),

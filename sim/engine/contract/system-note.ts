@@ -14,12 +14,17 @@ export interface SystemNote extends JournalNote {
   readonly contradiction?: string | undefined;
 }
 
-/** Creates a journal entry which reports that machines contradict each other. It violates `no-contradiction`. */
+/**
+ * Creates a journal entry which reports that machines contradict each other. It violates `no-contradiction`.
+ */
 export function contradictionNote(contradiction: string): SystemNote {
   return { type: "contradiction", operation: null, edge: null, data: { contradiction }, contradiction };
 }
 
-/** Creates a journal entry for an unexpected error that the machine survived. It violates `no-unhandled-rejection`. */
+/**
+ * Creates a journal entry for an unexpected error that the machine survived. It violates
+ * `no-unhandled-rejection`.
+ */
 export function mistakeNote(survived: string): SystemNote {
   return { type: "mistake", operation: null, edge: null, data: { survived }, survived };
 }
@@ -35,7 +40,10 @@ export interface CheckedPeer {
   readonly meanMs: number | null;
 }
 
-/** A state change that a machine reports. For example, its leadership (`aspect`) of the key k1 (`of`) becomes "leads" (`state`). */
+/**
+ * A state change that a machine reports. For example, its leadership (`aspect`) of the key k1 (`of`) becomes
+ * "leads" (`state`).
+ */
 export interface AspectChange {
   readonly aspect: string;
   readonly of: string;

@@ -15,7 +15,10 @@ import type { MessageWork } from "../world/machines/cpu-costs.ts";
 import type { SystemNode } from "./system-node.ts";
 import type { RunCoverage } from "./code-coverage.ts";
 
-/** A system under test. These six members are all that a run needs. Each interface that it extends is an optional capability. */
+/**
+ * A system under test. These six members are all that a run needs. Each interface that it extends is an
+ * optional capability.
+ */
 export interface System extends Messaging, FaultTargets, Tuning, Checking, Loading, Hosting {
   readonly name: string;
   /** The subjects that a plan can test: replication policies or variants, each with its guarantees. */
@@ -24,7 +27,10 @@ export interface System extends Messaging, FaultTargets, Tuning, Checking, Loadi
   readonly workload: Workload;
   /** Starts one incarnation of a machine. Called at the start of the run and after each restart. */
   boot(machine: MachineEnv, plan: Plan, options?: BootOptions): SystemNode;
-  /** The machines that store replicas of a key, or null if the system does not say. For `names`, see `KnownMembers`. */
+  /**
+   * The machines that store replicas of a key, or null if the system does not say. For `names`, see
+   * `KnownMembers`.
+   */
   owners(key: string, plan: Plan, names?: readonly string[]): readonly string[] | null;
   /** Describes a frame for people who read a trace. It must not throw, whatever the bytes are. */
   describeFrame(frame: Uint8Array): unknown;
@@ -34,7 +40,10 @@ export interface System extends Messaging, FaultTargets, Tuning, Checking, Loadi
 interface Messaging {
   /** The kinds of messages that machines send. A plan can give each its own latency. */
   readonly messages?: readonly string[];
-  /** The kinds among `messages` that are sent periodically, such as heartbeats, and so do not indicate protocol progress. */
+  /**
+   * The kinds among `messages` that are sent periodically, such as heartbeats, and so do not indicate
+   * protocol progress.
+   */
   readonly backgroundMessages?: ReadonlySet<string>;
   /**
    * The kind of message in a frame, one of `messages`, or null if it cannot be read. It is called for every
@@ -42,23 +51,29 @@ interface Messaging {
    */
   kindOf?(frame: Uint8Array): string | null;
   /**
-   * The message kind that the policy itself assigned to a frame, or null. If the plan has the rule `message-kinds`, the message
-   * has both this kind and the one from `kindOf`.
+   * The message kind that the policy itself assigned to a frame, or null. If the plan has the rule
+   * `message-kinds`, the message has both this kind and the one from `kindOf`.
    */
   readonly ownKindOf?: (frame: Uint8Array) => string | null;
   /**
-   * Returns a function that names each message of one run, so that `aimed` faults can target messages by name. That function
-   * returns null for a message that such faults ignore.
+   * Returns a function that names each message of one run, so that `aimed` faults can target messages by
+   * name. That function returns null for a message that such faults ignore.
    */
   readonly createMessageNamer?: () => (from: string, to: string | null, frame: Uint8Array) => string | null;
-  /** The work that a message causes, for calibrated CPU costs. Default: the kind from `kindOf`, without records. */
+  /**
+   * The work that a message causes, for calibrated CPU costs. Default: the kind from `kindOf`, without
+   * records.
+   */
   workOf?(frame: Uint8Array): MessageWork;
   /**
-   * Classifies a frame as a request or a response, or returns null if it cannot be decoded. This is used for systems whose nodes
-   * implement `recall`.
+   * Classifies a frame as a request or a response, or returns null if it cannot be decoded. This is used for
+   * systems whose nodes implement `recall`.
    */
   exchangeOf?(frame: Uint8Array): MessageRole | null;
-  /** Describes the system's events in words. Without this function, failure explanations show the raw data of the events. */
+  /**
+   * Describes the system's events in words. Without this function, failure explanations show the raw data of
+   * the events.
+   */
   readonly tell?: DescribeEvent;
   /**
    * Connects a machine to its peers, for plans with `transport: "connections"`. Without this function
@@ -74,35 +89,45 @@ interface FaultTargets {
   readonly processes?: readonly string[];
   /** The states that machines report, as `aspect state`. A fault can wait for one. */
   readonly states?: readonly string[];
-  /** The state changes, written as `aspect before>after`, that every campaign with faults is expected to cover. */
+  /**
+   * The state changes, written as `aspect before>after`, that every campaign with faults is expected to
+   * cover.
+   */
   readonly stateChanges?: readonly string[];
   /**
-   * Whether the system keeps its guarantees if this machine loses synced data in this way. If not, the machine only crashes.
-   * Default: it does, within the fault budget.
+   * Whether the system keeps its guarantees if this machine loses synced data in this way. If not, the
+   * machine only crashes. Default: it does, within the fault budget.
    */
   readonly survives?: (loss: DataLoss, machine: string) => boolean;
   /**
-   * Whether all nodes implement `hasRecovered`. If so, faults that are triggered by a protocol step happen as often as the system
-   * can survive. Otherwise the plan generator spaces them out by their maximum duration.
+   * Whether all nodes implement `hasRecovered`. If so, faults that are triggered by a protocol step happen as
+   * often as the system can survive. Otherwise the plan generator spaces them out by their maximum duration.
    */
   readonly tellsRecovery?: boolean;
-  /** Whether a run of this plan polls `SystemNode.status`, because one of its invariants reads the samples. */
+  /**
+   * Whether a run of this plan polls `SystemNode.status`, because one of its invariants reads the samples.
+   */
   reportsStatus?(plan: Plan): boolean;
 }
 
 interface Tuning {
-  /** Intervals and durations that a plan's `timing` may set, by name, each with a sentence that explains it. */
+  /**
+   * Intervals and durations that a plan's `timing` may set, by name, each with a sentence that explains it.
+   */
   readonly timings?: Readonly<Record<string, string>>;
   /** Thresholds that a plan's `thresholds` may set, by name, each with a sentence that explains it. */
   readonly thresholds?: Readonly<Record<string, string>>;
   /** Protocols that a plan's `protocol` may select, by name, each with a sentence that explains it. */
   readonly protocols?: Readonly<Record<string, string>>;
   /**
-   * Extreme settings that make rare code paths common, such as one-record pages and short intervals. The system must keep its
-   * guarantees with all of them. Scenarios with `worlds: small` draw them.
+   * Extreme settings that make rare code paths common, such as one-record pages and short intervals. The
+   * system must keep its guarantees with all of them. Scenarios with `worlds: small` draw them.
    */
   readonly smallWorld?: SmallWorld;
-  /** Counts hits and unexplained misses, for a system whose reads may miss. Runs with such misses and no hit fail as untested. */
+  /**
+   * Counts hits and unexplained misses, for a system whose reads may miss. Runs with such misses and no hit
+   * fail as untested.
+   */
   readonly countHits?: (run: RunRecord) => Pick<RunEvidence, "hits" | "unexplainedMisses">;
   /** Whether the system has expensive monitors, which it leaves out of a plan with `monitors: "basic"`. */
   readonly samplesMonitors?: boolean;
@@ -118,15 +143,18 @@ interface Checking {
   /** The invariants that can be checked. Default: those of the registry. */
   readonly invariants?: readonly Invariant[];
   /**
-   * Tells the `operations-end` invariant how to measure the deadlines of a plan's operations. By default, each deadline counts
-   * from the operation's call.
+   * Tells the `operations-end` invariant how to measure the deadlines of a plan's operations. By default,
+   * each deadline counts from the operation's call.
    */
   recoveryOf?(plan: Plan): Recovery | undefined;
-  /** The clock errors that the plan's policy or variant tolerates. By default, it tolerates only those that the plan declares. */
+  /**
+   * The clock errors that the plan's policy or variant tolerates. By default, it tolerates only those that
+   * the plan declares.
+   */
   clockBoundsOf?(plan: Plan): ClockBounds | undefined;
   /**
-   * The machines without which a key's operations cannot succeed, for a policy or variant that declares `needs: "primary"`.
-   * Default: the key's first replica.
+   * The machines without which a key's operations cannot succeed, for a policy or variant that declares
+   * `needs: "primary"`. Default: the key's first replica.
    */
   readonly primaries?: (key: string, plan: Plan) => readonly string[];
 }
@@ -134,8 +162,8 @@ interface Checking {
 /** The capabilities of a system that loads code from files. */
 interface Loading {
   /**
-   * Loads what this plan needs, such as a large module. It is awaited before each run of the plan, while real I/O is still allowed.
-   * The outcome must not depend on whether an earlier run has loaded the same.
+   * Loads what this plan needs, such as a large module. It is awaited before each run of the plan, while real
+   * I/O is still allowed. The outcome must not depend on whether an earlier run has loaded the same.
    */
   prepare?(plan: Plan): Promise<void> | void;
   /**
@@ -147,8 +175,8 @@ interface Loading {
    */
   withPolicy?: (file: string, module: object) => System;
   /**
-   * Returns the same system with other releases added. `boot` finds the name of the one to run in `machine.release`. Omitted if
-   * the system supports no releases.
+   * Returns the same system with other releases added. `boot` finds the name of the one to run in
+   * `machine.release`. Omitted if the system supports no releases.
    *
    * @param builds the loaded releases, by name
    * @param subject the policy or variant under test, which every release must have
@@ -158,17 +186,23 @@ interface Loading {
   /** Notes for the user on how the system was loaded, such as files that were skipped. One line each. */
   readonly notes?: readonly string[];
   /**
-   * Set if the system would be tested less thoroughly than its file demands. The text says why, and what to do. Campaigns then
-   * refuse to run, but replays do not.
+   * Set if the system would be tested less thoroughly than its file demands. The text says why, and what to
+   * do. Campaigns then refuse to run, but replays do not.
    */
   readonly shortfall?: string | undefined;
 }
 
-/** The capabilities of a system whose machines run whole programs. Systems whose nodes are started by `boot` use none of them. */
+/**
+ * The capabilities of a system whose machines run whole programs. Systems whose nodes are started by `boot`
+ * use none of them.
+ */
 interface Hosting {
   /** The machines of the system, if a scenario cannot choose them. */
   readonly machines?: SystemMachines;
-  /** Creates the host of one run, which boots the machines in place of `boot`. @throws RangeError if the plan has other machines */
+  /**
+   * Creates the host of one run, which boots the machines in place of `boot`. @throws RangeError if the plan
+   * has other machines
+   */
   host?(plan: Plan, calls?: CallSink, extras?: Extras): Host;
   /** How to run the machines as real processes on this computer, if that is supported. */
   readonly programs?: Programs;
@@ -182,17 +216,20 @@ interface Hosting {
     host?: Host,
   ) => { record: RunRecord; violations: readonly Violation[]; coverage?: RunCoverage };
   /**
-   * Support for trials: targeted tests whose plans are built from the requests that the system accepts, and not from a scenario
-   * file.
+   * Support for trials: targeted tests whose plans are built from the requests that the system accepts, and
+   * not from a scenario file.
    */
   readonly trials?: Opaque<"search", { pairPlan(...pair: unknown[]): Plan }>;
-  /** Called after two runs of one plan have differed. Names the cause if it lies outside of the code under test, as in a real server. */
+  /**
+   * Called after two runs of one plan have differed. Names the cause if it lies outside of the code under
+   * test, as in a real server.
+   */
   outsideDivergence?(): string | null;
 }
 
 /**
- * Adapts a plan and its system before the run, for example by making the plan wait for programs that start slowly. It may run
- * other plans to do so.
+ * Adapts a plan and its system before the run, for example by making the plan wait for programs that start
+ * slowly. It may run other plans to do so.
  */
 export type FitPlan = (
   plan: Plan,
@@ -215,57 +252,82 @@ export interface SubjectParameter {
 export type SubjectParameters = Readonly<Record<string, number>>;
 
 /**
- * What a policy or variant needs to make progress: one machine, a majority, the first replica of the key with a majority, or all
- * machines.
+ * What a policy or variant needs to make progress: one machine, a majority, the first replica of the key with
+ * a majority, or all machines.
  */
 export const NEEDS = ["one", "majority", "primary", "all"] as const;
 export type Needs = (typeof NEEDS)[number];
 
-/** The description and the guarantees of a subject, which is a replication policy or a variant of a system. */
+/**
+ * The description and the guarantees of a subject, which is a replication policy or a variant of a system.
+ */
 export interface SubjectGuarantees {
   readonly name: string;
   readonly summary: string;
   /**
-   * The invariants that the policy or variant guarantees. A violation of any other invariant is reported as a measurement, not as
-   * a failure.
+   * The invariants that the policy or variant guarantees. A violation of any other invariant is reported as a
+   * measurement, not as a failure.
    */
   readonly promises: readonly string[];
   /**
-   * Conditional guarantees. Each key names a probe (a hook that reports a rare event), and its value lists the invariants that
-   * hold as long as that probe has not fired.
+   * Conditional guarantees. Each key names a probe (a hook that reports a rare event), and its value lists
+   * the invariants that hold as long as that probe has not fired.
    */
   readonly promisesUntil?: Readonly<Partial<Record<string, readonly string[]>>>;
-  /** The faults that the policy or variant tolerates. With more faults than these, its guarantees no longer hold. */
+  /**
+   * The faults that the policy or variant tolerates. With more faults than these, its guarantees no longer
+   * hold.
+   */
   readonly faultBudget?: {
-    /** The largest share of lost messages at which the guarantees that depend on delivery still hold. Default: any. */
+    /**
+     * The largest share of lost messages at which the guarantees that depend on delivery still hold. Default:
+     * any.
+     */
     readonly lossMax?: number;
     /**
-     * Which machines the policy or variant needs to make progress. By default, it needs all replicas of a key except for as many
-     * as `ownersLost` returns.
+     * Which machines the policy or variant needs to make progress. By default, it needs all replicas of a key
+     * except for as many as `ownersLost` returns.
      */
     readonly needs?: Needs;
     /**
-     * @deprecated No check reads this field. To limit the failover time, bound the `failover-gap` measure in a scenario's
-     * `expect` list.
+     * @deprecated No check reads this field. To limit the failover time, bound the `failover-gap` measure in
+     * a scenario's `expect` list.
      */
     readonly failoverMs?: number;
-    /** How many replicas of a key may be out of reach while operations on the other machines still succeed. Default: 0. */
+    /**
+     * How many replicas of a key may be out of reach while operations on the other machines still succeed.
+     * Default: 0.
+     */
     readonly ownersLost?: (replication: number, parameters?: SubjectParameters) => number;
-    /** How many replicas, whichever they are, must be up for reads and for writes. Default: all but `ownersLost`. */
+    /**
+     * How many replicas, whichever they are, must be up for reads and for writes. Default: all but
+     * `ownersLost`.
+     */
     replicasNeeded?(replication: number, parameters: SubjectParameters): { read: number; write: number };
   };
-  /** The maximum number of round trips that each operation needs in the absence of faults. Default: unknown. */
+  /**
+   * The maximum number of round trips that each operation needs in the absence of faults. Default: unknown.
+   */
   readonly roundTrips?: RoundTrips | undefined;
   readonly parameters?: readonly SubjectParameter[];
   /** Which clocks may decide that a value has expired. Default: only wall clocks (`absolute`). */
   readonly ttlModes?: readonly ("absolute" | "relative")[];
-  /** The hook points and kinds of messages that can occur with this policy or variant. Default: all those of the system. */
+  /**
+   * The hook points and kinds of messages that can occur with this policy or variant. Default: all those of
+   * the system.
+   */
   readonly reach?: readonly string[];
-  /** The message kinds that the policy or variant defines itself, as `System.ownKindOf` returns them. Default: unknown. */
+  /**
+   * The message kinds that the policy or variant defines itself, as `System.ownKindOf` returns them. Default:
+   * unknown.
+   */
   readonly messageKinds?: readonly string[] | undefined;
   /** The optional features that the policy or variant supports. Each defaults to true. */
   readonly supports?: Readonly<Partial<Record<"membershipChanges" | "diskLoss" | "clockFaults", boolean>>>;
-  /** Where the policy or variant can keep its data: in memory, or in a write-ahead log (`journal`). Default: both. */
+  /**
+   * Where the policy or variant can keep its data: in memory, or in a write-ahead log (`journal`). Default:
+   * both.
+   */
   readonly durability?: readonly ("memory" | "journal")[];
   /** Computes the guarantees for non-default parameters, if they differ from `promises`. */
   readonly promisesOf?: (parameters: SubjectParameters, replication: number) => readonly string[];
@@ -286,22 +348,22 @@ export interface SystemHooks {
   readonly probes: HookPoints;
   readonly crashpoints: HookPoints;
   /**
-   * Maps a hook point to what it needs in order to be reached: `changes` or `ttl` in the scenario, or the name of a policy or
-   * variant parameter that must be above 0.
+   * Maps a hook point to what it needs in order to be reached: `changes` or `ttl` in the scenario, or the
+   * name of a policy or variant parameter that must be above 0.
    */
   readonly needs?: Readonly<Partial<Record<string, string>>>;
 }
 
 /**
- * The ranges from which a scenario with `worlds: small` draws the system's settings for each seed, by name. Times are in
- * milliseconds.
+ * The ranges from which a scenario with `worlds: small` draws the system's settings for each seed, by name.
+ * Times are in milliseconds.
  */
 export interface SmallWorld {
   readonly timing: Readonly<Record<string, Range>>;
   readonly thresholds: Readonly<Record<string, Range>>;
   /**
-   * Whether the system can measure TTLs on monotonic clocks. If so, some runs of a scenario with `worlds: small` turn that mode
-   * on.
+   * Whether the system can measure TTLs on monotonic clocks. If so, some runs of a scenario with
+   * `worlds: small` turn that mode on.
    */
   readonly hasRelativeTtl?: boolean;
   /** Realistic names for machines and keys, which some seeds use in place of n1, s1 and k1. */
@@ -337,11 +399,13 @@ export interface SystemMachines {
   /** The machines of each program that has several instances. */
   readonly replicas?: readonly (readonly string[])[];
   /**
-   * The machine that the `scale-out` scenario adds as a second instance of the first service. Set only if no program has several
-   * instances.
+   * The machine that the `scale-out` scenario adds as a second instance of the first service. Set only if no
+   * program has several instances.
    */
   readonly addedInstance?: string | undefined;
-  /** The clock drift that shipped scenarios apply, in parts per million. Default: each scenario's own value. */
+  /**
+   * The clock drift that shipped scenarios apply, in parts per million. Default: each scenario's own value.
+   */
   readonly clockDriftPpm?: number | undefined;
   /** Whether the machine file has a model or invariants. */
   readonly hasOwnChecks?: boolean;
@@ -352,7 +416,10 @@ export function hasQuorums({ replicas = [] }: Pick<SystemMachines, "replicas"> =
   return replicas.some(({ length }) => length >= 3);
 }
 
-/** The ways in which a fault destroys synced data: a machine restarts with an empty disk, or with a flipped bit on it. */
+/**
+ * The ways in which a fault destroys synced data: a machine restarts with an empty disk, or with a flipped
+ * bit on it.
+ */
 export const DATA_LOSSES = ["disk-loss", "bit-rot"] as const;
 export type DataLoss = (typeof DATA_LOSSES)[number];
 

@@ -1,4 +1,7 @@
-/** Records which operations and checks the runs of services have really exercised. Verdicts report this, and fail if it is empty. */
+/**
+ * Records which operations and checks the runs of services have really exercised. Verdicts report this, and
+ * fail if it is empty.
+ */
 import { compareTexts, groupBy, sumOf } from "../kernel/collections.ts";
 
 export const TESTED_LISTS = {
@@ -14,11 +17,14 @@ export const TESTED_LISTS = {
   invariants: "The user's own invariants that were checked.",
 } as const;
 
-/** The sorted lists of names that `TESTED_LISTS` describes. For several runs, each list is the union of theirs. */
+/**
+ * The sorted lists of names that `TESTED_LISTS` describes. For several runs, each list is the union of
+ * theirs.
+ */
 export type Tested = Readonly<Record<keyof typeof TESTED_LISTS, readonly string[]>> & {
   /**
-   * For services with an installed database: whether runs `skipped` the service's first startup, or `tried` that startup with
-   * faults or replicas.
+   * For services with an installed database: whether runs `skipped` the service's first startup, or `tried`
+   * that startup with faults or replicas.
    */
   readonly firstStarts?: readonly string[] | undefined;
   /** The kinds of bugs that a backend such as PGlite cannot show. */
@@ -52,7 +58,10 @@ export function mergeTested(a: Tested | undefined, b: Tested | undefined): Teste
   };
 }
 
-/** Whether `reason`, which explains why one run tested nothing (see `Blocked`), also holds for all the runs summarized in `tested`. */
+/**
+ * Whether `reason`, which explains why one run tested nothing (see `Blocked`), also holds for all the runs
+ * summarized in `tested`.
+ */
 export function isBlocked(reason: string, tested: Tested | undefined): boolean {
   if (tested === undefined) return false;
   if (reason === "no-write") return !tested.successes.includes("write");

@@ -1,6 +1,6 @@
 /**
- * The plan of a long run describes its workload instead of listing it. The run draws each operation when it is due, and gets the
- * same operations that a list would have had.
+ * The plan of a long run describes its workload instead of listing it. The run draws each operation when it
+ * is due, and gets the same operations that a list would have had.
  */
 import { z } from "zod";
 
@@ -17,7 +17,10 @@ const rateSchema = z.strictObject({
   /** The initial request rate of all clients together. */
   perSecond: amount,
   arrivals: z.enum(["poisson", "even"]),
-  /** The rate changes, in time order. From `atMs` on, the rate moves linearly to `perSecond`, which takes `rampMs`. */
+  /**
+   * The rate changes, in time order. From `atMs` on, the rate moves linearly to `perSecond`, which takes
+   * `rampMs`.
+   */
   changes: z
     .array(z.strictObject({ atMs: amount, perSecond: amount, rampMs: amount }))
     .max(RATE_CHANGES_MAX)

@@ -17,7 +17,10 @@ export interface OperationRequest {
   readonly input: Data;
   /** How long the system may take to respond. */
   readonly deadlineMs: number;
-  /** Which of the two test users sends the request. Set only in trials, the targeted tests of a service's requests. */
+  /**
+   * Which of the two test users sends the request. Set only in trials, the targeted tests of a service's
+   * requests.
+   */
   readonly user?: number | undefined;
 }
 
@@ -33,14 +36,20 @@ export interface OperationAnswer {
   readonly loaded?: string | undefined;
 }
 
-/** A call from an application to the system. The loader of a getOrLoad calls `load`, which queries the origin from a machine. */
+/**
+ * A call from an application to the system. The loader of a getOrLoad calls `load`, which queries the origin
+ * from a machine.
+ */
 export interface LoadingOperation extends PlanOperation {
   load?: (machine: string) => Promise<void>;
 }
 
 /** One client's turn in a round: when it acts, and what the operation may depend on. */
 export interface Turn {
-  /** The access pattern of an operation with several parts, such as a transaction. By default, it is drawn at random. */
+  /**
+   * The access pattern of an operation with several parts, such as a transaction. By default, it is drawn at
+   * random.
+   */
   readonly scope?: "writes-all" | "writes-one" | "reads-all" | undefined;
   /** Asks a user's system for an operation other than its `audit`, if it has one. */
   readonly isWrite?: boolean;
@@ -53,8 +62,8 @@ export interface Turn {
   /** The source of everything random in the operation. */
   readonly draw: Draw;
   /**
-   * All rounds of the run, in order. The operation being generated belongs to `rounds[number - 1]`. Empty if requests arrive at a
-   * given rate instead of in rounds.
+   * All rounds of the run, in order. The operation being generated belongs to `rounds[number - 1]`. Empty if
+   * requests arrive at a given rate instead of in rounds.
    */
   readonly rounds: readonly Round[];
   /** The name of the operation in the recorded trace, if there is one. */
@@ -75,7 +84,10 @@ export type OperationChoice = Pick<PlanOperation, "f" | "input">;
 
 /** Defines the operations that the clients of a system send. */
 export interface Workload {
-  /** False if the workload has only one object instead of many keys. All operations then use the scenario's first key. */
+  /**
+   * False if the workload has only one object instead of many keys. All operations then use the scenario's
+   * first key.
+   */
   readonly isKeyed: boolean;
   /**
    * The operation that reads every key through every machine in the audit phase, without an input. Null for
@@ -84,17 +96,22 @@ export interface Workload {
   readonly audit: string | null;
   /** Self-contained operations, such as component fuzzers, which never use the run's cluster or policy. */
   readonly standalone?: readonly string[];
-  /** Creates the application, for a system that can front an origin database. Returns undefined if the plan has no application. */
+  /**
+   * Creates the application, for a system that can front an origin database. Returns undefined if the plan
+   * has no application.
+   */
   createApplication?(kernel: Kernel, plan: Plan, world: World, call: MeasuredCall): Application | undefined;
   /** The machines that clients call. Default: all members. */
   readonly machines?: readonly string[];
   /** Chooses an operation. This function must be pure, and take all randomness from `turn.draw`. */
   draw(turn: Turn): OperationChoice;
-  /** True if `draw` may be called during the run, so that a long plan can have `traffic` in place of a list. */
+  /**
+   * True if `draw` may be called during the run, so that a long plan can have `traffic` in place of a list.
+   */
   readonly drawsLazily?: boolean;
   /**
-   * The operations that a client of a healed quorum must complete in order, on its own key. Each is retried until it succeeds.
-   * Without this method, only the final reads show progress.
+   * The operations that a client of a healed quorum must complete in order, on its own key. Each is retried
+   * until it succeeds. Without this method, only the final reads show progress.
    *
    * @param id the name of the attempt, unique in the run
    */
@@ -103,11 +120,14 @@ export interface Workload {
   expiringWrite?(id: string, ttlMs: number): OperationChoice;
   /** How to probe for lost writes. Without this, only the last write of each key can be checked. */
   readonly durabilityProbe?: {
-    /** Converts an operation to an unconditional write of the same value without a TTL. Returns null if it stores no value. */
+    /**
+     * Converts an operation to an unconditional write of the same value without a TTL. Returns null if it
+     * stores no value.
+     */
     write(operation: PlanOperation): OperationChoice | null;
     /**
-     * The names of the plan's thresholds that limit storage capacity. The run that checks for lost writes needs more keys than
-     * the workload, so it drops these limits.
+     * The names of the plan's thresholds that limit storage capacity. The run that checks for lost writes
+     * needs more keys than the workload, so it drops these limits.
      */
     readonly capacityLimits: readonly string[];
   };
@@ -116,13 +136,13 @@ export interface Workload {
   /** Changes a plan that has just been drawn, for example to add a last operation. Pure. */
   complete?(plan: Plan): Plan;
   /**
-   * The id of an operation that marks the end of the workload, and has a long deadline. A run of programs ends soon after that
-   * operation, without waiting for `endMs`.
+   * The id of an operation that marks the end of the workload, and has a long deadline. A run of programs
+   * ends soon after that operation, without waiting for `endMs`.
    */
   readonly endsWith?: string;
   /**
-   * Shrinks an operation's input by passing simpler inputs to `stillFails`. The plan keeps the last input with which the run
-   * still fails.
+   * Shrinks an operation's input by passing simpler inputs to `stillFails`. The plan keeps the last input
+   * with which the run still fails.
    */
   shrinkInput?(operation: PlanOperation, stillFails: (input: Data) => Promise<boolean>): Promise<void>;
   /** Says what is wrong with the operations of a plan. Without it, all are accepted. */
@@ -142,7 +162,10 @@ export interface OperationProblem {
   readonly isVoid?: true;
 }
 
-/** Client-side state and callbacks, for a system whose clients remember responses or are called back by machines. */
+/**
+ * Client-side state and callbacks, for a system whose clients remember responses or are called back by
+ * machines.
+ */
 export interface ClientSide {
   /** Operations that the given calls started without waiting for them. The history includes these too. */
   backgroundOperations?(calls: readonly Operation[]): Operation[];
@@ -164,7 +187,8 @@ export interface ClientSide {
   /** Returns the fields of a response to record in the trace. */
   traceAnswer(answer: OperationAnswer): object;
   /**
-   * Returns the fields of an operation to record in the history, in addition to the client, the times and the input.
+   * Returns the fields of an operation to record in the history, in addition to the client, the times and the
+   * input.
    *
    * @param request null if no machine was up
    */

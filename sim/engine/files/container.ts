@@ -1,6 +1,6 @@
 /**
- * This and the next constants name the environment variables that a command run with `--container` passes to its process inside
- * the container.
+ * This and the next constants name the environment variables that a command run with `--container` passes to
+ * its process inside the container.
  */
 
 export const CONTAINER_VARIABLE = "CACHE_SIM_CONTAINER";
@@ -8,7 +8,10 @@ export const CONTAINER_VARIABLE = "CACHE_SIM_CONTAINER";
 /** The arguments as JSON. They may hold passwords, so they are not on the command line of Docker. */
 export const ARGUMENTS_VARIABLE = "CACHE_SIM_ARGUMENTS";
 
-/** Set on Windows only: the repository on the host, as `C:/shop`. Elsewhere it has the same path in the container. */
+/**
+ * Set on Windows only: the repository on the host, as `C:/shop`. Elsewhere it has the same path in the
+ * container.
+ */
 export const HOST_ROOT_VARIABLE = "CACHE_SIM_HOST_ROOT";
 
 /** Maps a Windows path to its mount point in the container: `C:/shop` becomes `/c/shop`. */
@@ -19,8 +22,9 @@ export const mountPointOf = (hostRoot: string): string =>
 const ESCAPED = "&#?\\w+;|(?:%[0-9A-F]{2})+";
 
 /**
- * Rewrites container paths in a report or a message to Windows host paths. It uses forward slashes, which Windows accepts and no
- * format needs to escape. Do not use it for plans and traces, which only the container reads.
+ * Rewrites container paths in a report or a message to Windows host paths. It uses forward slashes, which
+ * Windows accepts and no format needs to escape. Do not use it for plans and traces, which only the container
+ * reads.
  */
 export function withHostPaths(text: string): string {
   const root = process.env[HOST_ROOT_VARIABLE];

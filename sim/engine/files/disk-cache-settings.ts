@@ -1,4 +1,7 @@
-/** Settings of `disk-cache.ts` that all threads of a process must share. A thread imports this file before it starts other threads. */
+/**
+ * Settings of `disk-cache.ts` that all threads of a process must share. A thread imports this file before it
+ * starts other threads.
+ */
 import { randomUUID } from "node:crypto";
 import { rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -6,12 +9,16 @@ import { resolve } from "node:path";
 import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
 import { ignoringErrors } from "../kernel/try-or.ts";
 
-/** The environment variable that sets the parent folder of the disk store, or disables the store with `off`. */
+/**
+ * The environment variable that sets the parent folder of the disk store, or disables the store with `off`.
+ */
 export const CACHE_VARIABLE = "CACHE_SIM_CACHE";
 
 const NAME = "cache-sim-entries";
 
-/** The folder for entries that last only as long as this process. It is created when the first one is written. */
+/**
+ * The folder for entries that last only as long as this process. It is created when the first one is written.
+ */
 export const TEMPORARY_FOLDER = (getEnvironmentData(NAME) as string | undefined) ?? chooseFolder();
 
 function chooseFolder(): string {

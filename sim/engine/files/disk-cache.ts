@@ -1,9 +1,10 @@
 /**
- * A disk store for deterministic results, keyed by the hash of all their inputs. Each entry is one file with a checksum, written
- * atomically. Any entry may be missing or damaged without harm, and any number of commands may share the store.
+ * A disk store for deterministic results, keyed by the hash of all their inputs. Each entry is one file with
+ * a checksum, written atomically. Any entry may be missing or damaged without harm, and any number of
+ * commands may share the store.
  *
- * Entries hold code and secrets, so only a folder that is private to the user is used. If there is none, or it is full or
- * disabled, the threads of a process share a temporary folder.
+ * Entries hold code and secrets, so only a folder that is private to the user is used. If there is none, or
+ * it is full or disabled, the threads of a process share a temporary folder.
  */
 import { createHash, randomUUID } from "node:crypto";
 import {
@@ -31,21 +32,24 @@ import { withoutPool } from "./without-pool.ts";
 const BYTES_MAX = 2 ** 30;
 /** The size limit of one entry. A larger one would evict too many others. */
 const ENTRY_BYTES_MAX = BYTES_MAX / 4;
-/** Eviction scans all entries, so it runs only after writing an entry of at least this size, and after one in 256 smaller ones. */
+/**
+ * Eviction scans all entries, so it runs only after writing an entry of at least this size, and after one in
+ * 256 smaller ones.
+ */
 const LARGE_BYTES = 2 ** 20;
 const BLOCK_BYTES = 4096;
 const CHECKSUM_BYTES = 32;
 
 /**
- * The key of an entry: JSON data with all the inputs that determine it. The versions of the simulator and Node.js are added
- * automatically.
+ * The key of an entry: JSON data with all the inputs that determine it. The versions of the simulator and
+ * Node.js are added automatically.
  */
 export type EntryKey = readonly unknown[];
 
 export interface EntryOptions {
   /**
-   * True for the output of an external tool, such as a compiler. Such an entry does not depend on the simulator's version, so all
-   * builds share it.
+   * True for the output of an external tool, such as a compiler. Such an entry does not depend on the
+   * simulator's version, so all builds share it.
    */
   readonly isOfTool?: boolean;
   /** True if the entry must not be shared with other processes. */
@@ -65,7 +69,10 @@ export function cacheFolder(): string | null {
 
 const temporaryFolder = (): string => TEMPORARY_FOLDER;
 
-/** Whether the folder exists and belongs to the user. It also resets the permissions, which restoring the folder in CI may have widened. */
+/**
+ * Whether the folder exists and belongs to the user. It also resets the permissions, which restoring the
+ * folder in CI may have widened.
+ */
 function isPrivate(folder: string): boolean {
   const found = statSync(folder, { throwIfNoEntry: false });
   if (found === undefined || process.getuid === undefined) return found !== undefined;
@@ -113,8 +120,8 @@ function firstIn<T>(places: readonly (() => string | null)[], work: (folder: str
 /** Reads a stored entry. Returns undefined if it is missing or damaged. */
 export function readEntry(key: EntryKey, options: EntryOptions = {}): unknown {
   const name = nameOf(key, options);
-  // Look in the temporary folder first. An entry is only there if writing it to the shared folder failed, so it is newer than any
-  // entry in the shared folder.
+  // Look in the temporary folder first. An entry is only there if writing it to the shared folder failed, so
+  // it is newer than any entry in the shared folder.
   return firstIn([temporaryFolder, cacheFolder], (folder) => {
     const path = join(folder, name);
     if (!existsSync(path) || !isPrivate(folder)) return undefined;
@@ -131,7 +138,10 @@ function markAsUsed(path: string): void {
   ignoringErrors(() => utimesSync(path, performance.timeOrigin / 1000, performance.timeOrigin / 1000));
 }
 
-/** Stores an entry, or does nothing if no folder is writable. The value must be one that `structuredClone` can copy. */
+/**
+ * Stores an entry, or does nothing if no folder is writable. The value must be one that `structuredClone` can
+ * copy.
+ */
 export function writeEntry(key: EntryKey, value: unknown, options: EntryOptions = {}): void {
   const name = nameOf(key, options);
   let bytes: Buffer | undefined;
@@ -164,7 +174,9 @@ function put(folder: string, name: string, bytes: Uint8Array): string | undefine
   return path;
 }
 
-/** Returns the cached result of `compute`, or computes and stores it. The key must contain all of its inputs. */
+/**
+ * Returns the cached result of `compute`, or computes and stores it. The key must contain all of its inputs.
+ */
 export function cached<T>(key: EntryKey, compute: () => T, options?: EntryOptions): T {
   const found = readEntry(key, options) as readonly [T] | undefined;
   if (found !== undefined) return found[0];
@@ -174,8 +186,8 @@ export function cached<T>(key: EntryKey, compute: () => T, options?: EntryOption
 }
 
 /**
- * Stores bytes as a plain file, as needed for a native library. Returns the same path in all threads, or undefined if no folder
- * is writable.
+ * Stores bytes as a plain file, as needed for a native library. Returns the same path in all threads, or
+ * undefined if no folder is writable.
  */
 export function fileWith(key: EntryKey, bytes: Uint8Array): string | undefined {
   const name = `${nameOf(key, { isOfTool: true })}.file`;
@@ -187,8 +199,8 @@ export function fileWith(key: EntryKey, bytes: Uint8Array): string | undefined {
 }
 
 /**
- * Removes the least recently used files, including temporary files left by killed commands, until the folder is within
- * `bytesMax`.
+ * Removes the least recently used files, including temporary files left by killed commands, until the folder
+ * is within `bytesMax`.
  *
  * @returns the bytes freed
  */

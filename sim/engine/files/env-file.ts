@@ -20,7 +20,8 @@ export function readUserText(path: string, name: string): string {
 }
 
 /**
- * The variables of an env file, whatever program saved it: UTF-8 or UTF-16, with or without a byte order mark. Nothing is expanded.
+ * The variables of an env file, whatever program saved it: UTF-8 or UTF-16, with or without a byte order
+ * mark. Nothing is expanded.
  *
  * @throws Error if the bytes are no text. Its message shows nothing of them
  */
@@ -32,7 +33,10 @@ export function parseEnvFile(bytes: Uint8Array): Record<string, string> {
   }
 }
 
-/** Reads an env file, and expands `${NAME}` to its other variables. Any other `$` is kept, as in passwords. @throws UnreadableError */
+/**
+ * Reads an env file, and expands `${NAME}` to its other variables. Any other `$` is kept, as in
+ * passwords. @throws UnreadableError
+ */
 export function readEnvFile(path: string, name: string): Record<string, string> {
   const values = new Map(Object.entries(parse(readUserText(path, name))));
   for (const [key, value] of values) {

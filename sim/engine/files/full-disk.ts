@@ -1,6 +1,7 @@
 /**
- * Notifies all threads that the disk of the temporary folder was full. A server that cannot write responds with errors, and a
- * service passes them on, so a full disk would look like a finding. Code that stores or reports a result checks here first.
+ * Notifies all threads that the disk of the temporary folder was full. A server that cannot write responds
+ * with errors, and a service passes them on, so a full disk would look like a finding. Code that stores or
+ * reports a result checks here first.
  */
 import { statfsSync } from "node:fs";
 import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
@@ -19,8 +20,8 @@ const HEADER_BYTES = 8;
 const PATH_BYTES_MAX = 4096;
 
 /**
- * Shared memory with the number of full-disk errors and the latest folder. A thread imports this file before it starts other
- * threads.
+ * Shared memory with the number of full-disk errors and the latest folder. A thread imports this file before
+ * it starts other threads.
  */
 const memory =
   (getEnvironmentData(NAME) as SharedArrayBuffer | undefined) ??
@@ -44,14 +45,17 @@ export function watchForFullDisk(): () => void {
   };
 }
 
-/** The libuv and libc messages for ENOSPC and EDQUOT. An error from another thread or process keeps only its text, not its code. */
+/**
+ * The libuv and libc messages for ENOSPC and EDQUOT. An error from another thread or process keeps only its
+ * text, not its code.
+ */
 const DISK_FULL_MESSAGE = /no space left on device|disk quota exceeded/i;
 
 export const saysDiskIsFull = (text: string): boolean => DISK_FULL_MESSAGE.test(text);
 
 /**
- * Runs work that writes to a temporary folder, directly or through other programs. @throws FullDiskError if it fails on a full
- * disk
+ * Runs work that writes to a temporary folder, directly or through other programs. @throws FullDiskError if
+ * it fails on a full disk
  */
 export function inTemporaryFolder<T>(folder: string, work: () => T): T {
   try {

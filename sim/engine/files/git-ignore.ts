@@ -3,9 +3,9 @@ import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { basename, dirname, join, relative, resolve, sep } from "node:path";
 
 /**
- * Returns the files that git ignores. The `.gitignore` files are parsed directly if git cannot decide, as in a copy without
- * `.git`, or for a project inside an ignored folder of another repository. A file that is missing or inaccessible is judged by
- * its path.
+ * Returns the files that git ignores. The `.gitignore` files are parsed directly if git cannot decide, as in
+ * a copy without `.git`, or for a project inside an ignored folder of another repository. A file that is
+ * missing or inaccessible is judged by its path.
  */
 export function ignoredAmong(files: readonly string[]): Set<string> {
   const byProject = new Map<string, string[]>();

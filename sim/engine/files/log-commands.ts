@@ -1,6 +1,7 @@
 /**
- * CI runners execute commands that they find in the output of a job, and our output quotes users' services. GitHub's runner takes `::`
- * after the indentation of a line, and `##[` anywhere (`ActionCommand.cs` of actions/runner). Azure's agent takes `##vso[` anywhere.
+ * CI runners execute commands that they find in the output of a job, and our output quotes users' services.
+ * GitHub's runner takes `::` after the indentation of a line, and `##[` anywhere (`ActionCommand.cs` of
+ * actions/runner). Azure's agent takes `##vso[` anywhere.
  */
 
 /** The environment variables that identify GitHub Actions and Azure Pipelines. */
@@ -11,8 +12,8 @@ const PREFIX_END = /(?<=^[\s\u0085]*:):|(?<=##(?:vso)?)\[/gm;
 const PREFIX_LENGTH_MAX = 6;
 
 /**
- * Creates a function that escapes CI commands in the chunks of one stream, including commands that span two chunks. It uses JSON
- * escapes, so a JSON document keeps its value.
+ * Creates a function that escapes CI commands in the chunks of one stream, including commands that span two
+ * chunks. It uses JSON escapes, so a JSON document keeps its value.
  */
 export function createCommandEscaper(): (piece: string) => string {
   /** The last characters of the unfinished line, which may be the start of a command prefix. */

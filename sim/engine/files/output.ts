@@ -1,4 +1,6 @@
-/** Redacts secrets from all text that leaves the process: files, terminal output, and test failure messages. */
+/**
+ * Redacts secrets from all text that leaves the process: files, terminal output, and test failure messages.
+ */
 import { isUtf8 } from "node:buffer";
 import { type Plan, PLAN_FORMAT } from "../contract/plan.ts";
 import { planText } from "../plan/plan-text.ts";
@@ -8,12 +10,15 @@ import { withHostPaths } from "./container.ts";
 import { createCommandEscaper, RUNNER_VARIABLES } from "./log-commands.ts";
 
 /**
- * Matches HTML parts that must not change: the page's CSP has the hashes of its script and style, and its payload is already
- * redacted.
+ * Matches HTML parts that must not change: the page's CSP has the hashes of its script and style, and its
+ * payload is already redacted.
  */
 const FIXED_HTML = /(<style>.*?<\/style>|<script(?: type="text\/plain" id="payload")?>.*?<\/script>)/s;
 
-/** Each system's function that replaces the secrets in a plan by references, which `System.revealSecrets` resolves. */
+/**
+ * Each system's function that replaces the secrets in a plan by references, which `System.revealSecrets`
+ * resolves.
+ */
 export const planRedactors = new Map<string, (plan: Plan) => Plan>();
 
 /** Redacts the secrets in a text. JSON and markup stay valid, and plans replay as before. */
@@ -42,7 +47,10 @@ const unguarded = new WeakMap<object, Write>();
 
 const shownText = (text: string): string => withHostPaths(outputText(text));
 
-/** Patches a stream so that all later writes go through {@link outputText} and {@link withHostPaths}, and have CI commands escaped. */
+/**
+ * Patches a stream so that all later writes go through {@link outputText} and {@link withHostPaths}, and have
+ * CI commands escaped.
+ */
 export function guardStream(stream: NodeJS.WritableStream, env: NodeJS.ProcessEnv): void {
   if (unguarded.has(stream)) return;
   const write = stream.write.bind(stream) as Write;
@@ -64,8 +72,8 @@ export function writeLogCommands(stream: NodeJS.WritableStream, commands: string
 }
 
 /**
- * Forwards the output of the user's own command without redaction, because the user may need a token in it, such as a sign-in
- * link.
+ * Forwards the output of the user's own command without redaction, because the user may need a token in it,
+ * such as a sign-in link.
  */
 export function writeUnchanged(stream: NodeJS.WritableStream, bytes: Uint8Array): void {
   (unguarded.get(stream) ?? (stream.write.bind(stream) as Write))(bytes);
@@ -80,7 +88,10 @@ function jsonText(data: object, text: string): string {
   return JSON.stringify(shown, null, /^.\n( +)/.exec(text)?.[1]) + (text.endsWith("\n") ? "\n" : "");
 }
 
-/** Redacts JSON data. Its field names are the simulator's own, so they are not used to guess which values are secret. */
+/**
+ * Redacts JSON data. Its field names are the simulator's own, so they are not used to guess which values are
+ * secret.
+ */
 function shownData(data: unknown): unknown {
   if (isPlan(data)) return planRedactors.get(data.system)?.(data) ?? data;
   if (Array.isArray(data)) return data.map(shownData);

@@ -18,7 +18,10 @@ export function packageVersion(): string {
   return version;
 }
 
-/** The bundled modules that are loaded by path, mostly by worker threads and child processes. `bundle.js` uses the same names. */
+/**
+ * The bundled modules that are loaded by path, mostly by worker threads and child processes. `bundle.js` uses
+ * the same names.
+ */
 export type ThreadModule =
   | "worker"
   | "replayer"

@@ -13,8 +13,8 @@ export function readScenarioFile(file: string, known: Omit<KnownNames, "systems"
 }
 
 /**
- * Drops the built-in scenario files whose text mentions none of the given tags. This is a quick filter, because parsing every
- * file would dominate the startup time.
+ * Drops the built-in scenario files whose text mentions none of the given tags. This is a quick filter,
+ * because parsing every file would dominate the startup time.
  */
 export function mayBeIn(tags: readonly string[], files: readonly string[]): readonly string[] {
   if (tags.length === 0 || !tags.every((tag) => Object.hasOwn(SCENARIO_SETS, tag))) return files;

@@ -15,8 +15,8 @@ export function shippedFolder(folder: string, cwd: string): string {
 }
 
 /**
- * Resolves a path such as `scenarios/calm.yaml` to the package's own file. Returns undefined if it exists locally, or is not
- * shipped.
+ * Resolves a path such as `scenarios/calm.yaml` to the package's own file. Returns undefined if it exists
+ * locally, or is not shipped.
  */
 export function shippedFile(path: string, cwd: string): string | undefined {
   if (!SHIPPED.test(path) || existsSync(resolve(cwd, path))) return undefined;
@@ -30,7 +30,10 @@ export function isShippedScenario(file: string): boolean {
   return existsSync(file) && existsSync(folder) && realpathSync(dirname(file)) === realpathSync(folder);
 }
 
-/** The package's scenarios write `tags: [a, b]` on one line, so their tags can be read without the cost of parsing the file. */
+/**
+ * The package's scenarios write `tags: [a, b]` on one line, so their tags can be read without the cost of
+ * parsing the file.
+ */
 export function tagsOfShippedScenario(file: string): string[] {
   return /^tags: \[(.*)\]/m.exec(readFileSync(file, "utf8"))?.[1]?.match(/[^,\s]+/g) ?? [];
 }

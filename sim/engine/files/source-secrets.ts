@@ -73,7 +73,10 @@ export function hideInSource(file: string, text: string, hide: Hide): string {
   return shown + text.slice(done);
 }
 
-/** The child nodes that name a value, such as the names in `password = "x"`, `env.TOKEN ?? "x"` or `set("cookie", "x")`. */
+/**
+ * The child nodes that name a value, such as the names in `password = "x"`, `env.TOKEN ?? "x"` or
+ * `set("cookie", "x")`.
+ */
 function labelsOf(node: Node): readonly Node[] {
   if (node.type === "VariableDeclarator" || node.type === "TSEnumMember") return [node.id];
   if (node.type === "Property" || node.type === "PropertyDefinition") return [node.key];

@@ -1,4 +1,7 @@
-/** Loads the parser lazily. It takes 60 ms and 18 MiB to load, and a run whose modules are already transformed does not need it. */
+/**
+ * Loads the parser lazily. It takes 60 ms and 18 MiB to load, and a run whose modules are already transformed
+ * does not need it.
+ */
 import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
 import type * as Oxc from "rolldown/utils";

@@ -21,7 +21,8 @@ export async function* unpack(bytes: Bytes): AsyncGenerator<Uint8Array> {
   }
   if (!isGzip(beginning)) return yield* all();
   try {
-    // The callback can ignore errors, because an error at either end of the pipeline is also thrown by the iteration.
+    // The callback can ignore errors, because an error at either end of the pipeline is also thrown by the
+    // iteration.
     yield* pipeline(all(), createGunzip(), () => undefined) as AsyncIterable<Uint8Array>;
   } catch (error) {
     const { code = "" } = error as NodeJS.ErrnoException;

@@ -1,6 +1,6 @@
 /**
- * Writes files with their secrets redacted by `output.ts`. The linter forbids other ways of writing files, which would leak
- * secrets.
+ * Writes files with their secrets redacted by `output.ts`. The linter forbids other ways of writing files,
+ * which would leak secrets.
  */
 import {
   closeSync,
@@ -75,11 +75,16 @@ export function writeNewSource(path: string, text: string): void {
   }
 }
 
-/** Sets the path of a system error. A write error has none, and an error from `open` has that of the temporary file. */
+/**
+ * Sets the path of a system error. A write error has none, and an error from `open` has that of the temporary
+ * file.
+ */
 const withPath = (error: unknown, path: string): unknown =>
   error instanceof Error && "syscall" in error ? Object.assign(error, { path }) : error;
 
-/** Like {@link writeNewSource}, but atomically replaces an existing file. By default the file keeps its mode. */
+/**
+ * Like {@link writeNewSource}, but atomically replaces an existing file. By default the file keeps its mode.
+ */
 export function writeSourceWhole(
   path: string,
   text: string,
@@ -118,7 +123,10 @@ function draftOf(path: string): { path: string; publish(): void; discard(): void
   };
 }
 
-/** The error codes that Windows returns while an editor, a virus scanner or another command has one of the files open. */
+/**
+ * The error codes that Windows returns while an editor, a virus scanner or another command has one of the
+ * files open.
+ */
 const IN_USE: ReadonlySet<string | undefined> = new Set(["EPERM", "EACCES", "EBUSY"]);
 const RETRY_MS = 50;
 const RETRIES_MAX = 40;
@@ -136,8 +144,8 @@ function replaceFile(draft: string, target: string): void {
 }
 
 /**
- * Creates a folder and its parents. It avoids `recursive`, which loops forever if the system reports ENOENT for a forbidden
- * folder.
+ * Creates a folder and its parents. It avoids `recursive`, which loops forever if the system reports ENOENT
+ * for a forbidden folder.
  */
 export function makeFolder(path: string): void {
   try {

@@ -6,13 +6,16 @@ export interface Caller {
 }
 
 /**
- * How many stack frames to capture. The limit is generous because Node may add many frames of its own, for example when it writes
- * output.
+ * How many stack frames to capture. The limit is generous because Node may add many frames of its own, for
+ * example when it writes output.
  */
 const FRAMES_MAX = 50;
 export const OWN_FRAME = /\/kernel\/(?:caller|guards?|tripwire)\.[jt]s[:?]/;
 export const PLACE = /\(?((?:node:|file:\/\/|\/|[A-Za-z]:\\).*:\d+:\d+)\)?$/;
-/** Matches the frames of console output and stack formatting. Their use of real time or files cannot affect a run. */
+/**
+ * Matches the frames of console output and stack formatting. Their use of real time or files cannot affect a
+ * run.
+ */
 const BYSTANDER = /\(node:internal\/console\/|\bprepareStackTrace\b/;
 
 /** @returns null if Node itself made the call, or the call only serves console output or stack formatting */

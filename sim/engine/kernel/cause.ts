@@ -13,11 +13,13 @@ import { finalize, fold, mixInt, mixString } from "./mix.ts";
 export interface Cause {
   readonly label: string;
   readonly hash: number;
-  /** Returns 0, 1, 2, ... on successive calls. Each cause has a separate counter for each value of `place`. */
+  /**
+   * Returns 0, 1, 2, ... on successive calls. Each cause has a separate counter for each value of `place`.
+   */
   nextOrdinal(place: number): number;
   /**
-   * Returns the cause for the work that a timer starts, if the timer was set under this cause. `place` identifies the timer's
-   * owner.
+   * Returns the cause for the work that a timer starts, if the timer was set under this cause. `place`
+   * identifies the timer's owner.
    */
   afterTimer(place: number): Cause;
 }
@@ -25,7 +27,8 @@ export interface Cause {
 /**
  * Returns the count for `place`, and increments it.
  *
- * @param counts alternating places and counts. Most causes use only a few, so a linear search is cheaper than a Map.
+ * @param counts alternating places and counts. Most causes use only a few, so a linear search is cheaper than
+ * a Map.
  */
 function nextIn(counts: number[], place: number): number {
   for (let index = counts.length - 2; index >= 0; index -= 2) {
@@ -36,7 +39,8 @@ function nextIn(counts: number[], place: number): number {
 }
 
 class OperationCause implements Cause {
-  // The fields use `declare` and are assigned in the constructor, because V8 is slower at defining class fields.
+  // The fields use `declare` and are assigned in the constructor, because V8 is slower at defining class
+  // fields.
   declare readonly label: string;
   declare readonly hash: number;
   declare private readonly counts: number[];
@@ -56,12 +60,15 @@ class OperationCause implements Cause {
   }
 }
 
-/** Added to the id of a counter when it counts timers, so that setting a timer does not change the numbering of messages. */
+/**
+ * Added to the id of a counter when it counts timers, so that setting a timer does not change the numbering
+ * of messages.
+ */
 const TIMER_PLACES = 0x40000000;
 
 /**
- * The cause of background work. Its label is the event that started the work, plus a hash of the timers that have fired since.
- * The hash keeps the label short, although the chain of timers may be as long as the run.
+ * The cause of background work. Its label is the event that started the work, plus a hash of the timers that
+ * have fired since. The hash keeps the label short, although the chain of timers may be as long as the run.
  */
 class BackgroundCause implements Cause {
   declare readonly hash: number;

@@ -1,7 +1,9 @@
 import type { Cause } from "./cause.ts";
 import { finalize, fold, keysFromSeed, mixString } from "./mix.ts";
 
-/** Identifies a kind of choice, such as `net/n1>n2/delay`. Create it once with its owner, not for each choice. */
+/**
+ * Identifies a kind of choice, such as `net/n1>n2/delay`. Create it once with its owner, not for each choice.
+ */
 export interface Site {
   readonly label: string;
   readonly hash: number;
@@ -41,7 +43,10 @@ export const mildestChooser: Chooser = { quantile: () => 0 };
 /** Reports which of the plan's overridden choices the run applied. */
 export interface HandSetChoices {
   readonly appliedCount: number;
-  /** The identities of the overridden choices that the run never made, in the order in which the plan lists them. */
+  /**
+   * The identities of the overridden choices that the run never made, in the order in which the plan lists
+   * them.
+   */
   readonly notApplied: readonly string[];
 }
 

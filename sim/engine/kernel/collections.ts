@@ -42,7 +42,10 @@ export function compareTexts(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** Merges two lists that are sorted by a unique key. Two items with the same key are replaced by the result of `join`. */
+/**
+ * Merges two lists that are sorted by a unique key. Two items with the same key are replaced by the result of
+ * `join`.
+ */
 export function mergeByKey<Item>(
   a: readonly Item[],
   b: readonly Item[],

@@ -1,11 +1,13 @@
 import { finalize, keysFromSeed, mixInt, mixString } from "./mix.ts";
 
 /**
- * Random draws for a plan. Each draw is identified by a path of labels instead of its position in a sequence, so adding or
- * removing one leaves all others unchanged.
+ * Random draws for a plan. Each draw is identified by a path of labels instead of its position in a sequence,
+ * so adding or removing one leaves all others unchanged.
  */
 export interface Draw {
-  /** Returns a `Draw` whose path is this one's plus `label`. A numeric label must be a non-negative integer. */
+  /**
+   * Returns a `Draw` whose path is this one's plus `label`. A numeric label must be a non-negative integer.
+   */
   at(label: string | number): Draw;
   /** Draws a number uniformly from [0, 1). */
   uniform(label: string): number;
@@ -23,8 +25,8 @@ export interface Draw {
   /** A new array in random order. Adding an item at the end leaves the order of the others unchanged. */
   shuffle<T>(label: string, items: readonly T[]): T[];
   /**
-   * Returns a `Draw` with the same random numbers, whose `between` and `int` use only the fraction `share` (0 to 1) of their
-   * ranges.
+   * Returns a `Draw` with the same random numbers, whose `between` and `int` use only the fraction `share` (0
+   * to 1) of their ranges.
    */
   scaled(share: number): Draw;
 }
@@ -35,7 +37,10 @@ export function createDraw(seed: number | string): Draw {
   return new PathDraw(k0, k1, 1);
 }
 
-/** Represents its path of labels by two 32-bit hashes, so that two paths in one plan practically never collide. */
+/**
+ * Represents its path of labels by two 32-bit hashes, so that two paths in one plan practically never
+ * collide.
+ */
 class PathDraw implements Draw {
   private readonly h0: number;
   private readonly h1: number;
@@ -88,8 +93,8 @@ class PathDraw implements Draw {
     let bestTime = Infinity;
     for (let i = 0; i < weights.length; i++) {
       const weight = weights[i] as number;
-      // Draw an exponentially distributed time with the weight as its rate. Each index then has the smallest time with a
-      // probability proportional to its weight.
+      // Draw an exponentially distributed time with the weight as its rate. Each index then has the smallest
+      // time with a probability proportional to its weight.
       const time = weight > 0 ? -Math.log(1 - valueOf(i)) / weight : Infinity;
       if (time >= bestTime) continue;
       bestTime = time;

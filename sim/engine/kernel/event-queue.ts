@@ -4,8 +4,8 @@ import type { Chooser } from "./choices.ts";
 import type { TraceSink } from "./trace-sink.ts";
 
 /**
- * The lane of events that belong to no machine. A lane is a number that groups the events of one machine, so that a crash can
- * cancel them all.
+ * The lane of events that belong to no machine. A lane is a number that groups the events of one machine, so
+ * that a crash can cancel them all.
  */
 export const WORLD_LANE = 0;
 
@@ -14,13 +14,19 @@ export interface Scheduled extends QueueEntry {
   readonly lane: number;
   readonly cause: Cause;
   readonly fire: () => void;
-  /** True if the event runs no code of the system under test, so the kernel need not wait for promise callbacks after it. */
+  /**
+   * True if the event runs no code of the system under test, so the kernel need not wait for promise
+   * callbacks after it.
+   */
   readonly isQuiet: boolean;
   /** Trace index of the event that scheduled it. */
   readonly parent: number;
 }
 
-/** The part of a kernel that is the same for virtual and real time: the queue of pending events, and the trace. */
+/**
+ * The part of a kernel that is the same for virtual and real time: the queue of pending events, and the
+ * trace.
+ */
 export class EventQueue {
   nowUs = 0;
   readonly chooser: Chooser;

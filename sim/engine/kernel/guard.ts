@@ -1,8 +1,8 @@
 import { PURE_USES } from "./real-world.ts";
 
 /**
- * Wraps a function or value through which code can reach the real world. The guard behaves like the original, but first calls the
- * alarm if one is set.
+ * Wraps a function or value through which code can reach the real world. The guard behaves like the original,
+ * but first calls the alarm if one is set.
  */
 export interface Guard {
   install(): void;
@@ -65,8 +65,9 @@ export function unguarded<T>(work: () => T): T {
 }
 
 /**
- * Calls a replacement function with the guards disabled, so that it may call the original, for example to validate arguments. In
- * a stack trace, the frame above this function is the guard, and the next one is the guarded code.
+ * Calls a replacement function with the guards disabled, so that it may call the original, for example to
+ * validate arguments. In a stack trace, the frame above this function is the guard, and the next one is the
+ * guarded code.
  */
 export function callSubstitute(substitute: Substitute, args: unknown[]): unknown {
   substituteDepth++;
@@ -87,8 +88,8 @@ export function originalOf(value: object): object {
 function raise(what: string, isModule: boolean): void {
   if (alarm === null) return;
   if (substitutes === null) alarm(what, isModule);
-  // Treat WebAssembly like Node's own modules, because Node compiles its HTTP parser when a script first uses a class such as
-  // `Headers`.
+  // Treat WebAssembly like Node's own modules, because Node compiles its HTTP parser when a script first uses
+  // a class such as `Headers`.
   else if (!substitutes.allowed.test(what)) alarm(what, isModule || what.startsWith("WebAssembly."));
 }
 
@@ -204,8 +205,8 @@ function isSame(a: PropertyDescriptor, b: PropertyDescriptor): boolean {
 }
 
 /**
- * Replaces a property. Where possible it assigns the value, which is several times faster than defining it and keeps compiled
- * code valid.
+ * Replaces a property. Where possible it assigns the value, which is several times faster than defining it
+ * and keeps compiled code valid.
  */
 function place(holder: Holder, property: string, from: PropertyDescriptor, to: PropertyDescriptor): void {
   if (from.writable === true && to.writable === true) holder[property] = to.value;

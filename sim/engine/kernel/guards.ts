@@ -5,9 +5,9 @@ import { type Guard, guardModule, guardReading, guardUse } from "./guard.ts";
 import { FORBIDDEN_MODULES, FORBIDDEN_TO_READ, FORBIDDEN_TO_USE } from "./real-world.ts";
 
 /**
- * How many callers currently need the guards against real time and randomness. The original functions are restored when this
- * reaches zero. Installing and removing the guards takes 0.2 ms, while arming installed guards is free, so code that makes many
- * runs keeps them installed throughout.
+ * How many callers currently need the guards against real time and randomness. The original functions are
+ * restored when this reaches zero. Installing and removing the guards takes 0.2 ms, while arming installed
+ * guards is free, so code that makes many runs keeps them installed throughout.
  */
 
 let holderCount = 0;
@@ -15,7 +15,10 @@ let areInstalled = false;
 const guards: Guard[] = [];
 const guardedModules = new Set<string>();
 let modulesSeen = 0;
-/** While `keepImportsGuarded` is in effect, the number of guards that have reached named imports. Otherwise null. */
+/**
+ * While `keepImportsGuarded` is in effect, the number of guards that have reached named imports. Otherwise
+ * null.
+ */
 let keptGuardCount: number | null = null;
 
 /**
@@ -31,8 +34,8 @@ export function holdGuards(): () => void {
 }
 
 /**
- * Temporarily removes the guards against real time and randomness, even if they are in use. This is for runs whose machines have
- * their own simulated Node.js APIs.
+ * Temporarily removes the guards against real time and randomness, even if they are in use. This is for runs
+ * whose machines have their own simulated Node.js APIs.
  * @returns a function that installs the guards again; call it once
  */
 export function suspendGuards(): () => void {
@@ -54,8 +57,9 @@ export function resumeGuards(): () => void {
 }
 
 /**
- * Leaves the guards in the named imports of ES modules when they are removed elsewhere. Updating those imports is slow, and a
- * guard behaves like the original while no alarm is set. This is for code that installs and removes the guards very often.
+ * Leaves the guards in the named imports of ES modules when they are removed elsewhere. Updating those
+ * imports is slow, and a guard behaves like the original while no alarm is set. This is for code that
+ * installs and removes the guards very often.
  *
  * @returns a function that updates the imports again
  */
@@ -95,8 +99,8 @@ function makeGuards(): void {
       for (const property of properties) guards.push(guardReading(owner, property, prefix + property));
     }
   }
-  // Guard only the built-in modules that are already loaded. No code can have imported the others, and loading them would take
-  // time.
+  // Guard only the built-in modules that are already loaded. No code can have imported the others, and
+  // loading them would take time.
   const { moduleLoadList } = process as unknown as { readonly moduleLoadList: readonly string[] };
   if (moduleLoadList.length === modulesSeen) return;
   modulesSeen = moduleLoadList.length;

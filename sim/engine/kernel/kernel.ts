@@ -58,19 +58,25 @@ export interface Kernel {
    */
   run(untilUs: number): Promise<void>;
   /**
-   * Attributes the rest of the running event to the machine with this lane number. Use it if the machine is not known when the
-   * event begins.
+   * Attributes the rest of the running event to the machine with this lane number. Use it if the machine is
+   * not known when the event begins.
    */
   enterLane(lane: number): void;
   /**
-   * Returns a promise that resolves without advancing virtual time. Calling this endlessly within one event fails the run.
+   * Returns a promise that resolves without advancing virtual time. Calling this endlessly within one event
+   * fails the run.
    *
    * @param caller the function whose call site the error reports
    */
   goOn(caller: (...args: never[]) => unknown): Promise<void>;
-  /** Runs code of the system under test with the checks for nondeterminism switched on, even when no event is running. */
+  /**
+   * Runs code of the system under test with the checks for nondeterminism switched on, even when no event is
+   * running.
+   */
   inspect<T>(code: () => T): T;
-  /** A hash of the time, machine (lane) and cause of all events so far. Identical runs have the same digest. */
+  /**
+   * A hash of the time, machine (lane) and cause of all events so far. Identical runs have the same digest.
+   */
   digest(): string;
 }
 
@@ -78,7 +84,10 @@ export interface KernelOptions {
   readonly chooser: Chooser;
   readonly trace?: TraceSink | undefined;
   readonly tripwire: Tripwire;
-  /** Called before the first event, and then before the event whose number it returned. It throws to end the run. */
+  /**
+   * Called before the first event, and then before the event whose number it returned. It throws to end the
+   * run.
+   */
   readonly checkBudget?: (() => number) | undefined;
   /** The most events that the caller is willing to wait for. Default: no limit. */
   readonly eventsMax?: number | undefined;
@@ -105,7 +114,10 @@ export class AbortedError extends Error {
  */
 const EVENTS_PER_YIELD = 8192;
 
-/** Detects a loop within one event, which the event budget cannot see. No correct system comes near this limit. */
+/**
+ * Detects a loop within one event, which the event budget cannot see. No correct system comes near this
+ * limit.
+ */
 const STEPS_PER_EVENT_MAX = 1_000_000;
 
 export function createKernel(options: KernelOptions): Kernel {
@@ -148,8 +160,8 @@ class EventLoop extends EventQueue implements Kernel {
   }
 
   inspect<T>(code: () => T): T {
-    // During a run, the checks for nondeterminism are already on. Switching them off in the `finally` below would leave later
-    // events unchecked.
+    // During a run, the checks for nondeterminism are already on. Switching them off in the `finally` below
+    // would leave later events unchecked.
     if (this.isRunning) return code();
     this.tripwire.engage();
     try {
@@ -184,8 +196,8 @@ class EventLoop extends EventQueue implements Kernel {
               end(resolve);
               return;
             }
-            // Stop once `LEAKS_MAX` uses of nondeterministic APIs are recorded. The run has already failed, and further events
-            // would add nothing to its error.
+            // Stop once `LEAKS_MAX` uses of nondeterministic APIs are recorded. The run has already failed,
+            // and further events would add nothing to its error.
             if (this.tripwire.leaks.length >= LEAKS_MAX) throw new NondeterminismError(this.tripwire.leaks);
             if (this.eventCount >= nextYield) {
               nextYield = this.eventCount + EVENTS_PER_YIELD;

@@ -1,10 +1,10 @@
 import seedrandom from "seedrandom";
 
 /**
- * Integer hashing for random choices. A value is a pure function of the seed's keys and the choice's identity, regardless of when
- * it is requested. The round and the finalizer are those of MurmurHash3 (Austin Appleby, public domain). They use only 32-bit
- * integer arithmetic, so every engine returns the same bits. A fold takes a few nanoseconds, while a seedrandom stream for each
- * identity would take 2 µs.
+ * Integer hashing for random choices. A value is a pure function of the seed's keys and the choice's
+ * identity, regardless of when it is requested. The round and the finalizer are those of MurmurHash3 (Austin
+ * Appleby, public domain). They use only 32-bit integer arithmetic, so every engine returns the same bits. A
+ * fold takes a few nanoseconds, while a seedrandom stream for each identity would take 2 µs.
  *
  * Not all bits of a folded state are random yet: pass it through {@link finalize} before using it as a value.
  */
@@ -14,7 +14,10 @@ export function mixInt(key: number, n: number): number {
   return fold(key, n) >>> 0;
 }
 
-/** Like `mixInt` with a signed result, for states that are folded further. V8 would heap-allocate integers above 2^31. */
+/**
+ * Like `mixInt` with a signed result, for states that are folded further. V8 would heap-allocate integers
+ * above 2^31.
+ */
 export function fold(key: number, n: number): number {
   let k = Math.imul(n | 0, 0xcc9e2d51);
   k = (k << 15) | (k >>> 17);

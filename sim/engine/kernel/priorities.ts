@@ -7,14 +7,20 @@ export interface PriorityOptions {
   readonly seed: number;
   /** The bug depth d of the PCT guarantee: one more than the number of priority change points. */
   readonly depth: number;
-  /** For each network link that gets a priority, the label of the random choice that decides its message delays. */
+  /**
+   * For each network link that gets a priority, the label of the random choice that decides its message
+   * delays.
+   */
   readonly chains: readonly string[];
   /** All priority changes happen before this time. */
   readonly untilUs: number;
   readonly nowUs: () => number;
 }
 
-/** A link whose priority was lowered gets a latency quantile of at least this, which makes it slower than all other links. */
+/**
+ * A link whose priority was lowered gets a latency quantile of at least this, which makes it slower than all
+ * other links.
+ */
 const LOWERED_FROM = 0.99;
 
 /**

@@ -1,11 +1,12 @@
 /**
  * Detects that every pending promise job has run.
  *
- * Node runs the `process.nextTick` queue only when the queue of promise jobs is empty, and vice versa. So a tick that is
- * requested *from within a promise job* runs exactly when all promise jobs have run, including those that they started. This is
- * exact, and four to eight times as fast as `setImmediate`.
+ * Node runs the `process.nextTick` queue only when the queue of promise jobs is empty, and vice versa. So a
+ * tick that is requested *from within a promise job* runs exactly when all promise jobs have run, including
+ * those that they started. This is exact, and four to eight times as fast as `setImmediate`.
  *
- * The Node functions used here are saved when this module loads, before the guards against real timers and I/O replace them.
+ * The Node functions used here are saved when this module loads, before the guards against real timers and
+ * I/O replace them.
  */
 export interface Quiescence {
   /** Calls back outside of any promise job, once no promise job is left. */
@@ -22,8 +23,8 @@ const settled = Promise.resolve();
 let hasTicked = false;
 
 /**
- * Replaces `process.nextTick` for simulated code. The next simulation event waits for the tick, and for the promise jobs that it
- * starts.
+ * Replaces `process.nextTick` for simulated code. The next simulation event waits for the tick, and for the
+ * promise jobs that it starts.
  */
 export function queueTick(work: () => void): void {
   hasTicked = true;

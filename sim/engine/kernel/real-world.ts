@@ -1,10 +1,10 @@
 /**
- * Lists everything in a Node process that would make a run depend on more than its plan: real time, randomness, I/O, garbage
- * collection, and the machine's locale.
+ * Lists everything in a Node process that would make a run depend on more than its plan: real time,
+ * randomness, I/O, garbage collection, and the machine's locale.
  *
- * Some things are allowed on purpose. `queueMicrotask` and `structuredClone` are deterministic. The working directory, arguments
- * and environment are configuration, and libraries read `process.env.NODE_ENV` at any time. The pid is forbidden, because it
- * differs on each start.
+ * Some things are allowed on purpose. `queueMicrotask` and `structuredClone` are deterministic. The working
+ * directory, arguments and environment are configuration, and libraries read `process.env.NODE_ENV` at any
+ * time. The pid is forbidden, because it differs on each start.
  */
 export interface Forbidden {
   /** The owner's name as it precedes a property in messages, such as "Math.". */
@@ -19,12 +19,15 @@ const words = (text: string): readonly string[] => text.trim().split(/\s+/);
 
 const TIMERS = words("setTimeout setInterval setImmediate clearTimeout clearInterval clearImmediate");
 
-/** Whether a call with these arguments is deterministic and therefore allowed. Other calls depend on the clock or the time zone. */
+/**
+ * Whether a call with these arguments is deterministic and therefore allowed. Other calls depend on the clock
+ * or the time zone.
+ */
 export type PureUse = (args: readonly unknown[]) => boolean;
 
 /**
- * Matches date strings that do not depend on the local time zone: ISO dates without a time, and dates with an offset. An offset
- * must follow a time, a space or "UTC", because the end of "12-25-2024" is a year.
+ * Matches date strings that do not depend on the local time zone: ISO dates without a time, and dates with an
+ * offset. An offset must follow a time, a space or "UTC", because the end of "12-25-2024" is a year.
  */
 const UTC_TEXT =
   /^(?:[+-]\d{6}|\d{4})(?:-\d\d(?:-\d\d)?)?$|(?:Z|GMT|UTC|(?::[\d.]+|\s|[AP]M|GMT|UTC?)[+-]\d\d:?\d\d)$/i;
@@ -78,8 +81,8 @@ export const FORBIDDEN_TO_USE: readonly Forbidden[] = [
   {
     prefix: "crypto.subtle.",
     owner: globalThis.crypto.subtle,
-    // Even deterministic methods such as `digest` are forbidden, because they run in another thread and finish at an
-    // unpredictable time.
+    // Even deterministic methods such as `digest` are forbidden, because they run in another thread and
+    // finish at an unpredictable time.
     properties: words(`
       decrypt deriveBits deriveKey digest encrypt exportKey generateKey importKey sign unwrapKey verify wrapKey
     `),

@@ -3,12 +3,13 @@ import { setAlarm } from "./guard.ts";
 import { holdGuards } from "./guards.ts";
 
 /**
- * A use of real time, randomness or I/O that the tripwire detected during a run. While events run, all guards throw an error with
- * the caller's file and line. They are off while the run yields to the event loop and after it ends, so that a test runner or a
- * progress line still works.
+ * A use of real time, randomness or I/O that the tripwire detected during a run. While events run, all guards
+ * throw an error with the caller's file and line. They are off while the run yields to the event loop and
+ * after it ends, so that a test runner or a progress line still works.
  *
- * The code may catch the error, so each leak is also recorded and fails the run. The tripwire cannot detect functions that were
- * stored before the harness was loaded, as with `const { random } = Math`. Running the plan twice and comparing the runs does.
+ * The code may catch the error, so each leak is also recorded and fails the run. The tripwire cannot detect
+ * functions that were stored before the harness was loaded, as with `const { random } = Math`. Running the
+ * plan twice and comparing the runs does.
  */
 
 export interface Leak {
@@ -45,14 +46,14 @@ export class NondeterminismError extends Error {
 }
 
 /**
- * The maximum number of recorded uses of nondeterministic APIs, so that a loop that reads the real clock cannot fill the memory
- * or take forever.
+ * The maximum number of recorded uses of nondeterministic APIs, so that a loop that reads the real clock
+ * cannot fill the memory or take forever.
  */
 export const LEAKS_MAX = 20;
 
 /**
- * Creates a detector that throws when simulated code uses real time, randomness or I/O. Enabling it takes 0.2 ms, or almost
- * nothing if those APIs are already intercepted (see `holdGuards`).
+ * Creates a detector that throws when simulated code uses real time, randomness or I/O. Enabling it takes 0.2
+ * ms, or almost nothing if those APIs are already intercepted (see `holdGuards`).
  */
 export function createTripwire(whoRuns: () => string | null): Tripwire {
   const leaks: Leak[] = [];

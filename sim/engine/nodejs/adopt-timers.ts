@@ -1,8 +1,9 @@
 /**
- * Moves real timers to virtual time. Code that stored a timer function before the run bypasses the guards, as a module-level
- * `promisify(setTimeout)`, `vi.waitFor` and `expect.poll` do. But every such function constructs a `Timeout` or an `Immediate` of Node.js,
- * and their constructors assign `_destroyed` after the callback and the delay. A setter on the prototypes therefore sees them all.
- * An async hook would too, but it makes every promise slower.
+ * Moves real timers to virtual time. Code that stored a timer function before the run bypasses the guards, as
+ * a module-level `promisify(setTimeout)`, `vi.waitFor` and `expect.poll` do. But every such function
+ * constructs a `Timeout` or an `Immediate` of Node.js, and their constructors assign `_destroyed` after the
+ * callback and the delay. A setter on the prototypes therefore sees them all. An async hook would too, but it
+ * makes every promise slower.
  */
 import real from "node:timers";
 import { callSubstitute, isSubstituting, originalOf, unguarded } from "../kernel/guard.ts";
@@ -52,8 +53,8 @@ function onConstruction(prototype: object, adopt: (timer: never) => void): void 
         enumerable: true,
         configurable: true,
       });
-      // Adopt the timer only while the virtual timer functions are installed. Vitest temporarily restores the real ones to talk
-      // to its main process, and those timeouts must stay real.
+      // Adopt the timer only while the virtual timer functions are installed. Vitest temporarily restores the
+      // real ones to talk to its main process, and those timeouts must stay real.
       if (isSubstituting() && originalOf(setTimeout) !== setTimeout) callSubstitute(adopt, [this]);
     },
   });
@@ -82,7 +83,8 @@ function adoptImmediate(immediate: RealImmediate, timers: Timers): void {
   const { _onImmediate: callback, _argv: args = [] } = immediate;
   const virtual = timers.setImmediate(() => Reflect.apply(callback, immediate, args));
   let hasRealTurnPassed = false;
-  // `clearImmediate` assigns null to `_onImmediate`, but so does the real event loop after it has called the function.
+  // `clearImmediate` assigns null to `_onImmediate`, but so does the real event loop after it has called the
+  // function.
   Object.defineProperty(immediate, "_onImmediate", {
     get: () => () => (hasRealTurnPassed = true),
     set() {

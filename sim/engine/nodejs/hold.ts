@@ -3,7 +3,9 @@ export interface HoldCounter {
   hold(count: 1 | -1, kind: string): void;
 }
 
-/** Keeps a simulated program alive while a handle (a timer, connection or server) is active and referenced. */
+/**
+ * Keeps a simulated program alive while a handle (a timer, connection or server) is active and referenced.
+ */
 export class Hold {
   private readonly instance: HoldCounter;
   private readonly kind: string;

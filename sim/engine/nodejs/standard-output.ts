@@ -1,4 +1,7 @@
-/** Loggers such as pino print with `node:fs`. These substitutes allow that for the standard output and error, and for no other file. */
+/**
+ * Loggers such as pino print with `node:fs`. These substitutes allow that for the standard output and error,
+ * and for no other file.
+ */
 import { FORBIDDEN, type Substitutes } from "../kernel/guard.ts";
 
 const fs = process.getBuiltinModule("node:fs");
@@ -13,7 +16,8 @@ export function standardOutput(nextTick: (done: Done, ...args: unknown[]) => voi
       isStandard(fd) ? writeAll(fd, bytesOf(args)) : FORBIDDEN,
     "fs.write"(fd: number, ...args: unknown[]) {
       if (!isStandard(fd)) return FORBIDDEN;
-      // Call `done` through `nextTick`. A timer could be dropped when the script ends, and the logger would then wait forever.
+      // Call `done` through `nextTick`. A timer could be dropped when the script ends, and the logger would
+      // then wait forever.
       const done = args.pop() as Done;
       return nextTick(done, null, writeAll(fd, bytesOf(args)), args[0]);
     },

@@ -1,10 +1,16 @@
-/** Performance marks and measures for one program instance, on its own clock. Node's list is shared by the whole process. */
+/**
+ * Performance marks and measures for one program instance, on its own clock. Node's list is shared by the
+ * whole process.
+ */
 import { performance, type PerformanceEntry } from "node:perf_hooks";
 
 type Make = (...args: readonly unknown[]) => PerformanceEntry;
 type Options = Readonly<Record<string, unknown>>;
 
-/** The names of Node's startup milestones, which programs may measure from. They all map to the start of the instance. */
+/**
+ * The names of Node's startup milestones, which programs may measure from. They all map to the start of the
+ * instance.
+ */
 const OF_START = ["nodeStart", "v8Start", "environment", "loopStart", "bootstrapComplete"];
 
 const markNow = performance.mark.bind(performance) as Make;

@@ -2,7 +2,9 @@ import { AsyncResource } from "node:async_hooks";
 import { Hold, type HoldCounter, Holder } from "./hold.ts";
 
 export interface TimeoutHost extends HoldCounter {
-  /** Calls `ring` in the given context after the timeout's delay. @returns a function that cancels the call */
+  /**
+   * Calls `ring` in the given context after the timeout's delay. @returns a function that cancels the call
+   */
   startTimeout(timeout: Timeout, ring: () => void, context: AsyncResource): () => void;
 }
 
@@ -20,8 +22,8 @@ const DELAY_MS_MIN = 1;
 export const DELAY_MS_MAX = 2_147_483_647;
 
 /**
- * The object that `setTimeout` and `setInterval` return. Node's own code also holds some as socket timeouts, and cancels them by
- * setting `_onTimeout` to null.
+ * The object that `setTimeout` and `setInterval` return. Node's own code also holds some as socket timeouts,
+ * and cancels them by setting `_onTimeout` to null.
  */
 export class Timeout extends Holder {
   _destroyed = false;

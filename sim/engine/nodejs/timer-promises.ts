@@ -1,4 +1,7 @@
-/** Implements `node:timers/promises` on virtual timers. Invalid arguments and aborts go to Node's own functions, for their errors. */
+/**
+ * Implements `node:timers/promises` on virtual timers. Invalid arguments and aborts go to Node's own
+ * functions, for their errors.
+ */
 import real from "node:timers/promises";
 
 interface WaitOptions {
@@ -101,8 +104,8 @@ export function createTimerPromises(timers: Timers): TimerPromises {
 }
 
 /**
- * Whether the arguments are valid and not yet aborted. Otherwise Node's own function rejects at once, without starting a real
- * timer.
+ * Whether the arguments are valid and not yet aborted. Otherwise Node's own function rejects at once, without
+ * starting a real timer.
  */
 function isUsual(options: WaitOptions, delayMs?: number): boolean {
   if (delayMs !== undefined && typeof delayMs !== "number") return false;

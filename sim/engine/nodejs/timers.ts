@@ -1,4 +1,7 @@
-/** The timers of one program or script: all that `node:timers` exports, and the global functions of the same names. */
+/**
+ * The timers of one program or script: all that `node:timers` exports, and the global functions of the same
+ * names.
+ */
 import timers from "node:timers";
 import { promisify } from "node:util";
 import { Hold, Holder } from "./hold.ts";
@@ -9,7 +12,10 @@ export interface TimerHost extends TimeoutHost {
   /** The timeouts that were converted to a number, by that number. */
   readonly named: Map<number, Timeout>;
   nextId(): number;
-  /** Runs `work` in the next turn of the event loop, in the caller's async context. @returns a function that cancels it */
+  /**
+   * Runs `work` in the next turn of the event loop, in the caller's async context. @returns a function that
+   * cancels it
+   */
   nextTurn(work: () => void): () => void;
   isIdle(): boolean;
   warn(text: string, kind: string): void;

@@ -1,4 +1,7 @@
-/** The memory usage that simulated programs see. It is constant, because real usage depends on the garbage collector. */
+/**
+ * The memory usage that simulated programs see. It is constant, because real usage depends on the garbage
+ * collector.
+ */
 
 const MEMORY = {
   rss: 67_108_864,

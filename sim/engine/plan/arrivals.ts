@@ -45,7 +45,10 @@ function periodsOf({ rate, fromMs, untilMs }: ArrivalProcess): Period[] {
   return periods;
 }
 
-/** The time by which `count` arrivals of a period are expected. On a ramp, this solves count = rate * t + slope * t² / 2. */
+/**
+ * The time by which `count` arrivals of a period are expected. On a ramp, this solves count = rate * t +
+ * slope * t² / 2.
+ */
 function timeMsOf({ fromMs, perSecond, slope }: Period, count: number): number {
   if (count <= 0) return fromMs;
   if (slope === 0) return fromMs + (1000 * count) / perSecond;
@@ -54,14 +57,16 @@ function timeMsOf({ fromMs, perSecond, slope }: Period, count: number): number {
 }
 
 /**
- * Returns a function that yields the due times of the client with a given index. Each client has an equal share of the rate.
- * Independent Poisson processes add up to a Poisson process, so each machine and the whole cluster see one too.
+ * Returns a function that yields the due times of the client with a given index. Each client has an equal
+ * share of the rate. Independent Poisson processes add up to a Poisson process, so each machine and the whole
+ * cluster see one too.
  */
 export function dueTimesOf(arrivals: ArrivalProcess): (place: number, draw: Draw) => Generator<number> {
   const { rate, clients, operations, untilMs } = arrivals;
   const periods = periodsOf(arrivals);
   return function* (place, draw) {
-    // The next arrival's position, as the expected number of arrivals before it. It is converted to a time with the current rate.
+    // The next arrival's position, as the expected number of arrivals before it. It is converted to a time
+    // with the current rate.
     let intervals = 0;
     let [current, countBefore] = [0, 0];
     for (let index = 0; index < operations; index++) {

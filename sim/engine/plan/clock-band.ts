@@ -8,9 +8,10 @@ import { pushTo } from "../kernel/collections.ts";
 /**
  * Computes the clock errors that the faults of a plan cause.
  *
- * One machine computes when a value expires, and another one may compare this with its own clock much later. So the difference
- * between two clocks at one moment is not enough. The relevant measure is the band around the true time in which all clocks stay
- * over the whole run. If one machine is 50 ms ahead now, and another one will be 50 ms behind later, the band is 100 ms wide.
+ * One machine computes when a value expires, and another one may compare this with its own clock much later.
+ * So the difference between two clocks at one moment is not enough. The relevant measure is the band around
+ * the true time in which all clocks stay over the whole run. If one machine is 50 ms ahead now, and another
+ * one will be 50 ms behind later, the band is 100 ms wide.
  */
 
 /** The rounding error of a drifting clock, which shows only whole microseconds. */
@@ -23,9 +24,11 @@ interface Change {
 }
 
 /**
- * The width of the band of clock errors, in milliseconds with three decimals. It is 0 if every clock is always right. O(n log n).
+ * The width of the band of clock errors, in milliseconds with three decimals. It is 0 if every clock is
+ * always right. O(n log n).
  *
- * @param excusedStepMs a permanent backward step larger than this does not count as an error: see `excusedStepMsOf`
+ * @param excusedStepMs a permanent backward step larger than this does not count as an error: see
+ * `excusedStepMsOf`
  */
 export function clockBandMs(faults: readonly Fault[], excusedStepMs = Number.POSITIVE_INFINITY): number {
   const changes = new Map<string, Change[]>();
@@ -77,8 +80,9 @@ function changesBy(
 const NOTICED_MS = 20;
 
 /**
- * The size above which a permanent backward step of the wall clock does not count as skew. This applies only to a single machine:
- * no other clock disagrees, and it can detect the step with its monotonic clock, so values must still expire on time.
+ * The size above which a permanent backward step of the wall clock does not count as skew. This applies only
+ * to a single machine: no other clock disagrees, and it can detect the step with its monotonic clock, so
+ * values must still expire on time.
  */
 export function excusedStepMsOf(
   { machines, spares = [] }: Pick<Plan["cluster"], "machines" | "spares">,
@@ -108,8 +112,8 @@ export function clockDriftPpmMax(faults: readonly Fault[]): number {
 }
 
 /**
- * Explains why clock-dependent guarantees are waived in this plan, in a sentence to print after "expected: ". Returns null if
- * they hold. Drawn plans always stay within their own limits.
+ * Explains why clock-dependent guarantees are waived in this plan, in a sentence to print after "expected: ".
+ * Returns null if they hold. Drawn plans always stay within their own limits.
  */
 export function clocksBeyondSkew({
   faults,
@@ -127,7 +131,10 @@ export function clocksBeyondSkew({
   return `clocks are further apart than the plan says (a band of ${bandMs} ms, clockSkewMs ${clockSkewMs})`;
 }
 
-/** Whether the plan's clock faults exceed what a system tolerates. Without `bounds`, it tolerates what the plan declares. */
+/**
+ * Whether the plan's clock faults exceed what a system tolerates. Without `bounds`, it tolerates what the
+ * plan declares.
+ */
 export function exceedsClockBounds(plan: Plan, bounds?: ClockBounds): boolean {
   if (bounds === undefined)
     return plan.overBudget?.clocksFromMs !== undefined || clocksBeyondSkew(plan) !== null;
@@ -138,8 +145,9 @@ export function exceedsClockBounds(plan: Plan, bounds?: ClockBounds): boolean {
 }
 
 /**
- * How far the plan's clock faults can move the expiry of a value, or 0 if they stay within what the plan declares. The errors of
- * all faults add up, because a node may shorten the TTLs of its values each time that its clock is set back.
+ * How far the plan's clock faults can move the expiry of a value, or 0 if they stay within what the plan
+ * declares. The errors of all faults add up, because a node may shorten the TTLs of its values each time that
+ * its clock is set back.
  */
 export function expiryErrorUs(plan: Plan): number {
   if (clocksBeyondSkew(plan) === null) return 0;

@@ -3,9 +3,9 @@ import type { System } from "../contract/system.ts";
 import { wholeMicros } from "../world/quantities/quantity-text.ts";
 
 /**
- * Moves the final reads to shortly after the faults and the other operations, to save time. Clients retry a final read for as
- * long as the system had to recover, and then the run ends. The system gets less time than it is entitled to, so a violation must
- * be confirmed with the full plan.
+ * Moves the final reads to shortly after the faults and the other operations, to save time. Clients retry a
+ * final read for as long as the system had to recover, and then the run ends. The system gets less time than
+ * it is entitled to, so a violation must be confirmed with the full plan.
  *
  * @returns null if the plan has no final reads to move, or if a generated workload has its own last operation
  */
@@ -22,8 +22,8 @@ export function withEarlyAudit(
   const savedMs = Math.floor(phases.settleMs - settleMs);
   if (savedMs <= 0) return null;
   return {
-    // Do not extend the phases to wait for recovery. A failure here is confirmed by running the full plan anyway, and waiting
-    // would only delay that.
+    // Do not extend the phases to wait for recovery. A failure here is confirmed by running the full plan
+    // anyway, and waiting would only delay that.
     ...(workload.progress === undefined ? withFixedPhases(plan) : plan),
     operations: operations.map((operation) =>
       operation.atMs < phases.settleMs

@@ -1,4 +1,7 @@
-/** Validates the arguments that programs pass to the library, since plain JavaScript callers have no type checks. */
+/**
+ * Validates the arguments that programs pass to the library, since plain JavaScript callers have no type
+ * checks.
+ */
 import { shown } from "./load/load-problem.ts";
 import { alternatives, didYouMean, oneOf } from "../text/suggest.ts";
 

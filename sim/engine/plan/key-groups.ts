@@ -1,4 +1,7 @@
-/** Divides the keys of a sampled workload into groups of similar popularity. One key of each group is simulated. */
+/**
+ * Divides the keys of a sampled workload into groups of similar popularity. One key of each group is
+ * simulated.
+ */
 import type { Popularity } from "./scenario/scenario-workload.ts";
 
 /** Consecutive keys in the order of popularity, counted from 0, with their share of all requests. */
@@ -9,8 +12,8 @@ export interface KeyGroup {
 }
 
 /**
- * The largest fraction of the traffic for one group of keys. It gives the hottest keys smaller groups, because otherwise one
- * simulated key, on one machine, could receive most of the traffic.
+ * The largest fraction of the traffic for one group of keys. It gives the hottest keys smaller groups,
+ * because otherwise one simulated key, on one machine, could receive most of the traffic.
  */
 const GROUP_SHARE_MAX = 0.04;
 

@@ -8,8 +8,8 @@ const FACTORS = [10_000, 5000, 2000, 1000, 500, 200, 100, 50, 20, 10, 5, 2];
 /** The minimum sizes that a sample needs to be reliable. */
 const LEAST = { keys: 1000, records: 100, queriesPerTimeout: 10, requestsPerSecond: 10 };
 /**
- * The largest error in the hit ratio that simulating only a sample of the workload may cause. A popular key in the sample gets
- * only some of its real requests but expires just as often, so its miss rate is too high.
+ * The largest error in the hit ratio that simulating only a sample of the workload may cause. A popular key
+ * in the sample gets only some of its real requests but expires just as often, so its miss rate is too high.
  */
 const HIT_RATIO_ERROR_MAX = 0.005;
 
@@ -20,7 +20,10 @@ export function samplingFactorOf(scenario: Scenario): number {
   return sample.share === "auto" ? largestFactorOf(scenario) : Math.round(1 / sample.share);
 }
 
-/** The largest factor that leaves a reliable sample. If there is none, the smallest factor whose sample fits in a run. */
+/**
+ * The largest factor that leaves a reliable sample. If there is none, the smallest factor whose sample fits
+ * in a run.
+ */
 export function largestFactorOf(scenario: Scenario): number {
   const possible = FACTORS.filter((factor) => fitsRun(scenario, factor));
   return possible.find((factor) => sampleShortfall(scenario, factor) === null) ?? possible.at(-1) ?? 1;
@@ -58,8 +61,8 @@ export function sampleShortfall(scenario: Scenario, factor: number): string | nu
 }
 
 /**
- * How many more keys the sample has than `factor` implies. Each sampled key stands for a group of real keys, and the most popular
- * keys are in groups smaller than `factor`.
+ * How many more keys the sample has than `factor` implies. Each sampled key stands for a group of real keys,
+ * and the most popular keys are in groups smaller than `factor`.
  */
 function extraKeyCount(scenario: Scenario, factor: number): number {
   let count = 0;

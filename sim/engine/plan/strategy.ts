@@ -24,8 +24,8 @@ export function strategyProblem(text: string): Mistake | null {
 }
 
 /**
- * Converts a scheduling strategy's name to its form in a plan, which is undefined for `random` and `guided`. `portfolio` gives
- * half of the seeds `random`, and the other half `pct` with a depth from 1 to 4.
+ * Converts a scheduling strategy's name to its form in a plan, which is undefined for `random` and `guided`.
+ * `portfolio` gives half of the seeds `random`, and the other half `pct` with a depth from 1 to 4.
  */
 export function drawStrategy(text: string, seed: number): Plan["strategy"] {
   if (text === "random" || text === GUIDED) return undefined;

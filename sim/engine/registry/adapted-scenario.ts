@@ -1,4 +1,7 @@
-/** Adapts the shipped scenarios, which are written for the built-in system, to a user's system by omitting features that it lacks. */
+/**
+ * Adapts the shipped scenarios, which are written for the built-in system, to a user's system by omitting
+ * features that it lacks.
+ */
 import { isInvariantFile } from "../contract/invariant-file.ts";
 import { isSubjectFile } from "../contract/subject-file.ts";
 import { hasQuorums, type System } from "../contract/system.ts";
@@ -6,28 +9,38 @@ import type { FaultSpec } from "../plan/scenario/scenario-faults.ts";
 import { type Scenario, SCENARIO_SETS } from "../plan/scenario/scenario.ts";
 import { faultKind } from "../world/faults/index.ts";
 
-/** The weight of a scenario none of whose faults apply to the system. A scenario with applicable faults has weight 1. */
+/**
+ * The weight of a scenario none of whose faults apply to the system. A scenario with applicable faults has
+ * weight 1.
+ */
 const CALM_WEIGHT = 0.1;
 /**
- * The reduced weight of the scenario set `replicas` for a system without quorums. Such a system's replicas mostly share one
- * database, and the scenario set `dense` finds their bugs better.
+ * The reduced weight of the scenario set `replicas` for a system without quorums. Such a system's replicas
+ * mostly share one database, and the scenario set `dense` finds their bugs better.
  */
 const PAIR_WEIGHT = 0.5;
 
 /**
- * The maximum number of clients with `worlds: small`, where a run may have one key and short deadlines. With more clients, so
- * many operations remain indeterminate that the linearizability search cannot decide some runs.
+ * The maximum number of clients with `worlds: small`, where a run may have one key and short deadlines. With
+ * more clients, so many operations remain indeterminate that the linearizability search cannot decide some
+ * runs.
  */
 const SMALL_WORLD_CLIENTS_MAX = 4;
 
-/** The operations in the mix of every shipped scenario. A user's system substitutes its own, so they are not reported as omitted. */
+/**
+ * The operations in the mix of every shipped scenario. A user's system substitutes its own, so they are not
+ * reported as omitted.
+ */
 const PLAIN_OPERATIONS: ReadonlySet<string> = new Set(["get", "set", "delete"]);
 
 function isAdapted({ isShipped }: Scenario, { name }: System): boolean {
   return isShipped === true && isSubjectFile(name);
 }
 
-/** Adapts a shipped scenario to a user's system. A user's own scenario, and any scenario for the built-in system, is returned unchanged. */
+/**
+ * Adapts a shipped scenario to a user's system. A user's own scenario, and any scenario for the built-in
+ * system, is returned unchanged.
+ */
 export function adaptedScenario(scenario: Scenario, system: System): Scenario {
   if (!isAdapted(scenario, system)) return scenario;
   const { cluster, faults, workload } = scenario;
@@ -39,7 +52,8 @@ export function adaptedScenario(scenario: Scenario, system: System): Scenario {
     cluster: { ...staticCluster, spares: [] },
     disk: { sync: scenario.disk.sync },
     changes: [],
-    // Turn off measurement, because the performance bounds in built-in scenarios apply only to the built-in policies.
+    // Turn off measurement, because the performance bounds in built-in scenarios apply only to the built-in
+    // policies.
     measure: false,
     workload: { ...workload, clients: Math.min(workload.clients, clientsMax) },
     timing: undefined,
@@ -53,8 +67,9 @@ export function adaptedScenario(scenario: Scenario, system: System): Scenario {
 }
 
 /**
- * Returns the scenario's share of runs for a user's system. The stated weights are tuned for the built-in system, so they apply
- * only to the scenario sets for programs. Of those, `replicas` is tuned for systems with quorums.
+ * Returns the scenario's share of runs for a user's system. The stated weights are tuned for the built-in
+ * system, so they apply only to the scenario sets for programs. Of those, `replicas` is tuned for systems
+ * with quorums.
  */
 function weightOf({ tags, weight }: Scenario, { machines }: System): number {
   if (tags.includes(SCENARIO_SETS.leaders) || tags.includes(SCENARIO_SETS.dense)) return weight;
@@ -63,8 +78,8 @@ function weightOf({ tags, weight }: Scenario, { machines }: System): number {
 }
 
 /**
- * Limits clock drift to one clock at a time, at the rate that the system declares it tolerates, and raises the skew budget to
- * match.
+ * Limits clock drift to one clock at a time, at the rate that the system declares it tolerates, and raises
+ * the skew budget to match.
  */
 function withDrift(scenario: Scenario, ppm: number | undefined): Scenario {
   const { faults, budget, phases } = scenario;
@@ -87,8 +102,9 @@ function withDrift(scenario: Scenario, ppm: number | undefined): Scenario {
 }
 
 /**
- * Selects which of a user's system's invariants to check. A built-in scenario lists only the invariants that can hold under its
- * faults. It cannot list the system's custom invariants, so those are checked whenever the scenario lists `linearizable`.
+ * Selects which of a user's system's invariants to check. A built-in scenario lists only the invariants that
+ * can hold under its faults. It cannot list the system's custom invariants, so those are checked whenever the
+ * scenario lists `linearizable`.
  */
 export function adaptedInvariants(
   { invariants: listed }: Scenario,

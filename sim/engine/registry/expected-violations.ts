@@ -1,4 +1,7 @@
-/** Decides which violations a policy is allowed to have, because it does not guarantee the invariant, at all or in that run. */
+/**
+ * Decides which violations a policy is allowed to have, because it does not guarantee the invariant, at all
+ * or in that run.
+ */
 import { isInvariantObject } from "../contract/invariant-file.ts";
 import type { Violation } from "../contract/invariant.ts";
 import type { Plan } from "../contract/plan.ts";
@@ -32,8 +35,8 @@ export function expectedViolations({ systems, invariants }: Registry, isStrict: 
 }
 
 /**
- * Returns a function that says why a violation of this plan is expected, as a phrase to follow "expected: ", or null if it is a
- * failure.
+ * Returns a function that says why a violation of this plan is expected, as a phrase to follow "expected: ",
+ * or null if it is a failure.
  */
 export function reasonOf(
   registry: Registry,

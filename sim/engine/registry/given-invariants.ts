@@ -13,7 +13,10 @@ export function requireInvariantList(given: unknown): void {
   if (!Array.isArray(given)) throw new RangeError(`invariants: expected a list of them, got ${shown(given)}`);
 }
 
-/** Whether an invariant is one of `known`. A modified copy, as in `{ ...linearizable, check }`, counts as its original. */
+/**
+ * Whether an invariant is one of `known`. A modified copy, as in `{ ...linearizable, check }`, counts as its
+ * original.
+ */
 const isAmong = (given: Pick<NamedInvariant, "name" | "summary">, known: readonly Invariant[]): boolean =>
   known.some(({ name, summary }) => name === given.name && summary === given.summary);
 
@@ -28,7 +31,9 @@ export function resolveInvariant(given: GivenInvariant, known: readonly Invarian
   return normalizeInvariant(found, !isConditional);
 }
 
-/** Normalizes the invariants of a system object. An invariant that no policy lists applies to all policies. */
+/**
+ * Normalizes the invariants of a system object. An invariant that no policy lists applies to all policies.
+ */
 export function withNormalizedInvariants(system: System, known: readonly Invariant[]): System {
   if (system.invariants === undefined) return system;
   const listed = new Set(system.policies.flatMap(({ promises }) => promises));

@@ -12,9 +12,9 @@ import type { System } from "../contract/system.ts";
 import { findSubject, namesOf } from "./registry.ts";
 
 /**
- * Validates a plan that a program passes to the library, or the result of loading one. Such a plan may exceed the limits for plan
- * files, for example with more faults than any system can survive. But it must have the right shape, or a typo would silently
- * change the run.
+ * Validates a plan that a program passes to the library, or the result of loading one. Such a plan may exceed
+ * the limits for plan files, for example with more faults than any system can survive. But it must have the
+ * right shape, or a typo would silently change the run.
  *
  * @throws RangeError with a line for each problem
  */
@@ -80,13 +80,14 @@ const SHAPES: ReadonlySet<string> = new Set(["invalid_type", "invalid_value", "i
 const NOT_RUN: ReadonlySet<string> = new Set(["format", "version", "scenario", "swarm", "regression"]);
 
 /**
- * The names that the plan may use. If the system does not support policies from files, any policy name is accepted, since only
- * that system can validate it.
+ * The names that the plan may use. If the system does not support policies from files, any policy name is
+ * accepted, since only that system can validate it.
  */
 function knownOf(plan: Plan, system: System): KnownNames {
   const others = { systems: [plan.system], invariants: plan.invariants };
   if (system.withPolicy === undefined) return { ...others, policies: [subjectBaseName(plan.policy)] };
-  // Also accept the crash point "none", which a plan gets if it was drawn without knowing the system's crash points.
+  // Also accept the crash point "none", which a plan gets if it was drawn without knowing the system's crash
+  // points.
   const names = namesOf({ systems: [system], invariants: [] });
   return { ...names, ...others, crashpoints: [...(names.crashpoints ?? []), "none"] };
 }

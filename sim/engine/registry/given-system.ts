@@ -7,7 +7,10 @@ import { createOwnWorkload } from "./custom/own-workload.ts";
 import { withNormalizedInvariants } from "./given-invariants.ts";
 import type { ConfigurableSystem, Registry } from "./registry.ts";
 
-/** A system object that a program passes to the library. If it has no workload, it uses that of the registry's first system. */
+/**
+ * A system object that a program passes to the library. If it has no workload, it uses that of the registry's
+ * first system.
+ */
 export type GivenSystem = Omit<Opaque<"givenSystem", System>, "workload"> & {
   readonly workload?: Workload | OperationList | undefined;
 };
@@ -19,8 +22,8 @@ export function adaptSystem(given: System, { systems, invariants, loaders = [] }
 }
 
 /**
- * Gives a user's system the functions `meterExpiry` and `drawWarm` of the registry's first system. A system with TTL modes or an
- * application needs them, but the public types offer no way to supply them.
+ * Gives a user's system the functions `meterExpiry` and `drawWarm` of the registry's first system. A system
+ * with TTL modes or an application needs them, but the public types offer no way to supply them.
  */
 function withDefaultCapabilities(system: System, [first]: readonly ConfigurableSystem[]): ConfigurableSystem {
   const needsThem =

@@ -18,30 +18,44 @@ export function overridesOf({ strategy, monitors }: ScenarioOverrides): {
   return { ...(strategy !== undefined && { strategy }), ...(monitors !== undefined && { monitors }) };
 }
 
-/** One scenario combined with one policy or system under test. A campaign runs it with every seed, and reports it as one row. */
+/**
+ * One scenario combined with one policy or system under test. A campaign runs it with every seed, and reports
+ * it as one row.
+ */
 export interface Job extends ScenarioOverrides {
   readonly scenario: Scenario;
   readonly policy: string;
   /** The path of the system file, if the job tests a user's own system. */
   readonly system?: string | undefined;
-  /** The job's share of the running time in a hunt (a long search) or under a time budget. Default: the weight of the scenario. */
+  /**
+   * The job's share of the running time in a hunt (a long search) or under a time budget. Default: the weight
+   * of the scenario.
+   */
   readonly weight?: number | undefined;
   /**
-   * How long the job waits for its first run, when jobs share time by weight (in a hunt or under a time budget). One unit is the
-   * wait between two average runs of a job with weight 1.
+   * How long the job waits for its first run, when jobs share time by weight (in a hunt or under a time
+   * budget). One unit is the wait between two average runs of a job with weight 1.
    */
   readonly firstTurn?: number | undefined;
-  /** How many seeds it takes to run the scenario's list of simple cases. These seeds have priority over the random search. */
+  /**
+   * How many seeds it takes to run the scenario's list of simple cases. These seeds have priority over the
+   * random search.
+   */
   readonly caseCount?: number | undefined;
   /** Whether the runs check a model or invariants of the user's machine file. */
   readonly hasOwnChecks?: boolean | undefined;
   /** Whether the job's results include coverage of the user's code. */
   readonly reportsCode?: boolean | undefined;
-  /** For a scenario that tests pairs of requests for races: the list of pairs. Each seed is the number of one pair. */
+  /**
+   * For a scenario that tests pairs of requests for races: the list of pairs. Each seed is the number of one
+   * pair.
+   */
   readonly trials?: Opaque<"catalog", object> | undefined;
   /** The seeds of this job. Default: the seeds of the campaign or its shard. */
   readonly seeds?: SeedRange | undefined;
-  /** Called for each fault that is left out when a plan is drawn. A job with it cannot be sent to a worker. */
+  /**
+   * Called for each fault that is left out when a plan is drawn. A job with it cannot be sent to a worker.
+   */
   readonly onDropped?: ((dropped: DroppedFault) => void) | undefined;
   /** The paths of further invariants to check. */
   readonly invariantFiles?: readonly string[] | undefined;
@@ -62,7 +76,9 @@ export interface SeedRange {
   readonly last: number;
 }
 
-/** The maximum number of seeds in one campaign. So many take hours, and a larger number is most likely a typo. */
+/**
+ * The maximum number of seeds in one campaign. So many take hours, and a larger number is most likely a typo.
+ */
 export const SEEDS_MAX = 10_000_000;
 
 export function countSeeds({ first, last }: SeedRange): number {
@@ -85,16 +101,17 @@ export function isRerun(seed: number, seeds: SeedRange, withFirst: boolean): boo
 const CHECKED = { allUpTo: 20, every: 8 };
 
 /**
- * Whether this seed's run decodes its calls for the warnings of built-in checks. That is slow, so a long campaign checks only a
- * sample.
+ * Whether this seed's run decodes its calls for the warnings of built-in checks. That is slow, so a long
+ * campaign checks only a sample.
  */
 export function isChecked(seed: number, seeds: SeedRange): boolean {
   return countSeeds(seeds) <= CHECKED.allUpTo || (seed - seeds.first) % CHECKED.every === 0;
 }
 
 /**
- * Whether the built-in checks run for this seed if its plan has `aimed` faults (faults injected at a chosen program step). They
- * do for a campaign's first seeds: such runs decode the programs' calls anyway, so the checks add only 10% to the cost.
+ * Whether the built-in checks run for this seed if its plan has `aimed` faults (faults injected at a chosen
+ * program step). They do for a campaign's first seeds: such runs decode the programs' calls anyway, so the
+ * checks add only 10% to the cost.
  */
 export const isCheckedIfAimed = (seed: number, seeds: SeedRange): boolean =>
   seed - seeds.first < CHECKED.allUpTo;

@@ -44,7 +44,10 @@ function explainImport(file: string, path: string, href: string, thrown: unknown
   return `${where}: it threw ${thrown.name} while it was loaded: ${message}`;
 }
 
-/** Returns the output of `node --check`, which has the line number that an imported module's SyntaxError lacks. */
+/**
+ * Returns the output of `node --check`, which has the line number that an imported module's SyntaxError
+ * lacks.
+ */
 function checkSyntax(path: string): string {
   return spawnSync(process.execPath, ["--check", path], { encoding: "utf8", timeout: CHECK_MS }).stderr ?? "";
 }

@@ -1,6 +1,6 @@
 /**
- * Remembers which system and invariants produced each run's outcome, since the outcome itself is plain data. They are needed to
- * decide whether its violations are failures.
+ * Remembers which system and invariants produced each run's outcome, since the outcome itself is plain data.
+ * They are needed to decide whether its violations are failures.
  */
 import type { RunRecord } from "../contract/invariant.ts";
 import type { Outcome } from "../run/outcome.ts";
@@ -10,8 +10,8 @@ import type { Registry } from "./registry.ts";
 type Subject = Pick<RunOptions, "system" | "invariants">;
 
 /**
- * The system and invariants of each run. The key is the run's record rather than its outcome, because shallow copies of an
- * outcome share the record.
+ * The system and invariants of each run. The key is the run's record rather than its outcome, because shallow
+ * copies of an outcome share the record.
  */
 const subjects = new WeakMap<RunRecord, Subject>();
 

@@ -11,8 +11,8 @@ import { without } from "../kernel/collections.ts";
 const GRACE_MS = 2000;
 
 /**
- * Returns the scenario with its machines replaced by those of the system. A machine that the scenario names is mapped to the
- * system's machine of the same name, or else to the one at the same index.
+ * Returns the scenario with its machines replaced by those of the system. A machine that the scenario names
+ * is mapped to the system's machine of the same name, or else to the one at the same index.
  */
 export function placedScenario(scenario: Scenario, system: Pick<System, "machines" | "survives">): Scenario {
   if (system.machines === undefined) return scenario;
@@ -53,10 +53,11 @@ export function placedScenario(scenario: Scenario, system: Pick<System, "machine
       ...(from !== undefined && { from: placed(from) }),
       ...(to !== undefined && { to: placed(to) }),
       ...(kind === "power-loss" && outside.length > 0 && { spared: outside }),
-      // Give programs a grace period, as a deployment does. It is shorter than Docker's ten seconds, because runs are short.
+      // Give programs a grace period, as a deployment does. It is shorter than Docker's ten seconds, because
+      // runs are short.
       ...("grace" in specShape && { grace: spec.grace ?? GRACE_MS }),
-      // By default a fault kills only the process, because that is far more common than a host failure. Power cuts are a separate
-      // kind of fault.
+      // By default a fault kills only the process, because that is far more common than a host failure. Power
+      // cuts are a separate kind of fault.
       ...("stops" in specShape && { stops: spec.stops ?? "process" }),
       // A restarted machine keeps its disk, unless the system declares that it survives disk loss.
       ...("disk" in specShape && !losesDisks && { disk: "kept" }),
@@ -90,14 +91,14 @@ export function placedScenario(scenario: Scenario, system: Pick<System, "machine
         })),
       }),
     },
-    // Omit the faults that do not apply to a user's programs: their code has no crash points, and their cluster has no node
-    // discovery.
+    // Omit the faults that do not apply to a user's programs: their code has no crash points, and their
+    // cluster has no node discovery.
     faults: scenario.faults
       .filter(({ kind }) => kind !== "crash-point" && kindOfFault({ kind }).needsDiscovery !== true)
       .map(placedFault),
     changes: [],
-    // If the system survives disk loss, allow one machine at a time to lose its disk. Otherwise set the limit to 0, which removes
-    // the faults that lose a disk.
+    // If the system survives disk loss, allow one machine at a time to lose its disk. Otherwise set the limit
+    // to 0, which removes the faults that lose a disk.
     budget: { ...scenario.budget, forgetting: losesDisks ? Math.min(1, scenario.budget.forgetting) : 0 },
   };
 }

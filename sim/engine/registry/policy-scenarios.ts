@@ -1,4 +1,7 @@
-/** Fits the shipped scenarios to a user's policy: which are skipped, how they change, and how they are weighted. */
+/**
+ * Fits the shipped scenarios to a user's policy: which are skipped, how they change, and how they are
+ * weighted.
+ */
 import { isSubjectFile } from "../contract/subject-file.ts";
 import { subjectBaseName } from "../contract/subject-text.ts";
 import type { SubjectGuarantees } from "../contract/system.ts";
@@ -11,7 +14,10 @@ import type { Plan } from "../contract/plan.ts";
 
 type Declarations = Pick<SubjectGuarantees, "supports" | "durability">;
 
-/** Whether a job or a finding belongs to a user's policy file, rather than to a built-in policy or a variant of a user's system. */
+/**
+ * Whether a job or a finding belongs to a user's policy file, rather than to a built-in policy or a variant
+ * of a user's system.
+ */
 export function isOfPolicyFile({
   policy,
   system,
@@ -23,8 +29,8 @@ export function isOfPolicyFile({
 }
 
 /**
- * Runs longer than this get a longer retry interval, because a timer that fires every few milliseconds would take most of their
- * CPU time.
+ * Runs longer than this get a longer retry interval, because a timer that fires every few milliseconds would
+ * take most of their CPU time.
  */
 const LONG_RUN_MS = 3_600_000;
 /** The retry interval of a long run is set so that the timer fires this many times. */
@@ -44,7 +50,8 @@ function crashes(fault: FaultSpec): boolean {
 function unsupportedIn(fault: FaultSpec, { cluster }: Scenario, policy: Declarations): string | null {
   const { diskLoss = true, clockFaults = true } = policy.supports ?? {};
   if (!clockFaults && kindOfFault(fault).clockFault !== undefined) return "supports.clockFaults is false";
-  // If the policy needs a journal, `withRequiredJournal` gives it one, and makes the crashes of an in-memory scenario keep it.
+  // If the policy needs a journal, `withRequiredJournal` gives it one, and makes the crashes of an in-memory
+  // scenario keep it.
   const losesMemory = crashes(fault) && policy.durability?.includes("memory") !== false;
   const losesData =
     kindOfFault(fault).needsDiscovery === true ||
@@ -53,8 +60,8 @@ function unsupportedIn(fault: FaultSpec, { cluster }: Scenario, policy: Declarat
 }
 
 /**
- * Adapts a built-in scenario to a user's policy. Scenarios tagged `protocol` drop the faults that the policy does not support, so
- * every policy can run them.
+ * Adapts a built-in scenario to a user's policy. Scenarios tagged `protocol` drop the faults that the policy
+ * does not support, so every policy can run them.
  */
 export function scenarioForPolicy(scenario: Scenario, policy: Declarations): Scenario {
   if (scenario.isShipped !== true) return scenario;
@@ -76,8 +83,8 @@ export function scenarioForPolicy(scenario: Scenario, policy: Declarations): Sce
 }
 
 /**
- * Switches the plan to journal durability if the policy cannot run in memory. An in-memory plan does not say what a crash does to
- * the disk, so crashes keep the disk if the policy does not support disk loss.
+ * Switches the plan to journal durability if the policy cannot run in memory. An in-memory plan does not say
+ * what a crash does to the disk, so crashes keep the disk if the policy does not support disk loss.
  */
 export function withRequiredJournal(
   plan: Plan,
@@ -126,8 +133,8 @@ export function skipReason(given: Scenario, policy: Declarations): string | null
 const WEIGHTS = { protocolFactor: 7, core: 3, otherMax: 3 };
 
 /**
- * Reweights a shipped scenario for a user's policy. Message-handling scenarios get more weight, because a new protocol has most
- * of its bugs there.
+ * Reweights a shipped scenario for a user's policy. Message-handling scenarios get more weight, because a new
+ * protocol has most of its bugs there.
  */
 export function weightForPolicy({ isShipped, tags, weight }: Scenario): number {
   if (isShipped !== true) return weight;

@@ -1,7 +1,7 @@
 /**
- * Adapts a scenario to the system under test and to the requirements that its policy declares, and then generates a plan from it.
- * All commands and library functions use this file, so that a seed gives the same run everywhere. Most call it through `planOf`,
- * which looks the policy up in a registry.
+ * Adapts a scenario to the system under test and to the requirements that its policy declares, and then
+ * generates a plan from it. All commands and library functions use this file, so that a seed gives the same
+ * run everywhere. Most call it through `planOf`, which looks the policy up in a registry.
  */
 import { expectationsFor } from "../check/measures/expectations.ts";
 import type { Plan } from "../contract/plan.ts";
@@ -36,13 +36,19 @@ export function preparePlan(scenario: Scenario, { systems = [], ...choice }: Pre
   return withRequiredJournal(expect.length === 0 ? plan : { ...plan, expect }, declared, scenario.disk);
 }
 
-/** Returns what a policy declares about itself. The result is empty for a policy file that has not been loaded. */
+/**
+ * Returns what a policy declares about itself. The result is empty for a policy file that has not been
+ * loaded.
+ */
 export function declarationsOf({ policies }: System, policy: string): Partial<SubjectGuarantees> {
   const wanted = subjectBaseName(policy);
   return policies.find(({ name }) => name === wanted) ?? {};
 }
 
-/** Adds the policy's message kinds to the system. If the policy declares none, the kinds that the scenario names are used. */
+/**
+ * Adds the policy's message kinds to the system. If the policy declares none, the kinds that the scenario
+ * names are used.
+ */
 function withOwnKinds(
   system: System,
   { messageKinds }: Partial<SubjectGuarantees>,
@@ -57,8 +63,8 @@ function withOwnKinds(
 }
 
 /**
- * For a system that runs user programs, declares the step names in the scenario's fault triggers as the system's own, because
- * programs declare none. Names that belong to another system are left out.
+ * For a system that runs user programs, declares the step names in the scenario's fault triggers as the
+ * system's own, because programs declare none. Names that belong to another system are left out.
  */
 function withNamedSteps(system: System, { faults }: Scenario, systems: readonly System[]): System {
   if (system.machines === undefined) return system;

@@ -42,7 +42,8 @@ export async function readyPlan(
   const isOwn = typeof system === "object" && !(among.systems as readonly GivenSystem[]).includes(system);
   const subjects = isOwn || !isSubjectFile(subjectBaseName(plan.policy)) ? [] : [plan.policy];
   const { releases } = plan;
-  // Load the files that have a custom loader before calling `takeTurn`, because those loaders take the same lock themselves.
+  // Load the files that have a custom loader before calling `takeTurn`, because those loaders take the same
+  // lock themselves.
   const ofLoaders = subjects.filter((subject) =>
     among.loaders?.some((loader) => loader.accepts(systemFileOf(subjectBaseName(subject)))),
   );
@@ -66,13 +67,15 @@ export async function readyPlan(
   const listed = wanted.map((each) =>
     resolveInvariant(each, typeof each === "string" ? known : [...known, ...registry.invariants]),
   );
-  // Add opt-in invariants to the plan, because a system may record their evidence only if the plan names them.
+  // Add opt-in invariants to the plan, because a system may record their evidence only if the plan names
+  // them.
   const added = listed.flatMap(({ name, isOptIn }) =>
     isOptIn === true && !plan.invariants.includes(name) ? name : [],
   );
   const named = added.length === 0 ? plan : { ...plan, invariants: [...plan.invariants, ...added] };
   return {
-    // Enable the write-ahead log if the policy requires one, because the plan may have been drawn for another policy.
+    // Enable the write-ahead log if the policy requires one, because the plan may have been drawn for another
+    // policy.
     plan: withRequiredJournal(named, declarationsOf(present, plan.policy)),
     system: found,
     exposePlan: withFormerNames,

@@ -23,7 +23,10 @@ import { preparePlan } from "./prepare-plan.ts";
 export interface Registry extends Pick<RunOptions, "exposePlan"> {
   readonly systems: readonly ConfigurableSystem[];
   readonly invariants: readonly Invariant[];
-  /** The user's invariant objects among `invariants`. Every run except a trial checks them, whatever its plan lists. */
+  /**
+   * The user's invariant objects among `invariants`. Every run except a trial checks them, whatever its plan
+   * lists.
+   */
   readonly alwaysChecked?: readonly Invariant[] | undefined;
   /** Loaders for systems whose files are not imported as modules. */
   readonly loaders?: readonly SystemLoader[] | undefined;
@@ -31,7 +34,10 @@ export interface Registry extends Pick<RunOptions, "exposePlan"> {
   readonly releases?: LoadedReleases | undefined;
 }
 
-/** A system with the capabilities that are not part of the public contract, such as reading a deployed configuration. */
+/**
+ * A system with the capabilities that are not part of the public contract, such as reading a deployed
+ * configuration.
+ */
 export interface ConfigurableSystem extends MeteredSystem, WarmingSystem {
   readonly configure?: Configurator;
 }
@@ -41,11 +47,17 @@ export interface SystemLoader {
   /** Loading may run plans, so it must not be called inside `takeTurn`, which would deadlock. */
   load(file: string): Promise<System>;
   readonly planSchema?: KnownNames["planSchema"];
-  /** Extends a user's system object with the capabilities that this loader's own systems have, if the object's hooks need them. */
+  /**
+   * Extends a user's system object with the capabilities that this loader's own systems have, if the object's
+   * hooks need them.
+   */
   readonly adapt?: (system: System) => System;
 }
 
-/** Loads a module that exports `systems`, and optionally `loaders`, and `invariants` for systems that have none. */
+/**
+ * Loads a module that exports `systems`, and optionally `loaders`, and `invariants` for systems that have
+ * none.
+ */
 export async function loadRegistry(module: URL | string): Promise<Registry> {
   const loaded = (await import(String(module))) as Partial<Registry>;
   if (!Array.isArray(loaded.systems)) throw new TypeError(`${String(module)} exports no list "systems"`);
@@ -67,7 +79,9 @@ export function findSubject(systems: readonly System[], subject: string): FoundS
   return undefined;
 }
 
-/** Draws the plan for one seed of a job. `suspect` is used only when a pair of requests is tested for a race. */
+/**
+ * Draws the plan for one seed of a job. `suspect` is used only when a pair of requests is tested for a race.
+ */
 export function planOf(
   registry: Registry,
   { scenario, policy, trials, invariantFiles = [], onDropped }: Job,
@@ -139,8 +153,8 @@ export function optionsFor(registry: Registry, plan: Plan): RunOptions {
 }
 
 /**
- * Adds the user's invariant objects, which every run checks. Trials (targeted tests of requests) are exempt: they restore state
- * between requests, so such invariants cannot judge their history.
+ * Adds the user's invariant objects, which every run checks. Trials (targeted tests of requests) are exempt:
+ * they restore state between requests, so such invariants cannot judge their history.
  */
 export function withAlwaysChecked(
   { alwaysChecked }: Registry,
@@ -164,7 +178,10 @@ export function invariantsOf(
   return [...system.invariants, ...invariants.filter(({ name }) => isInvariantFile(name)), ...alwaysChecked];
 }
 
-/** The names that a user's scenario may use with a subject. Only the invariants of the subject's system are included. */
+/**
+ * The names that a user's scenario may use with a subject. Only the invariants of the subject's system are
+ * included.
+ */
 export function namesFor(registry: Registry, subject: string): KnownNames {
   const { system, guarantees } = findSubject(registry.systems, subject) ?? {};
   const invariants = system === undefined ? registry.invariants : invariantsOf(registry, system);

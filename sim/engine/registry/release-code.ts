@@ -16,7 +16,10 @@ interface Code {
   readonly version?: string | undefined;
 }
 
-/** Identifies the release at a path (a built package's folder, or a system file) by hashing its code. Throws `ReleaseError`. */
+/**
+ * Identifies the release at a path (a built package's folder, or a system file) by hashing its code. Throws
+ * `ReleaseError`.
+ */
 export function releaseAt(path: string): Release {
   const { entry, files, version } = codeOf(path);
   const digest = createHash("sha256");

@@ -14,8 +14,8 @@ import { didYouMean, oneOf } from "../text/suggest.ts";
 import { releaseAt } from "./release-code.ts";
 
 /**
- * Adds the releases that a scenario names, from their paths. If no path is given, an upgrade in the scenario only restarts the
- * machine.
+ * Adds the releases that a scenario names, from their paths. If no path is given, an upgrade in the scenario
+ * only restarts the machine.
  *
  * @throws ReleaseError if only some paths are given, or a release cannot be used
  */

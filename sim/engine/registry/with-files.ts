@@ -76,7 +76,8 @@ export async function systemSubjectsOf(registry: Registry, file: string): Promis
 }
 
 async function systemIn(file: string, module: { readonly system: unknown }): Promise<System> {
-  // Imported lazily, because it loads the checkers for all models and for transactions, which the built-in systems do not need.
+  // Imported lazily, because it loads the checkers for all models and for transactions, which the built-in
+  // systems do not need.
   const { bindSystem } = await import("./custom/bind-system.ts");
   try {
     return bindSystem(file, module);
@@ -86,8 +87,8 @@ async function systemIn(file: string, module: { readonly system: unknown }): Pro
 }
 
 /**
- * Whether a file certainly does not export `system`, judging by its text alone. The file is not imported to find out, because it
- * may be a program that would then start running.
+ * Whether a file certainly does not export `system`, judging by its text alone. The file is not imported to
+ * find out, because it may be a program that would then start running.
  */
 function hasNoSystem(file: string): boolean {
   if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true) return false;

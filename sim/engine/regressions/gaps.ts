@@ -1,4 +1,7 @@
-/** The faults and operations of a saved plan that no longer take place, because the code has changed since the plan was saved. */
+/**
+ * The faults and operations of a saved plan that no longer take place, because the code has changed since the
+ * plan was saved.
+ */
 import { untestedIn } from "../check/untested.ts";
 import type { Plan } from "../contract/plan.ts";
 import type { Outcome } from "../run/outcome.ts";
@@ -10,8 +13,8 @@ import { SMALL, unfinishedOperations } from "./unfinished-operations.ts";
 export interface Gaps {
   readonly phrases: readonly string[];
   /**
-   * True if a fault or an operation that the saved failure needs no longer takes place, or the service rejected the plan's test
-   * requests. A passing run then proves nothing.
+   * True if a fault or an operation that the saved failure needs no longer takes place, or the service
+   * rejected the plan's test requests. A passing run then proves nothing.
    */
   readonly isUntested: boolean;
 }
@@ -40,7 +43,8 @@ export function gapsIn(outcome: Outcome): Gaps {
     ...firstOf(unfinishedOperations(plan, record), "did not complete"),
     ...waiverIn(outcome),
   ];
-  // Rejected requests are reported but do not make the plan untested, because rejecting a request may be the fix for a crash.
+  // Rejected requests are reported but do not make the plan untested, because rejecting a request may be the
+  // fix for a crash.
   const refusal = runsPrograms(plan) ? untestedIn(record) : null;
   return {
     phrases: [
@@ -55,13 +59,14 @@ export function gapsIn(outcome: Outcome): Gaps {
 }
 
 /**
- * Whether the plan appears to have been shrunk, in which case its failure needs every one of its faults. An unshrunk random plan
- * can fail even though some of its faults never trigger.
+ * Whether the plan appears to have been shrunk, in which case its failure needs every one of its faults. An
+ * unshrunk random plan can fail even though some of its faults never trigger.
  */
 function needsAllFaults({ operations, faults, invariants, otherChoices }: Plan): boolean {
   if (operations.length > SMALL.operationCount && invariants.length > 1) return false;
-  // Assume that every fault is needed only if the shrinking appears to have finished. A plan saved by an earlier version may
-  // contain faults that never trigger, if shrinking stopped before it had simplified the random choices.
+  // Assume that every fault is needed only if the shrinking appears to have finished. A plan saved by an
+  // earlier version may contain faults that never trigger, if shrinking stopped before it had simplified the
+  // random choices.
   return (
     otherChoices === "mildest" ||
     faults.length <= SMALL.faultCount ||

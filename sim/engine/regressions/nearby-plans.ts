@@ -1,4 +1,7 @@
-/** Generates plans similar to a failing one, in which a fault hits another step, starts at another time, or lasts longer. */
+/**
+ * Generates plans similar to a failing one, in which a fault hits another step, starts at another time, or
+ * lasts longer.
+ */
 import type { Plan } from "../contract/plan.ts";
 import { runsPrograms, type StepKind } from "../contract/program-steps.ts";
 import { cut } from "../shrink/earlier-times.ts";
@@ -7,7 +10,10 @@ import type { AimedFault } from "../world/faults/aimed.ts";
 import type { Fault } from "../world/faults/index.ts";
 import { wholeMicros } from "../world/quantities/quantity-text.ts";
 
-/** A fix may have postponed some work, so program steps are recorded for this long after the plan's faults have ended. */
+/**
+ * A fix may have postponed some work, so program steps are recorded for this long after the plan's faults
+ * have ended.
+ */
 const LATER_STEPS_MS = 5000;
 /** The length of a prolonged fault. It exceeds common timeouts, and the time for three retries. */
 const LONG_MS = 12_000;
@@ -15,8 +21,8 @@ const WAITS_MS = [30, 300, 1000];
 const SHIFTS_MS = [1, -1, 10, -10, 100, -100];
 
 /**
- * An `aimed` fault that is never triggered. It is added because a run records the steps of programs only if it has a fault of
- * this kind.
+ * An `aimed` fault that is never triggered. It is added because a run records the steps of programs only if
+ * it has a fault of this kind.
  */
 const PROBE: AimedFault = {
   kind: "aimed",
@@ -29,8 +35,8 @@ const PROBE: AimedFault = {
 };
 
 /**
- * Returns the plan with the given faults plus `PROBE`, a fault that never fires, so that the run records the steps of its
- * programs.
+ * Returns the plan with the given faults plus `PROBE`, a fault that never fires, so that the run records the
+ * steps of its programs.
  */
 export function probing(plan: Plan, faults: readonly Fault[]): Plan {
   return lastingUntil({ ...plan, faults: [...faults, PROBE] }, plan.phases.healMs + LATER_STEPS_MS);
@@ -42,15 +48,16 @@ export const withoutProbe = (plan: Plan): Plan => ({
 });
 
 /**
- * Returns one plan per step, with the fault at `index` moved to that step. They are ordered so that every kind of step is tried
- * once before any is tried again, nearest first.
+ * Returns one plan per step, with the fault at `index` moved to that step. They are ordered so that every
+ * kind of step is tried once before any is tried again, nearest first.
  *
  * @param steps the steps recorded in a run without that fault
  */
 export function atSteps(plan: Plan, index: number, steps: readonly StepKind[]): Plan[] {
   const fault = plan.faults[index] as Fault;
   const fromUs = fault.startMs * 1000;
-  // Steps before the fault's start count as four times as far away, because they mostly belong to another request or to startup.
+  // Steps before the fault's start count as four times as far away, because they mostly belong to another
+  // request or to startup.
   const distanceOf = (atUs: number): number => (atUs >= fromUs ? atUs - fromUs : 4 * (fromUs - atUs));
   const moments = steps
     .filter(({ effects }) => fault.kind !== "aimed" || effects.includes(fault.effect))
@@ -71,8 +78,8 @@ export function atSteps(plan: Plan, index: number, steps: readonly StepKind[]): 
 }
 
 /**
- * For a plan that failed through a race, without any fault: returns plans that each delay a request at one step, so that the next
- * request can overtake it.
+ * For a plan that failed through a race, without any fault: returns plans that each delay a request at one
+ * step, so that the next request can overtake it.
  */
 export function overlapping(plan: Plan, steps: readonly StepKind[]): Plan[] {
   const startMs = plan.operations.reduce((first, { atMs }) => Math.min(first, atMs), plan.phases.healMs);
@@ -94,14 +101,17 @@ export function longer(plan: Plan, index: number): Plan[] {
   });
 }
 
-/** Returns plans in which one fault starts slightly earlier or later, or at the previous or next occurrence of its trigger step. */
+/**
+ * Returns plans in which one fault starts slightly earlier or later, or at the previous or next occurrence of
+ * its trigger step.
+ */
 export function shifted(plan: Plan, index: number): Plan[] {
   const fault = plan.faults[index] as Fault;
   const { when, startMs } = fault;
   if (fault.kind === "term") return [];
   if (fault.kind === "aimed") {
-    // Slower code reaches the awaited step later, so let the fault wait longer and delay everything after it. Plans that run
-    // Node.js programs get such variants from `atSteps` instead.
+    // Slower code reaches the awaited step later, so let the fault wait longer and delay everything after it.
+    // Plans that run Node.js programs get such variants from `atSteps` instead.
     const waiting = runsPrograms(plan) ? [] : WAITS_MS.map((ms) => cut(plan, fault.endMs, -ms));
     return waiting.filter((each) => isFair(plan, each));
   }
@@ -123,13 +133,19 @@ function timed(fault: Fault, startMs: number): Fault {
   return { ...rest, startMs: wholeMicros(startMs), endMs: wholeMicros(startMs + lengthOf(fault)) };
 }
 
-/** Returns the plan with one fault replaced, or an empty list if even a correct system might not survive that plan. */
+/**
+ * Returns the plan with one fault replaced, or an empty list if even a correct system might not survive that
+ * plan.
+ */
 function replaced(plan: Plan, index: number, fault: Fault): Plan[] {
   const changed = lastingUntil({ ...plan, faults: plan.faults.with(index, fault) }, fault.endMs);
   return isFair(plan, changed) ? [changed] : [];
 }
 
-/** Extends the fault phase to `untilMs`. The recovery phase keeps its length, and the final reads still come after it. */
+/**
+ * Extends the fault phase to `untilMs`. The recovery phase keeps its length, and the final reads still come
+ * after it.
+ */
 function lastingUntil(plan: Plan, untilMs: number): Plan {
   const { healMs, settleMs, endMs } = plan.phases;
   if (untilMs <= healMs) return plan;

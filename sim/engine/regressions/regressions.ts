@@ -44,9 +44,9 @@ export function toRegression(
 const VARIATIONS = 100;
 
 /**
- * Turns a plan that records its failure into a regression. Variations (extra runs) tell a fixed bug from one that was merely not
- * triggered. Plans that run whole programs get none, because each run takes about a second. Nor do plans of a crossed bound,
- * because a variation may cross the bound by chance.
+ * Turns a plan that records its failure into a regression. Variations (extra runs) tell a fixed bug from one
+ * that was merely not triggered. Plans that run whole programs get none, because each run takes about a
+ * second. Nor do plans of a crossed bound, because a variation may cross the bound by chance.
  */
 export function asRegression(
   plan: FailingPlan,
@@ -68,7 +68,10 @@ export interface RegressionResult {
   /** The result in words, to be printed after the regression's name. */
   readonly summary: string;
   readonly violation: Violation | null;
-  /** The random choices that the plan overrides but the run never made, because the code has changed since the plan was saved. */
+  /**
+   * The random choices that the plan overrides but the run never made, because the code has changed since the
+   * plan was saved.
+   */
   readonly notApplied: readonly string[];
   readonly appliedCount: number;
   /** One phrase for each fault or operation of the plan that no longer takes place. */
@@ -84,8 +87,8 @@ export async function replayRegression(
 }
 
 /**
- * Compares a run with the expected result. A plan that must pass may not violate its invariant in any way, and must still test
- * something. A plan that must fail has to fail in the way that was saved.
+ * Compares a run with the expected result. A plan that must pass may not violate its invariant in any way,
+ * and must still test something. A plan that must fail has to fail in the way that was saved.
  */
 export function judgeRegression(
   plan: RegressionPlan,
@@ -95,7 +98,8 @@ export function judgeRegression(
   const broken = failures.filter(({ violation }) => violation.invariant === invariant);
   const same = broken.find((each) => isSameFailure(each, plan.regression));
   const violation = (same ?? broken[0])?.violation ?? null;
-  // A trial (a targeted test of requests) that tested nothing reports this as its only violation, which is not a real failure.
+  // A trial (a targeted test of requests) that tested nothing reports this as its only violation, which is
+  // not a real failure.
   if (gaps.isUntested && (violation === null || plan.trials !== undefined))
     return {
       isAsExpected: false,

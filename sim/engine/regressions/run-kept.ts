@@ -1,4 +1,7 @@
-/** Runs a saved regression plan. This is a separate file so that workers need not load the code that parses plans. */
+/**
+ * Runs a saved regression plan. This is a separate file so that workers need not load the code that parses
+ * plans.
+ */
 import type { HandSetChoices } from "../kernel/choices.ts";
 import type { Plan, PlanRegression } from "../contract/plan.ts";
 import type { RunOptions } from "../run/run-options.ts";
@@ -38,8 +41,8 @@ export async function runKept(
     const gaps = { phrases: [], isUntested: false };
     return { failures, choices: { appliedCount: 0, notApplied: [] }, gaps, variation };
   }
-  // Do not report fixed choices that went unused in a variation. A variation changes the run on purpose, so they do not indicate
-  // that the code has changed.
+  // Do not report fixed choices that went unused in a variation. A variation changes the run on purpose, so
+  // they do not indicate that the code has changed.
   const choices = variation > 0 ? { ...outcome.choices, notApplied: [] } : outcome.choices;
   return { failures, choices, gaps: gapsIn(outcome), variation };
 }
@@ -47,7 +50,10 @@ export async function runKept(
 /** Ranks the outcomes of a regression's runs. The run with the highest rank decides the result. */
 const RANK = { untested: 0, passed: 1, failedOtherwise: 2, failed: 3 };
 
-/** Whether checking this saved regression may take more than one run: a rerun with more time, or runs of variations of the plan. */
+/**
+ * Whether checking this saved regression may take more than one run: a rerun with more time, or runs of
+ * variations of the plan.
+ */
 export function hasOtherRuns(plan: Plan): boolean {
   const { regression, trials } = plan;
   if (regression === undefined || trials !== undefined) return false;
@@ -55,8 +61,8 @@ export function hasOtherRuns(plan: Plan): boolean {
 }
 
 /**
- * Runs a regression, then runs it with more time if it was too short, and then runs its variations. Returns the first run that
- * fails, or else the first in which the plan's faults and operations all took place.
+ * Runs a regression, then runs it with more time if it was too short, and then runs its variations. Returns
+ * the first run that fails, or else the first in which the plan's faults and operations all took place.
  */
 export async function decisiveRun(
   plan: Plan,
@@ -75,8 +81,8 @@ export async function decisiveRun(
   ) {
     const varied = variation === 0 ? longer : variationOf(longer, variation);
     const judged = await runPlan(varied, variation);
-    // Skip a variation in which an event, such as an eviction, ended the violated guarantee (`endedBy`). Such a violation is not
-    // a failure.
+    // Skip a variation in which an event, such as an eviction, ended the violated guarantee (`endedBy`). Such
+    // a violation is not a failure.
     if (
       regression.expected === "passes" &&
       judged.outcome?.violations.some(({ endedBy }) => endedBy !== undefined)

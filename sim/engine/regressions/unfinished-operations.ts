@@ -5,12 +5,15 @@ import type { Plan, PlanOperation } from "../contract/plan.ts";
 import { groupBy } from "../kernel/collections.ts";
 import { plannedIdOf } from "../shrink/failure.ts";
 
-/** A plan within these bounds was shrunk or written by hand, so its failure is assumed to need every fault and operation. */
+/**
+ * A plan within these bounds was shrunk or written by hand, so its failure is assumed to need every fault and
+ * operation.
+ */
 export const SMALL = { faultCount: 3, operationCount: 12 };
 
 function lastOfEachKind(operations: readonly PlanOperation[]): PlanOperation[] {
-  // In a large plan, skip the operations that are tied to a leader's term (a `term` fault), because most terms end before all of
-  // their operations have been sent.
+  // In a large plan, skip the operations that are tied to a leader's term (a `term` fault), because most
+  // terms end before all of their operations have been sent.
   const sent = operations.filter(
     ({ during }) => during === undefined || operations.length <= SMALL.operationCount,
   );
@@ -18,8 +21,8 @@ function lastOfEachKind(operations: readonly PlanOperation[]): PlanOperation[] {
 }
 
 /**
- * The planned operations that succeeded in the counterexample. An older regression records only their kinds, and a plain plan
- * records nothing. In those cases the last operation of each kind is used.
+ * The planned operations that succeeded in the counterexample. An older regression records only their kinds,
+ * and a plain plan records nothing. In those cases the last operation of each kind is used.
  */
 export function decisiveOperations({ operations, regression }: Plan): readonly PlanOperation[] {
   if (regression === undefined) return lastOfEachKind(operations);
@@ -31,7 +34,10 @@ export function decisiveOperations({ operations, regression }: Plan): readonly P
   });
 }
 
-/** Describes each operation that may be needed to reproduce the plan's failure, but did not complete in this run. */
+/**
+ * Describes each operation that may be needed to reproduce the plan's failure, but did not complete in this
+ * run.
+ */
 export function unfinishedOperations(plan: Plan, record: RunRecord): string[] {
   const decisive = new Set(decisiveOperations(plan));
   const isKnown = plan.regression?.operations !== undefined;
@@ -46,8 +52,8 @@ export function unfinishedOperations(plan: Plan, record: RunRecord): string[] {
     if (last.returnUs === Infinity) return `${name} had not returned when the plan ended`;
     if (last.result === "ok" || !isDecisive) return [];
     if (plan.regression === undefined && last.error === REFUSED) return [];
-    // A failure during a fault is excused, because a fixed system may reject what the buggy one served. An operation that a crash
-    // interrupted is not excused, because the system never got to decide.
+    // A failure during a fault is excused, because a fixed system may reject what the buggy one served. An
+    // operation that a crash interrupted is not excused, because the system never got to decide.
     const isInterrupted = last.error === "crashed" || last.machine === "none";
     const hadSucceeded = isKnown || (isSmall && plan.regression !== undefined);
     const isExcused = overlapsFault(last, plan, record) && !(hadSucceeded && isInterrupted);

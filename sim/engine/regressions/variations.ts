@@ -1,7 +1,7 @@
 /**
- * Generates variations of a saved failing plan. A code change can make the plan pass without fixing the bug, because it alters
- * when timers fire and which random numbers are drawn. A variation keeps the order of the operations and faults, but changes
- * their timing and the random choices.
+ * Generates variations of a saved failing plan. A code change can make the plan pass without fixing the bug,
+ * because it alters when timers fire and which random numbers are drawn. A variation keeps the order of the
+ * operations and faults, but changes their timing and the random choices.
  */
 import type { Plan, PlanOperation } from "../contract/plan.ts";
 import { without } from "../kernel/collections.ts";
@@ -15,8 +15,8 @@ import { wholeMicros } from "../world/quantities/quantity-text.ts";
 /** The relative amounts by which successive variations may change the pace of the plan. Most are small. */
 const SPREADS = [0, 0.2, 0.1, 0.5, 0.05, 0.2, 2];
 /**
- * The most time that a variation adds to a gap between two events, when its entry in `SPREADS` is 1. Scaling alone would hardly
- * change a gap of 1 ms.
+ * The most time that a variation adds to a gap between two events, when its entry in `SPREADS` is 1. Scaling
+ * alone would hardly change a gap of 1 ms.
  */
 const PAUSE_MS = 60;
 
@@ -36,8 +36,8 @@ export function variationOf(plan: Plan, number: number): Plan {
 }
 
 /**
- * Each random choice that a plan records has a name that ends in a sequence number. This shifts those numbers, to imitate changed
- * code that sends one more message or draws one more random number.
+ * Each random choice that a plan records has a name that ends in a sequence number. This shifts those
+ * numbers, to imitate changed code that sends one more message or draws one more random number.
  */
 function withChoicesMoved(plan: Plan, draw: Draw): Plan {
   const common = draw.pick("offsets", [
@@ -53,8 +53,8 @@ function withChoicesMoved(plan: Plan, draw: Draw): Plan {
   const choices = Object.entries(plan.choices ?? {}).flatMap(([identity, quantile]) => {
     const place = identity.replace(/\d+$/, "");
     const ordinal = Number(identity.slice(place.length));
-    // Allow a larger shift for choices with higher sequence numbers, because changed code could have inserted more new choices
-    // before them.
+    // Allow a larger shift for choices with higher sequence numbers, because changed code could have inserted
+    // more new choices before them.
     const offsets = common ?? [Math.floor(draw.uniform(place) * (2 + ordinal / 2))];
     return offsets.map((offset) => [`${place}${Math.max(0, ordinal + offset)}`, quantile] as const);
   });
@@ -62,8 +62,8 @@ function withChoicesMoved(plan: Plan, draw: Draw): Plan {
 }
 
 /**
- * Makes the machines derive their random numbers from the seed instead of replaying the recorded ones. The network still replays
- * the choices that the plan records.
+ * Makes the machines derive their random numbers from the seed instead of replaying the recorded ones. The
+ * network still replays the choices that the plan records.
  */
 function withOtherRandomNumbers(plan: Plan): Plan {
   const choices = Object.entries(plan.choices ?? {}).filter(([identity]) => !identity.startsWith("random/"));
@@ -75,16 +75,16 @@ function withOtherRandomNumbers(plan: Plan): Plan {
 }
 
 /**
- * Sometimes adds a partition that isolates the leader, to force an election. Shrinking removes that partition if the leader
- * changed without it, but with different timeouts the leader might not change.
+ * Sometimes adds a partition that isolates the leader, to force an election. Shrinking removes that partition
+ * if the leader changed without it, but with different timeouts the leader might not change.
  */
 function withForcedElection(term: TermFault, draw: Draw): TermFault {
   return term.cut === undefined && draw.uniform("cuts") < 0.3 ? { ...term, cut: "leader" } : term;
 }
 
 /**
- * Sometimes makes a `term` fault wait for more responses before it ends. A code change can reorder the responses, so that the
- * fault would otherwise end before the operations that expose the bug.
+ * Sometimes makes a `term` fault wait for more responses before it ends. A code change can reorder the
+ * responses, so that the fault would otherwise end before the operations that expose the bug.
  */
 function withMoreResponses(term: TermFault, draw: Draw): TermFault {
   if (term.responses === undefined || draw.uniform("keeps responses") < 0.7) return term;
@@ -92,8 +92,8 @@ function withMoreResponses(term: TermFault, draw: Draw): TermFault {
 }
 
 /**
- * Varies the `messages` and `lingerMs` fields of a `term` fault, because changed code may need more messages or more time to
- * reach the same state.
+ * Varies the `messages` and `lingerMs` fields of a `term` fault, because changed code may need more messages
+ * or more time to reach the same state.
  */
 function variedTerm(term: TermFault, draw: Draw): TermFault {
   const { messages } = term;
@@ -106,7 +106,10 @@ function variedTerm(term: TermFault, draw: Draw): TermFault {
   };
 }
 
-/** Changes the length of each pause between consecutive events of the plan. The recovery phase never gets shorter. */
+/**
+ * Changes the length of each pause between consecutive events of the plan. The recovery phase never gets
+ * shorter.
+ */
 function atOtherPace(plan: Plan, spread: number, draw: Draw): Plan {
   const { healMs, settleMs, endMs } = plan.phases;
   const pace = (1 + spread) ** (draw.uniform("keeps pace") < 0.25 ? 0 : draw.between("pace", -0.5, 1));
@@ -127,14 +130,15 @@ function atOtherPace(plan: Plan, spread: number, draw: Draw): Plan {
   }
   function moveOperation(operation: PlanOperation): PlanOperation {
     const moved = { ...without(operation, "after"), atMs: move(operation.atMs) };
-    // Sometimes remove the client's delay before the operation (`afterMs`). An operation that belongs to a `term` fault is
-    // skipped if the term reaches its next stage during that delay.
+    // Sometimes remove the client's delay before the operation (`afterMs`). An operation that belongs to a
+    // `term` fault is skipped if the term reaches its next stage during that delay.
     return moved.during !== undefined && draw.uniform(moved.id) < 0.3 ? without(moved, "afterMs") : moved;
   }
   function moveFault(fault: Fault, index: number): Fault {
     const moved = { ...fault, startMs: move(fault.startMs), endMs: move(fault.endMs) };
     const own = draw.at(`fault ${index}`);
-    // Sometimes make the message loss persist. With other timeouts, a retry could otherwise get through and hide the bug.
+    // Sometimes make the message loss persist. With other timeouts, a retry could otherwise get through and
+    // hide the bug.
     if (moved.kind === "aimed" && moved.effect === "lose" && own.uniform("persists") < 0.3) {
       const untilMs = Math.min(
         moved.endMs,

@@ -1,6 +1,6 @@
 /**
- * Shared types for verifying that a code change has fixed a bug. Replaying the saved failing plan is not enough, because the fix
- * changes the calls at which the plan injects its faults.
+ * Shared types for verifying that a code change has fixed a bug. Replaying the saved failing plan is not
+ * enough, because the fix changes the calls at which the plan injects its faults.
  */
 import { warningsOf } from "../contract/invariant.ts";
 import type { Plan } from "../contract/plan.ts";
@@ -19,13 +19,22 @@ import { savedInvariantOf } from "./gaps.ts";
 
 export interface VerifyOptions {
   readonly registry: Registry;
-  /** The system's other findings, by id. A violation that only repeats one of them does not count against this finding. */
+  /**
+   * The system's other findings, by id. A violation that only repeats one of them does not count against this
+   * finding.
+   */
   readonly others: ReadonlyMap<string, Plan>;
-  /** The plans in which campaigns saw this finding. They are the likeliest to show what an incomplete fix has left. */
+  /**
+   * The plans in which campaigns saw this finding. They are the likeliest to show what an incomplete fix has
+   * left.
+   */
   readonly earlier: readonly Plan[];
   /** The maximum number of runs. It does not apply to plans with `trials`. */
   readonly runsMax: number;
-  /** The scenario in which the failure was found, or the reason why it cannot be searched. Null if the plan has none. */
+  /**
+   * The scenario in which the failure was found, or the reason why it cannot be searched. Null if the plan
+   * has none.
+   */
   readonly original: Job | string | null;
 }
 
@@ -37,8 +46,8 @@ export type Verification = {
 export type Conclusion =
   | { readonly verdict: "still-fails"; readonly plan: Plan; readonly failure: Failure }
   /**
-   * The bug is fixed. `plan` is the one to save as a regression test, because its faults still trigger in the changed code. It is
-   * null if no single plan can serve as one.
+   * The bug is fixed. `plan` is the one to save as a regression test, because its faults still trigger in the
+   * changed code. It is null if no single plan can serve as one.
    */
   | { readonly verdict: "repaired"; readonly plan: Plan | null }
   | { readonly verdict: "not-tested"; readonly reason: string };
@@ -67,8 +76,8 @@ export class VerificationRuns {
   }
 
   /**
-   * Runs a plan, and returns its failures, starting with the one that is being verified. That one counts even if the policy does
-   * not guarantee the invariant, or the system's configuration downgrades it to a warning.
+   * Runs a plan, and returns its failures, starting with the one that is being verified. That one counts even
+   * if the policy does not guarantee the invariant, or the system's configuration downgrades it to a warning.
    *
    * @throws FailedRun if the run ends with an error
    */

@@ -1,6 +1,6 @@
 /**
- * Checks that a failure has been fixed, if it was found with a plan of timed operations and faults. Runs that plan, then similar
- * plans, and then more seeds of its scenario.
+ * Checks that a failure has been fixed, if it was found with a plan of timed operations and faults. Runs that
+ * plan, then similar plans, and then more seeds of its scenario.
  */
 import { untestedIn, usualEnds, workedIn } from "../check/untested.ts";
 import { counted } from "../check/wording.ts";
@@ -39,7 +39,10 @@ export function verifyPlan(runs: VerificationRuns): Promise<Conclusion> {
 class NearbySearch {
   private readonly runs: VerificationRuns;
   private failure: Conclusion | null = null;
-  /** The first plan in whose run the faults were really injected, and the operations that could expose the failure completed. */
+  /**
+   * The first plan in whose run the faults were really injected, and the operations that could expose the
+   * failure completed.
+   */
   private hitting: Plan | null = null;
   private readonly worked = new Set<string>();
   private readonly succeededIds = new Set<string>();
@@ -60,8 +63,8 @@ class NearbySearch {
     if (this.failure === null) await this.retryEarlier();
     if (this.failure !== null) return this.failure;
     const gaps = gapsIn(first);
-    // Derive the variations from `longerPlan`, which has the timing that really ran, because the recorded protocol steps refer to
-    // that timing.
+    // Derive the variations from `longerPlan`, which has the timing that really ran, because the recorded
+    // protocol steps refer to that timing.
     let plan = longerPlan;
     const lists: Attempts[] = [];
     let calm = first;
@@ -125,8 +128,8 @@ class NearbySearch {
   }
 
   /**
-   * Runs plans from the lists round-robin, so that if the run limit is reached, only the end of each list is skipped. Those plans
-   * are the least similar to the original. Variations of `base` run in between.
+   * Runs plans from the lists round-robin, so that if the run limit is reached, only the end of each list is
+   * skipped. Those plans are the least similar to the original. Variations of `base` run in between.
    */
   private async attemptInTurn(lists: readonly Attempts[], base: Plan): Promise<void> {
     const { options, tried, notes } = this.runs;
@@ -138,15 +141,16 @@ class NearbySearch {
     const waiting = [...new Map(ordered.map((each) => [JSON.stringify(each.plan.faults), each])).values()];
     const counts = { steps: 0, overlaps: 0, longer: 0, shifted: 0, schedules: 0 };
     const variationEvery = runsPrograms(base) ? 4 : 2;
-    // Run at least as many variations as the saved regression would, so that `verify` never accepts a fix that the regression
-    // rejects.
+    // Run at least as many variations as the saved regression would, so that `verify` never accepts a fix
+    // that the regression rejects.
     const { variations = 0 } = base.regression ?? {};
     for (
       let count = 1;
       this.failure === null && (count <= options.runsMax || counts.schedules < variations);
     ) {
       const next = count % variationEvery === 0 || count > options.runsMax ? undefined : waiting.shift();
-      // Skip a plan that has become invalid, for example because a moved crash overlaps another crash of the same machine.
+      // Skip a plan that has become invalid, for example because a moved crash overlaps another crash of the
+      // same machine.
       if (next !== undefined && checkPlan(next.plan, known).length > problemCount) continue;
       counts[next?.kind ?? "schedules"]++;
       count++;
@@ -164,7 +168,10 @@ class NearbySearch {
       );
   }
 
-  /** Searches the original scenario, starting at the seed that found the failure, because a fix may cover only the shrunk case. */
+  /**
+   * Searches the original scenario, starting at the seed that found the failure, because a fix may cover only
+   * the shrunk case.
+   */
   private async searchScenario(job: VerifyOptions["original"]): Promise<void> {
     const { saved, options, tried, notes } = this.runs;
     if (job === null) return void notes.add("No scenario was searched");
@@ -207,8 +214,9 @@ class NearbySearch {
   }
 
   /**
-   * Returns a message if the runs tested nothing because an operation that the failure needs never succeeded, and otherwise null.
-   * In a small plan with faults, every operation counts as needed, because a fault may hide which ones matter.
+   * Returns a message if the runs tested nothing because an operation that the failure needs never succeeded,
+   * and otherwise null. In a small plan with faults, every operation counts as needed, because a fault may
+   * hide which ones matter.
    */
   private refusalIn({ record }: Outcome): string | null {
     const { plan, history } = record;
@@ -228,9 +236,10 @@ class NearbySearch {
 }
 
 /**
- * Returns how many seeds to run to confirm a fix. If the bug was first found at seed N, then 10 × N more seeds miss it only about
- * once in 11 times. A seed above 1000 was probably chosen at random, so it says nothing about how rare the bug is. Plans that run
- * whole Node.js programs are slow, and get only `runsMax` seeds.
+ * Returns how many seeds to run to confirm a fix. If the bug was first found at seed N, then 10 × N more
+ * seeds miss it only about once in 11 times. A seed above 1000 was probably chosen at random, so it says
+ * nothing about how rare the bug is. Plans that run whole Node.js programs are slow, and get only `runsMax`
+ * seeds.
  */
 function seedCountFor(saved: Plan, runsMax: number): number {
   if (runsPrograms(saved)) return runsMax;
@@ -238,7 +247,10 @@ function seedCountFor(saved: Plan, runsMax: number): number {
   return Math.min(30 * runsMax, Math.max(runsMax, 10 * saved.seed));
 }
 
-/** If the step that triggers a fault no longer exists, moves the fault to the nearest step, preferably one of the same program. */
+/**
+ * If the step that triggers a fault no longer exists, moves the fault to the nearest step, preferably one of
+ * the same program.
+ */
 function aimedAnew(plan: Plan, index: number, steps: readonly StepKind[]): Plan {
   const fault = plan.faults[index];
   const prefix = fault?.kind === "aimed" ? `${fault.target.split(" ", 2).join(" ")} ` : "";

@@ -4,11 +4,14 @@ import { memoized } from "../kernel/collections.ts";
 
 export interface Anchors {
   /**
-   * The earliest time at which an operation may be sent. Returns null if it must wait for another operation, and calls `resume`
-   * when that ends.
+   * The earliest time at which an operation may be sent. Returns null if it must wait for another operation,
+   * and calls `resume` when that ends.
    */
   earliestUs(operation: PlanOperation, resume: () => void): number | null;
-  /** Whether another operation waits for this one. Its client then waits for the response, even in an open loop. */
+  /**
+   * Whether another operation waits for this one. Its client then waits for the response, even in an open
+   * loop.
+   */
   isAwaited(id: string): boolean;
   end(id: string, nowUs: number): void;
 }

@@ -1,4 +1,7 @@
-/** Sends individual client calls to machines, waits for a response or a timeout, and records each call in the history. */
+/**
+ * Sends individual client calls to machines, waits for a response or a timeout, and records each call in the
+ * history.
+ */
 import { type Kernel, type Scheduled, WORLD_LANE } from "../kernel/kernel.ts";
 import { compareTexts } from "../kernel/collections.ts";
 import type { Operation } from "../contract/history.ts";
@@ -8,7 +11,10 @@ import type { SystemNode } from "../contract/system-node.ts";
 import type { ClientSide, OperationAnswer, OperationRequest, Workload } from "../contract/workload.ts";
 import { plainClientSide } from "./plain-client-side.ts";
 
-/** How long past its deadline a client waits before it gives up. A response within this time counts as late, not as missing. */
+/**
+ * How long past its deadline a client waits before it gives up. A response within this time counts as late,
+ * not as missing.
+ */
 export const CLIENT_PATIENCE_MS = 50;
 
 const REFUSAL: OperationAnswer = { result: "fail", error: "refused" };
@@ -20,8 +26,8 @@ export interface Servers {
   enter(machine: string, work: () => void, request: OperationRequest): void;
   answered?(machine: string, answer: OperationAnswer): void;
   /**
-   * True if the servers are outside the simulation, so it is unknown when they start on a request. If a response arrives after
-   * the client has given up, its arrival time is used as the latest possible start.
+   * True if the servers are outside the simulation, so it is unknown when they start on a request. If a
+   * response arrives after the client has given up, its arrival time is used as the latest possible start.
    */
   readonly areOutside: boolean;
   succeeded?(machine: string): void;
@@ -93,7 +99,8 @@ export class Calls {
   /**
    * Sends an operation now, and calls `done` when it ends.
    *
-   * @param clientIndex the client's index in the plan, or null for a call that may overlap the client's other calls
+   * @param clientIndex the client's index in the plan, or null for a call that may overlap the client's other
+   * calls
    * @param machine with null, the call is rejected
    * @param session the client name to record in the history
    */
@@ -150,8 +157,8 @@ export class Calls {
   }
 
   /**
-   * Whether nothing can change the records of the operations that have ended. A machine may still start on an operation whose
-   * client has given up, and a `getOrLoad` may still start a refresh in the background.
+   * Whether nothing can change the records of the operations that have ended. A machine may still start on an
+   * operation whose client has given up, and a `getOrLoad` may still start a refresh in the background.
    */
   areRecordsFinal(): boolean {
     return this.finished.every(
@@ -161,7 +168,10 @@ export class Calls {
     );
   }
 
-  /** Returns the operations in the order of their calls. Those still in progress are recorded as indeterminate. */
+  /**
+   * Returns the operations in the order of their calls. Those still in progress are recorded as
+   * indeterminate.
+   */
   history(): Operation[] {
     const { open, overlapping, finished } = this;
     for (const operation of [...open, ...overlapping]) {
@@ -200,12 +210,17 @@ export class Calls {
     );
   }
 
-  /** Records when a machine starts on an operation whose client has already given up. The machine cannot know that, and performs it. */
+  /**
+   * Records when a machine starts on an operation whose client has already given up. The machine cannot know
+   * that, and performs it.
+   */
   private noteLateStart({ recorded }: OpenOperation): void {
     if (recorded !== null) recorded.takenUs = this.kernel.nowUs;
   }
 
-  /** Ends an operation with its first result. For a response that comes after that, only the time is recorded. */
+  /**
+   * Ends an operation with its first result. For a response that comes after that, only the time is recorded.
+   */
   private settle(operation: OpenOperation, answer: OperationAnswer): void {
     const { kernel, side } = this;
     const { planned, clientIndex, machine, callUs } = operation;

@@ -13,7 +13,10 @@ import type { OriginRecord } from "../contract/application.ts";
 /** How often a waiting client looks for a machine that is up. */
 const POLL_US = 100_000;
 
-/** The first and the longest delay between the retries of a failed operation (see `insist`). The delay grows exponentially. */
+/**
+ * The first and the longest delay between the retries of a failed operation (see `insist`). The delay grows
+ * exponentially.
+ */
 const BACKOFF_US = { first: 50_000, max: 2_000_000 };
 
 interface AddedCall {
@@ -33,12 +36,15 @@ interface Retried {
 }
 
 /**
- * The clients of a run: one `PlannedClient` for each client of the plan. It also sends the extra operations that scripts, `term`
- * faults and the liveness check add.
+ * The clients of a run: one `PlannedClient` for each client of the plan. It also sends the extra operations
+ * that scripts, `term` faults and the liveness check add.
  */
 export class Clients extends Calls {
   readonly anchors: Anchors | null;
-  /** Until this time, clients wait while all machines are down. It is 0 if the plan does not enable the rule `waiting-clients`. */
+  /**
+   * Until this time, clients wait while all machines are down. It is 0 if the plan does not enable the rule
+   * `waiting-clients`.
+   */
   readonly waitsUntilUs: number;
   /** The scheduled start of each client's next operation, by client index. */
   readonly upcoming: Scheduled[] = [];
@@ -82,9 +88,10 @@ export class Clients extends Calls {
   }
 
   /**
-   * Resumes paused clients, letting them send the operations planned before `untilMs`, each delayed by `shiftMs`. If the plan has
-   * a liveness check (`progress`), clients pause when the faults have ended, and again before the final reads. Until `endUs`,
-   * they may catch up with the workload or retry a failed final read.
+   * Resumes paused clients, letting them send the operations planned before `untilMs`, each delayed by
+   * `shiftMs`. If the plan has a liveness check (`progress`), clients pause when the faults have ended, and
+   * again before the final reads. Until `endUs`, they may catch up with the workload or retry a failed final
+   * read.
    */
   release(untilMs: number, shiftMs: number, endUs: number): void {
     const { paused } = this;
@@ -132,8 +139,8 @@ export class Clients extends Calls {
   };
 
   /**
-   * Immediately sends an operation that a `term` fault or a script has added to the run, and records it in `addedCalls` with the
-   * current time.
+   * Immediately sends an operation that a `term` fault or a script has added to the run, and records it in
+   * `addedCalls` with the current time.
    */
   sendAdded(planned: PlanOperation, machine: string, done: (answer: OperationAnswer) => void): void {
     const { nowUs } = this.kernel;
@@ -147,7 +154,10 @@ export class Clients extends Calls {
     this.scheduleAt(nowUs, operation, () => this.dispatch(null, operation, onResponse, machine));
   }
 
-  /** Retries an operation on a machine until it succeeds, doubling the deadline each time. Gives up at `untilUs`. */
+  /**
+   * Retries an operation on a machine until it succeeds, doubling the deadline each time. Gives up at
+   * `untilUs`.
+   */
   insist(
     attempt: Retried["attempt"],
     id: string,
@@ -191,8 +201,8 @@ export class Clients extends Calls {
     const { kernel } = this;
     const { clientIndex, first, attempt, machine, untilUs, done } = retried;
     const nextUs = kernel.nowUs + Math.min(BACKOFF_US.max, BACKOFF_US.first << Math.min(number - 1, 10));
-    // With the rule `confirmed-recovery`, an operation that has failed must succeed twice. The first retry may succeed only
-    // because the failed attempt still occupies the broken connection in a connection pool.
+    // With the rule `confirmed-recovery`, an operation that has failed must succeed twice. The first retry
+    // may succeed only because the failed attempt still occupies the broken connection in a connection pool.
     const needsConfirming = followsFailure && hasRule(this.plan, "confirmed-recovery");
     const onResponse = ({ result, error }: OperationAnswer): void => {
       const hasSucceeded = result === "ok" || error === REFUSED;
@@ -213,24 +223,25 @@ export class Clients extends Calls {
 }
 
 /**
- * One client of the plan. It sends one operation at a time, at its planned time or when the previous one has ended. It calls its
- * own machine, or the next one that is up while its own is down. In an open loop, it does not wait for the previous operation.
+ * One client of the plan. It sends one operation at a time, at its planned time or when the previous one has
+ * ended. It calls its own machine, or the next one that is up while its own is down. In an open loop, it does
+ * not wait for the previous operation.
  *
- * With the rule `waiting-clients`, a client waits while all machines are down, at most until the faults end. Its later operations
- * are then compressed evenly into the rest of the fault phase.
+ * With the rule `waiting-clients`, a client waits while all machines are down, at most until the faults end.
+ * Its later operations are then compressed evenly into the rest of the fault phase.
  */
 class PlannedClient {
   private readonly clients: Clients;
   private readonly index: number;
   /**
-   * Returns the client's next operation. Operations generated from the plan's `traffic` settings come first, followed by those
-   * that the plan lists explicitly.
+   * Returns the client's next operation. Operations generated from the plan's `traffic` settings come first,
+   * followed by those that the plan lists explicitly.
    */
   private readonly take: () => PlanOperation | undefined;
   private next: PlanOperation | undefined;
   /**
-   * The factor that shortens the gaps between the client's operations after it had to wait: the actual time left divided by the
-   * planned time left.
+   * The factor that shortens the gaps between the client's operations after it had to wait: the actual time
+   * left divided by the planned time left.
    */
   private pace = 1;
 

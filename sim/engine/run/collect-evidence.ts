@@ -9,8 +9,8 @@ import { hasTrigger } from "./missed-faults.ts";
 import type { RunOptions } from "./run-options.ts";
 
 /**
- * Counts, for each guarantee, how much of the run was checked against it and how much was exempt. The exemptions (waivers) are
- * the same ones that `judge` applies to violations.
+ * Counts, for each guarantee, how much of the run was checked against it and how much was exempt. The
+ * exemptions (waivers) are the same ones that `judge` applies to violations.
  * @param plannedFaults how many faults the plan had before a script or the liveness check added its own
  */
 export function collectEvidence(

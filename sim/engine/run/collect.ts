@@ -21,11 +21,17 @@ export interface Phases {
   readonly settled?: readonly MachineEnd[];
   /** How many messages of each kind had been sent before the final reads. */
   readonly sentBefore?: ReadonlyMap<string | null, number>;
-  /** When the phases really ended. Set only if the plan has `progress`, which lets a phase last longer than planned. */
+  /**
+   * When the phases really ended. Set only if the plan has `progress`, which lets a phase last longer than
+   * planned.
+   */
   readonly times?: Plan["phases"];
   readonly quorum?: QuorumPhase | undefined;
   readonly pairs?: NonNullable<RunRecord["pairs"]>;
-  /** Set by a driver that makes its own calls and faults: the plan with those added, and the history of the calls. */
+  /**
+   * Set by a driver that makes its own calls and faults: the plan with those added, and the history of the
+   * calls.
+   */
   readonly performed?: Pick<RunRecord, "plan" | "history">;
 }
 
@@ -41,8 +47,8 @@ export function closeAccounts({ plan, kernel, world, nodes, observed }: Simulati
 }
 
 /**
- * Returns the plan as it really ran: with the actual phase times, the operations added during the run, and the fault that stayed
- * active while quorum progress was checked.
+ * Returns the plan as it really ran: with the actual phase times, the operations added during the run, and
+ * the fault that stayed active while quorum progress was checked.
  */
 function extendedPlan({ plan, clients, exposePlan }: Simulation, { times, quorum }: Phases): Plan {
   if (times === undefined) return plan;
@@ -75,14 +81,17 @@ function withLeadersNamed(plan: Plan, { observed: { atLeader } }: Simulation): P
     : { ...plan, faults: plan.faults.map((fault) => atLeader.get(fault) ?? fault) };
 }
 
-/** Computes how early values may expire, where TTL jitter, a stale period or relative TTLs allow more than the clock skew does. */
+/**
+ * Computes how early values may expire, where TTL jitter, a stale period or relative TTLs allow more than the
+ * clock skew does.
+ */
 function earlyExpiryOf(
   { nodeOptions, application, clockSkewMs = 0 }: Plan,
   history: RunRecord["history"],
   measuredUs: number | undefined,
 ): Pick<RunRecord, "expiryAllowanceUs"> {
-  // Allow for `staleMs`, the period in which an expired value may still be served. The history counts it as part of the TTL, but
-  // a plain get misses during it.
+  // Allow for `staleMs`, the period in which an expired value may still be served. The history counts it as
+  // part of the TTL, but a plain get misses during it.
   const { staleMs = 0 } = application ?? {};
   if (nodeOptions?.ttlJitter === undefined && staleMs === 0)
     return measuredUs === undefined ? {} : { expiryAllowanceUs: measuredUs };
@@ -94,7 +103,10 @@ function earlyExpiryOf(
   };
 }
 
-/** Builds the record of the run so far. If no operation is in progress, this has no side effects and the run can continue. */
+/**
+ * Builds the record of the run so far. If no operation is in progress, this has no side effects and the run
+ * can continue.
+ */
 export function collectRecord(simulation: Simulation, phases: Phases): RunRecord {
   const { plan, system, host, guarantees, kernel, world, clients, meter } = simulation;
   const { audit, health, accounts, crashedAtUs, rejections, contradictions } = simulation.observed;
@@ -221,9 +233,9 @@ function countResults({ history, plan, origin }: RunRecord): RunStatistics["oper
 }
 
 /**
- * How long clients were still affected after the last fault ended, in microseconds: the time until the last unsuccessful
- * operation returned. Returns 0 if none returned after the fault, and null if no operation succeeded afterwards. It is only as
- * precise as the interval between operations.
+ * How long clients were still affected after the last fault ended, in microseconds: the time until the last
+ * unsuccessful operation returned. Returns 0 if none returned after the fault, and null if no operation
+ * succeeded afterwards. It is only as precise as the interval between operations.
  *
  * This is only a measurement; invariants check whether the system recovered in time.
  */

@@ -10,8 +10,9 @@ import type { Simulation } from "./simulation.ts";
 import type { Host } from "../contract/host.ts";
 
 /**
- * Decides what happens in a simulation whose machines have started: it makes the calls, injects the faults and advances the
- * kernel. Plans, trial searches and scripts each have a driver. They share the code that builds the world and checks the history.
+ * Decides what happens in a simulation whose machines have started: it makes the calls, injects the faults
+ * and advances the kernel. Plans, trial searches and scripts each have a driver. They share the code that
+ * builds the world and checks the history.
  */
 export type RunDriver = (simulation: Simulation, options: RunOptions) => Promise<Phases>;
 
@@ -23,12 +24,16 @@ export interface DrivingHost extends Host {
 export const hostDriver = ({ host }: { readonly host: DrivingHost | undefined }): RunDriver | undefined =>
   host?.driver;
 
-/** Starts the machines and runs the driver. It shuts the simulation down afterwards, even if the driver throws. */
+/**
+ * Starts the machines and runs the driver. It shuts the simulation down afterwards, even if the driver
+ * throws.
+ */
 export async function drive(simulation: Simulation, options: RunOptions, driver: RunDriver): Promise<Phases> {
   const { plan, system, host, kernel, world, nodes } = simulation;
   const { rejections } = simulation.observed;
   const stopWatching = watchRejections((reason) => {
-    // `MachineStopped` is no failure: it only unwinds the code of a crashed machine, and may surface in any of its promises.
+    // `MachineStopped` is no failure: it only unwinds the code of a crashed machine, and may surface in any
+    // of its promises.
     if (reason instanceof MachineStopped) return;
     rejections.push({ machine: null, message: `unhandled rejection: ${describeError(reason)}` });
   });

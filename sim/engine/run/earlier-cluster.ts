@@ -1,6 +1,6 @@
 /**
- * Makes the disks for the fault `foreign-disk` by running the system itself, as another cluster, before the run. So the simulator needs to
- * know nothing about the system's files, or about how it tells clusters apart.
+ * Makes the disks for the fault `foreign-disk` by running the system itself, as another cluster, before the
+ * run. So the simulator needs to know nothing about the system's files, or about how it tells clusters apart.
  */
 import { membersAtFirst } from "../contract/members.ts";
 import type { Plan } from "../contract/plan.ts";
@@ -16,8 +16,8 @@ const SPARE = "earlier-spare";
 const CLIENT = "earlier";
 const KEYS_MAX = 4;
 /**
- * The time limit for the preliminary run that produces the foreign disks. Its wall clock starts this long before that of the main
- * run.
+ * The time limit for the preliminary run that produces the foreign disks. Its wall clock starts this long
+ * before that of the main run.
  */
 const LIMIT_MS = 60_000;
 
@@ -57,8 +57,8 @@ async function runEarlierCluster(
   }
 
   /**
-   * Writes a key in the preliminary run. The value contains the operation's id, so it differs from every value written in the
-   * main run.
+   * Writes a key in the preliminary run. The value contains the operation's id, so it differs from every
+   * value written in the main run.
    */
   async function write(key: string, id: string): Promise<void> {
     const [operation] = system.workload.progress?.(plan, id, createDraw(plan.seed).at(id)) ?? [];
@@ -84,8 +84,8 @@ async function runEarlierCluster(
 }
 
 /**
- * Returns the plan of the preliminary run that produces the foreign disks: the same machines and settings, on a perfect network.
- * Spare machines join that cluster too, so that they also leave disks behind.
+ * Returns the plan of the preliminary run that produces the foreign disks: the same machines and settings, on
+ * a perfect network. Spare machines join that cluster too, so that they also leave disks behind.
  */
 function earlierPlan(plan: Plan, resizes: number): Plan {
   const { format, version, scenario, system, policy, timing, thresholds, releases } = plan;

@@ -1,9 +1,10 @@
 /**
- * The event budget ends a run in which messages or timers multiply without end. It counts events and virtual time, never real
- * time, so such a run fails at the same event on every computer, and can be replayed and shrunk.
+ * The event budget ends a run in which messages or timers multiply without end. It counts events and virtual
+ * time, never real time, so such a run fails at the same event on every computer, and can be replayed and
+ * shrunk.
  *
- * The budget is a token bucket, which virtual time refills. So a long run needs no larger one, and a storm that begins after a
- * quiet day is stopped as quickly as one at the start.
+ * The budget is a token bucket, which virtual time refills. So a long run needs no larger one, and a storm
+ * that begins after a quiet day is stopped as quickly as one at the start.
  */
 import type { Plan } from "../contract/plan.ts";
 import type { System } from "../contract/system.ts";
@@ -27,9 +28,10 @@ const EVENTS_PER_CHECK = 1000;
 const NAMES_MAX = 4;
 
 /**
- * How many events a run may fire in each second of virtual time, and how many more in a burst. The rate lets every machine ping
- * every other one each 20 ms. The burst lets the work of all operations happen at once, as it may when a partition heals. Whole
- * programs get a larger burst, because their file reads and `setImmediate` callbacks are events that take no virtual time.
+ * How many events a run may fire in each second of virtual time, and how many more in a burst. The rate lets
+ * every machine ping every other one each 20 ms. The burst lets the work of all operations happen at once, as
+ * it may when a partition heals. Whole programs get a larger burst, because their file reads and
+ * `setImmediate` callbacks are events that take no virtual time.
  */
 function allowanceOf({ plan, system, clients }: BudgetedRun): { perSecond: number; burst: number } {
   const { cluster, eventBudget = 1 } = plan;

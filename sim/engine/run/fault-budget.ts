@@ -1,9 +1,9 @@
 /**
- * Tracks a run's fault budget: which members lack data that they have acknowledged. A machine counts from the loss of its data
- * until it has caught up, or until the cluster has completed a membership change without it.
+ * Tracks a run's fault budget: which members lack data that they have acknowledged. A machine counts from the
+ * loss of its data until it has caught up, or until the cluster has completed a membership change without it.
  *
- * The fault gate consults the budget before a planned fault begins. Ungated faults, such as those of a script, are counted as
- * they happen, and the time at which they first exceed the budget is recorded.
+ * The fault gate consults the budget before a planned fault begins. Ungated faults, such as those of a
+ * script, are counted as they happen, and the time at which they first exceed the budget is recorded.
  */
 import { hasOutsiders, type KnownMembers, latestMembers, movesMachines } from "../contract/members.ts";
 import { clusterOf, type Plan } from "../contract/plan.ts";
@@ -29,9 +29,15 @@ export class FaultBudget {
   /** Whether a machine that crashes and keeps its disk also keeps its data. */
   readonly isDurable: boolean;
   private readonly run: BudgetedRun;
-  /** The machines that have lost their data, each with the time until which its fault may destroy the data again. */
+  /**
+   * The machines that have lost their data, each with the time until which its fault may destroy the data
+   * again.
+   */
   private readonly chargedUntilMs = new Map<string, number>();
-  /** The membership at the last crash, kept because all nodes that knew the latest membership may have crashed since. */
+  /**
+   * The membership at the last crash, kept because all nodes that knew the latest membership may have crashed
+   * since.
+   */
   private membersAtLastCrash: KnownMembers | undefined;
   private faults: (() => readonly Fault[]) | undefined;
   private exceededAtMs: number | undefined;
@@ -60,8 +66,8 @@ export class FaultBudget {
   }
 
   /**
-   * The machines that have discarded their own data to rejoin empty, because the other members had concluded that they were
-   * permanently dead.
+   * The machines that have discarded their own data to rejoin empty, because the other members had concluded
+   * that they were permanently dead.
    */
   startingOver(): string[] {
     const { plan, nodeOf } = this.run;
@@ -81,8 +87,8 @@ export class FaultBudget {
   }
 
   /**
-   * From now on, decides when the budget is exceeded by counting the crashes that really happen, instead of using the plan's
-   * estimate.
+   * From now on, decides when the budget is exceeded by counting the crashes that really happen, instead of
+   * using the plan's estimate.
    */
   countCrashes(faults: () => readonly Fault[]): void {
     this.faults = faults;
@@ -93,23 +99,23 @@ export class FaultBudget {
     if (this.faults === undefined || this.exceededAtMs !== undefined) return;
     const nowMs = this.run.nowMs();
     this.membersAtLastCrash = this.members() ?? undefined;
-    // Find out which machines still lack data before counting this crash. Once this machine is down, it can no longer report that
-    // it had caught up.
+    // Find out which machines still lack data before counting this crash. Once this machine is down, it can
+    // no longer report that it had caught up.
     const others = this.lacking().filter((id) => id !== machine && !this.isOutside(id));
     const destroysData = (fault: Fault): boolean =>
       fault.startMs <= nowMs && nowMs <= fault.endMs && this.victimsOf(fault).includes(machine);
     if (this.isOutside(machine) || (this.isDurable && !this.faults().some(destroysData))) return;
     this.charge([machine]);
-    // Some checks are skipped once the fault budget is exceeded. So after a period without faults, stop counting running machines
-    // that have never reported their recovery.
+    // Some checks are skipped once the fault budget is exceeded. So after a period without faults, stop
+    // counting running machines that have never reported their recovery.
     const isCalm = hasBeenCalm(this.faults(), nowMs);
     const counted = others.filter((id) => !isCalm || this.run.nodeOf(id) === undefined);
     if (counted.length >= minorityOf(this.run.plan.cluster.replication)) this.exceededAtMs = nowMs;
   }
 
   /**
-   * Returns the plan with `overBudget` corrected to the time at which the run's actual crashes exceeded the fault budget, if they
-   * did.
+   * Returns the plan with `overBudget` corrected to the time at which the run's actual crashes exceeded the
+   * fault budget, if they did.
    */
   settled(plan: Plan): Plan {
     if (this.faults === undefined) return plan;
@@ -128,9 +134,10 @@ export class FaultBudget {
 }
 
 /**
- * Whether the plan's `overBudget` time may be too early, because it counts machines that are no longer members when they crash.
- * Only the run shows when a membership change is complete. If the nodes discover each other, the plan's estimate is kept, because
- * the simulated operator then also destroys machines, which no fault records.
+ * Whether the plan's `overBudget` time may be too early, because it counts machines that are no longer
+ * members when they crash. Only the run shows when a membership change is complete. If the nodes discover
+ * each other, the plan's estimate is kept, because the simulated operator then also destroys machines, which
+ * no fault records.
  */
 export function mayOverestimateLoss(plan: Plan): boolean {
   const isUsualBudget = plan.forgettingMax === undefined;

@@ -18,16 +18,16 @@ const ALWAYS: FaultGate = { take: () => true, lose: () => true };
 
 interface LastFault {
   /**
-   * The number of the machine's incarnation (process lifetime) that the fault ended, or 0 if it is unknown whether the fault
-   * ended one.
+   * The number of the machine's incarnation (process lifetime) that the fault ended, or 0 if it is unknown
+   * whether the fault ended one.
    */
   readonly incarnation: number;
   readonly forgets: boolean;
 }
 
 /**
- * Creates the check that decides whether a fault may start. It permits every fault if the system does not report when it has
- * recovered, because the faults were then spaced apart when the plan was generated.
+ * Creates the check that decides whether a fault may start. It permits every fault if the system does not
+ * report when it has recovered, because the faults were then spaced apart when the plan was generated.
  */
 export function createFaultGate(
   run: BudgetedRun,
@@ -42,15 +42,15 @@ export function createFaultGate(
 }
 
 /**
- * Extends the check that permits crashes with the rules for two operator mistakes: restarting a machine on its disk from an
- * earlier cluster (`foreign-disk`), or under a new name (`new-name`).
+ * Extends the check that permits crashes with the rules for two operator mistakes: restarting a machine on
+ * its disk from an earlier cluster (`foreign-disk`), or under a new name (`new-name`).
  */
 function withOperatorFaults(crashes: Pick<FaultGate, "take">, budget: FaultBudget): Pick<FaultGate, "take"> {
   let renamed: string | null = null;
   return {
     take(fault) {
-      // Skip this fault until the cluster has formed. Before that, one old disk among empty ones looks like a cluster that has
-      // lost its majority.
+      // Skip this fault until the cluster has formed. Before that, one old disk among empty ones looks like a
+      // cluster that has lost its majority.
       if (fault.kind === "foreign-disk" && budget.members() === null) return false;
       if (renamed !== null && budget.victimsOf(fault).length > 0) {
         // After a rename, the old name counts as a member without data until the cluster has removed it.
@@ -65,8 +65,8 @@ function withOperatorFaults(crashes: Pick<FaultGate, "take">, budget: FaultBudge
 }
 
 /**
- * Extends the check that permits crashes for clusters with `discovery` on, where removing a machine destroys its disk. Destroyed
- * and crashed machines count against the same limit.
+ * Extends the check that permits crashes for clusters with `discovery` on, where removing a machine destroys
+ * its disk. Destroyed and crashed machines count against the same limit.
  */
 function withLostMachines(
   crashes: Pick<FaultGate, "take">,
@@ -85,8 +85,8 @@ function withLostMachines(
       if (budget.members() === null) return false;
       const starting = membersAtFirst(plan).filter((id) => nodeOf(id)?.hasRecovered?.() === false);
       const together = new Set([...lacking(), ...starting, ...machines]);
-      // A single change may remove more machines than the limit allows. Such a change was already validated when the plan was
-      // loaded.
+      // A single change may remove more machines than the limit allows. Such a change was already validated
+      // when the plan was loaded.
       if (together.size > Math.max(most, machines.length)) return false;
       lost = [...lost, ...machines];
       budget.charge(machines);
@@ -103,8 +103,9 @@ function withLostMachines(
 }
 
 /**
- * Prevents crashes from destroying acknowledged data on more than `forgettingMax` machines at a time. A machine counts from its
- * crash until it reports that it has recovered. If it reports that too early, the next crash exposes the bug.
+ * Prevents crashes from destroying acknowledged data on more than `forgettingMax` machines at a time. A
+ * machine counts from its crash until it reports that it has recovered. If it reports that too early, the
+ * next crash exposes the bug.
  */
 function createCrashGate(
   { plan, nodeOf, nowMs }: BudgetedRun,
@@ -114,8 +115,8 @@ function createCrashGate(
   const { forgettingMax } = plan;
   const cluster = clusterOf(plan);
   if (forgettingMax === undefined) {
-    // Without `forgettingMax`, the plan's faults were already spaced far enough apart when it was generated. So check only what
-    // was unknown then: machines that have since discarded their own data.
+    // Without `forgettingMax`, the plan's faults were already spaced far enough apart when it was generated.
+    // So check only what was unknown then: machines that have since discarded their own data.
     return {
       take(fault) {
         const forgotten = budget.victimsOf(fault);
@@ -129,7 +130,10 @@ function createCrashGate(
     };
   }
   const lastFaults = new Map<string, LastFault>();
-  /** No other crash may begin before this time, because an active fault may crash machines at any moment until then. */
+  /**
+   * No other crash may begin before this time, because an active fault may crash machines at any moment until
+   * then.
+   */
   let reservedUntilMs = Number.NEGATIVE_INFINITY;
 
   const isDown = (machine: string): boolean => {
@@ -138,8 +142,8 @@ function createCrashGate(
   };
 
   /**
-   * Whether a machine lacks its data. A machine in its first start counts too, because its peers cannot tell it from one that
-   * lost its data.
+   * Whether a machine lacks its data. A machine in its first start counts too, because its peers cannot tell
+   * it from one that lost its data.
    */
   function lacks(machine: string): boolean {
     const last = lastFaults.get(machine);
@@ -161,7 +165,8 @@ function createCrashGate(
       } else if (forgotten.length > 0 && lacking.length + forgotten.length > forgettingMax) return false;
       for (const machine of machines) {
         const incarnation = kind.isOneCrash === true ? world.machine(machine).incarnation : 0;
-        // A machine that was still catching up after an earlier loss continues to lack data, even if this crash keeps its disk.
+        // A machine that was still catching up after an earlier loss continues to lack data, even if this
+        // crash keeps its disk.
         lastFaults.set(machine, { incarnation, forgets: forgotten.includes(machine) || lacks(machine) });
       }
       return true;

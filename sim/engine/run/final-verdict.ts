@@ -1,4 +1,7 @@
-/** Detects when the rest of a run can no longer change the verdicts of its invariants, so that the run may end early. */
+/**
+ * Detects when the rest of a run can no longer change the verdicts of its invariants, so that the run may end
+ * early.
+ */
 import type { Invariant } from "../contract/invariant.ts";
 import type { Simulation } from "./simulation.ts";
 
@@ -25,8 +28,9 @@ export function finalVerdictTest(
 }
 
 /**
- * Whether the history and its interpretation are fixed once the clients are idle. A plan with `progress` adds operations later,
- * measured clients have work in the background, and an expiry meter keeps raising the allowance for early expiry.
+ * Whether the history and its interpretation are fixed once the clients are idle. A plan with `progress` adds
+ * operations later, measured clients have work in the background, and an expiry meter keeps raising the
+ * allowance for early expiry.
  */
 function hasSelfContainedHistory({ plan, meter }: Simulation): boolean {
   return (plan.progress ?? plan.measurement ?? plan.application) === undefined && meter === null;

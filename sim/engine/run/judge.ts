@@ -9,9 +9,10 @@ import { OVER_BUDGET, waivedFromUs } from "./over-budget.ts";
 import { isBeyondLossBudget, LOSSY_NETWORK } from "./loss-budget.ts";
 
 /**
- * Checks every invariant. A guarantee can end during a run, for example when the faults exceed their budget. Its violations are
- * then marked `endedBy`, unless the history before that moment already violates it. If clocks are further off than the
- * plan declares, the same mark goes on violations that an early or late expiry explains.
+ * Checks every invariant. A guarantee can end during a run, for example when the faults exceed their budget.
+ * Its violations are then marked `endedBy`, unless the history before that moment already violates it. If
+ * clocks are further off than the plan declares, the same mark goes on violations that an early or late
+ * expiry explains.
  */
 export function judge(
   record: RunRecord,
@@ -40,7 +41,10 @@ interface Waiver {
   readonly fromUs: number;
 }
 
-/** @returns a function that gives the reason and time at which a guarantee ended in this run, or null if it never did */
+/**
+ * @returns a function that gives the reason and time at which a guarantee ended in this run, or null if it
+ * never did
+ */
 export function waiversIn(
   record: RunRecord,
   guarantees: SubjectGuarantees | undefined,
@@ -59,7 +63,10 @@ export function waiversIn(
   };
 }
 
-/** Truncates the history at `untilUs`. Reads in progress are dropped, and other open operations become indeterminate. */
+/**
+ * Truncates the history at `untilUs`. Reads in progress are dropped, and other open operations become
+ * indeterminate.
+ */
 export function recordUntil(record: RunRecord, untilUs: number): RunRecord {
   const history = record.history.flatMap((operation): readonly Operation[] => {
     if (operation.callUs >= untilUs) return [];
@@ -72,8 +79,8 @@ export function recordUntil(record: RunRecord, untilUs: number): RunRecord {
 }
 
 /**
- * Replaces the operations in counterexamples by the recorded ones, without duplicates. A checker may have split an operation,
- * such as a compare-and-set into a read and a write.
+ * Replaces the operations in counterexamples by the recorded ones, without duplicates. A checker may have
+ * split an operation, such as a compare-and-set into a read and a write.
  */
 export function asRecorded(violations: readonly Violation[], history: History): readonly Violation[] {
   if (violations.length === 0) return violations;

@@ -1,6 +1,6 @@
 /**
- * Chooses one fault to leave active during the phase that checks whether the remaining quorum makes progress, and the machines
- * that this fault affects.
+ * Chooses one fault to leave active during the phase that checks whether the remaining quorum makes progress,
+ * and the machines that this fault affects.
  */
 import { clusterOf, type Plan } from "../contract/plan.ts";
 import { parseSubject } from "../contract/subject-text.ts";
@@ -16,7 +16,10 @@ export interface KeptFault {
   readonly outsiders: readonly string[];
 }
 
-/** How many of `memberCount` machines may be unavailable, according to the fault budget that the policy declares. */
+/**
+ * How many of `memberCount` machines may be unavailable, according to the fault budget that the policy
+ * declares.
+ */
 export function spareCountOf(
   plan: Plan,
   guarantees: SubjectGuarantees | undefined,
@@ -61,8 +64,8 @@ function isOf<Kind extends Fault["kind"]>(
 }
 
 /**
- * Picks the plan's latest-ending fault that can be prolonged, and confines it to at most `spareCount` members. Returns null if
- * there is none.
+ * Picks the plan's latest-ending fault that can be prolonged, and confines it to at most `spareCount`
+ * members. Returns null if there is none.
  * @param members the machines that the fault may make unavailable
  * @param mayForget whether the fault may make a machine lose its in-memory state
  */
@@ -100,8 +103,8 @@ export function keptFaultOf(
       const isLeftSmaller = fault.right.length === 0 || fault.left.length <= fault.right.length;
       const side = isLeftSmaller ? fault.left : fault.right;
       if (fault.shape !== "one-way") return cut(side);
-      // A planned one-way partition blocks outgoing messages. Sometimes block incoming ones instead, because a machine that can
-      // send but not receive is more disruptive to leaders.
+      // A planned one-way partition blocks outgoing messages. Sometimes block incoming ones instead, because
+      // a machine that can send but not receive is more disruptive to leaders.
       return cut(side, isLeftSmaller && createDraw(plan.seed).uniform("deaf") < 0.5 ? "out" : "in");
     }
     if (isOf(CUTTING, fault)) return cut(outsiders);

@@ -2,8 +2,8 @@ import type { Plan } from "../contract/plan.ts";
 import type { SubjectGuarantees } from "../contract/system.ts";
 
 /**
- * The value of a violation's `endedBy` field if the guarantee was waived because the network loses more messages than the policy
- * tolerates.
+ * The value of a violation's `endedBy` field if the guarantee was waived because the network loses more
+ * messages than the policy tolerates.
  */
 export const LOSSY_NETWORK = "lossy-network";
 

@@ -1,4 +1,7 @@
-/** Client calls in a performance measurement. They may overlap, and they cross the network if the client has no running machine. */
+/**
+ * Client calls in a performance measurement. They may overlap, and they cross the network if the client has
+ * no running machine.
+ */
 import type { RunRecord } from "../contract/invariant.ts";
 import type { Plan, PlanOperation } from "../contract/plan.ts";
 import { memoized } from "../kernel/collections.ts";
@@ -14,8 +17,8 @@ export interface Measuring {
   readonly world: BuiltWorld;
   readonly meter: WindowMeter;
   /**
-   * Whether clients run on the cluster's own machines. False when the system under test is a set of user programs, whose clients
-   * always connect over the simulated network.
+   * Whether clients run on the cluster's own machines. False when the system under test is a set of user
+   * programs, whose clients always connect over the simulated network.
    */
   readonly areClientsEmbedded: boolean;
 }
@@ -31,8 +34,8 @@ export function createMeasuredCalls(
 ): MeasuredCall {
   const { kernel, plan, homes } = calls;
   /**
-   * Checkers expect one operation at a time per client, so overlapping operations of c1 are recorded under the sessions c1, c1+1,
-   * c1+2 and so on.
+   * Checkers expect one operation at a time per client, so overlapping operations of c1 are recorded under
+   * the sessions c1, c1+1, c1+2 and so on.
    */
   const sessions = new Map<string, { readonly idle: string[]; added: number }>();
   const draw = createDraw(plan.seed).at("client-network");
@@ -40,7 +43,10 @@ export function createMeasuredCalls(
   const at = (atUs: number, work: () => void): void =>
     void kernel.schedule(atUs, kernel.cause.hash, WORLD_LANE, kernel.cause, work);
 
-  /** The latency of a request or a response. Network faults lie between machines, so they spare a region without any. */
+  /**
+   * The latency of a request or a response. Network faults lie between machines, so they spare a region
+   * without any.
+   */
   function latencyUs({ home, region }: Caller, machine: string, way: Way, quantile = 0.5): number {
     const model = region?.latencies[world.places.zoneOf(machine) ?? ""];
     if (model !== undefined) return Math.round(1000 * latencySampler(model)(quantile));
@@ -48,7 +54,10 @@ export function createMeasuredCalls(
     return world.network.latencyUs(world.machine(from), to, quantile);
   }
 
-  /** The reachable machine with the shortest round trip, or null. Ties go to `home`, and then to the next machine after it. */
+  /**
+   * The reachable machine with the shortest round trip, or null. Ties go to `home`, and then to the next
+   * machine after it.
+   */
   function nearestTo(caller: Caller): string | null {
     const { machines } = plan.cluster;
     const place = machines.indexOf(caller.home);
@@ -101,8 +110,8 @@ export function createMeasuredCalls(
 }
 
 /**
- * Returns the names of the plan's clients, followed by the extra names (such as c1+1) under which an open-loop measurement
- * recorded overlapping operations.
+ * Returns the names of the plan's clients, followed by the extra names (such as c1+1) under which an
+ * open-loop measurement recorded overlapping operations.
  */
 export function clientNames({ plan, history }: Pick<RunRecord, "plan" | "history">): string[] {
   const added = plan.measurement === "open-loop" ? history.map(({ client }) => client) : [];

@@ -18,7 +18,10 @@ export function missedFaultsOf({ plan, observed, world }: Simulation): Fault[] {
   });
 }
 
-/** Whether a fault happens only if the system takes the step, reaches the crash point or runs the process that it names. */
+/**
+ * Whether a fault happens only if the system takes the step, reaches the crash point or runs the process that
+ * it names.
+ */
 export function hasTrigger({ kind, when }: Fault): boolean {
   return when !== undefined || kind === "crash-point" || kind === "kill-process";
 }

@@ -4,7 +4,9 @@ import type { SystemNode } from "../contract/system-node.ts";
 import type { BuiltWorld } from "../world/world.ts";
 import type { FaultGate } from "./fault-gate.ts";
 
-/** Changes the membership of a cluster with discovery, by starting and stopping machines as an operator would. */
+/**
+ * Changes the membership of a cluster with discovery, by starting and stopping machines as an operator would.
+ */
 export interface Mover extends Pick<SystemNode, "administer"> {
   administer(change: MembersChange): Promise<string | null>;
   /** Asks the program on a machine to shut down. Returns false if it cannot hand over its data. */
@@ -12,8 +14,8 @@ export interface Mover extends Pick<SystemNode, "administer"> {
 }
 
 /**
- * Added machines are started. Drained machines hand over their data, and then stop. Removed machines are destroyed with their
- * disks as soon as the fault budget allows it, and the cluster has to detect the loss.
+ * Added machines are started. Drained machines hand over their data, and then stop. Removed machines are
+ * destroyed with their disks as soon as the fault budget allows it, and the cluster has to detect the loss.
  */
 export function createMover(
   world: BuiltWorld,
@@ -40,8 +42,8 @@ export function createMover(
   }
 
   /**
-   * Whether the machine is a standby: another machine has replaced it as a member, and the cluster needs no further member. A
-   * standby never becomes ready, and has no data to hand over.
+   * Whether the machine is a standby: another machine has replaced it as a member, and the cluster needs no
+   * further member. A standby never becomes ready, and has no data to hand over.
    */
   function standsBy(machine: string): boolean {
     const latest = latestMembers(

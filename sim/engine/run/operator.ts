@@ -7,12 +7,13 @@ import { changeOf, nameOf } from "../contract/members.ts";
 import type { SystemNode } from "../contract/system-node.ts";
 
 /**
- * Simulates an operator who makes the plan's membership changes in order, each at its time or when the previous ones are
- * complete. A change marked `meanwhile` does not wait for them. The operator sends the request to one machine after another until
- * one reports success, so a change that is incomplete at the end of a run is the system's fault.
+ * Simulates an operator who makes the plan's membership changes in order, each at its time or when the
+ * previous ones are complete. A change marked `meanwhile` does not wait for them. The operator sends the
+ * request to one machine after another until one reports success, so a change that is incomplete at the end
+ * of a run is the system's fault.
  *
- * With `when`, the operator first waits for a protocol step. With `givesUpMs`, the operator sends the request only once, and the
- * system must finish or abandon the change by itself.
+ * With `when`, the operator first waits for a protocol step. With `givesUpMs`, the operator sends the request
+ * only once, and the system must finish or abandon the change by itself.
  */
 export function createOperator(
   kernel: Kernel,
@@ -99,8 +100,8 @@ interface Operated {
 }
 
 /**
- * Makes one membership change. From `fromUs` on, it sends the request to one machine after another, and calls `onEnd` when one
- * reports success or the operator gives up.
+ * Makes one membership change. From `fromUs` on, it sends the request to one machine after another, and calls
+ * `onEnd` when one reports success or the operator gives up.
  */
 function makeChange(
   { kernel, order, machines }: Operated,
@@ -145,8 +146,8 @@ function makeChange(
     if (kernel.isTracing) kernel.trace("operator.call", machine, change);
     const latestEpoch = Math.max(...up.map((other) => machines.node(other)?.members?.()?.epoch ?? 0));
     function answered(problem: string | null): void {
-      // Ignore a reported success if the machine's member list is outdated, because it may wrongly believe that the change was
-      // already made.
+      // Ignore a reported success if the machine's member list is outdated, because it may wrongly believe
+      // that the change was already made.
       const isBehind = problem === null && (node?.members?.()?.epoch ?? latestEpoch) < latestEpoch;
       over(problem === null && !isBehind, isBehind ? "it has missed a change" : problem);
     }

@@ -29,7 +29,10 @@ export interface RunStatistics {
   readonly cpuUs?: Readonly<Record<string, number>>;
   /** How long client operations kept failing after the last fault. Null if they never succeeded again. */
   readonly recoveryUs: number | null;
-  /** The sorted names of the probes that fired. A probe is a named marker in the system's code that reports when it is reached. */
+  /**
+   * The sorted names of the probes that fired. A probe is a named marker in the system's code that reports
+   * when it is reached.
+   */
   readonly probes: readonly string[];
   /** Totals over all machines. Zeros if machines store nothing on disk. */
   readonly disk: Readonly<DiskStatistics>;
@@ -44,7 +47,10 @@ export interface RateChange {
   readonly isRise: boolean;
 }
 
-/** The baseline of a run without faults and rate changes. The first three fields are fractions between 0 and 1. */
+/**
+ * The baseline of a run without faults and rate changes. The first three fields are fractions between 0
+ * and 1.
+ */
 export interface ControlLevels {
   readonly failedReads: number;
   readonly failedWrites: number;
@@ -55,7 +61,10 @@ export interface ControlLevels {
 
 /** The result of a run. Equal plans and equal code give equal outcomes. */
 export interface Outcome {
-  /** The plan with the times at which it really ran. They are later than the given times if the system starts slowly. */
+  /**
+   * The plan with the times at which it really ran. They are later than the given times if the system starts
+   * slowly.
+   */
   readonly plan: Plan;
   readonly record: RunRecord;
   readonly violations: readonly Violation[];
@@ -63,35 +72,43 @@ export interface Outcome {
   readonly evidence?: RunEvidence;
   readonly statistics: RunStatistics;
   /**
-   * How many writes were acknowledged and lost in an extra run in which no write is overwritten or expires. Set only if
-   * `lost-writes` is measured.
+   * How many writes were acknowledged and lost in an extra run in which no write is overwritten or expires.
+   * Set only if `lost-writes` is measured.
    */
   readonly probedWrites?: { readonly acknowledged: number; readonly lost: number };
-  /** The results of the probe reads of an extra run, in ascending order of delay. Set only if t-visibility is measured. */
+  /**
+   * The results of the probe reads of an extra run, in ascending order of delay. Set only if t-visibility is
+   * measured.
+   */
   readonly visibility?: readonly VisibilityPoint[];
   /** The resources used by an extra run without clients and faults. Set only if an idle cost is measured. */
   readonly idle?: Work | undefined;
   /**
-   * The changes of request rate that the scenario specifies, which the plan may not record. Set at the same time as the results
-   * of the extra measurement runs.
+   * The changes of request rate that the scenario specifies, which the plan may not record. Set at the same
+   * time as the results of the extra measurement runs.
    */
   readonly rateChanges?: readonly RateChange[];
   /**
-   * The baseline from an extra run without faults and rate changes. Set only if the recovery time is measured and recovery was
-   * not immediate.
+   * The baseline from an extra run without faults and rate changes. Set only if the recovery time is measured
+   * and recovery was not immediate.
    */
   readonly control?: ControlLevels;
   /** Which faults, messages and states occurred in the run. */
   readonly behaviour: Behaviour;
   /** Code coverage. Set only for programs, and only if it was requested. */
   readonly coverage?: RunCoverage;
-  /** Which of the random choices that the plan fixes by hand, such as message delays, were applied in the run. */
+  /**
+   * Which of the random choices that the plan fixes by hand, such as message delays, were applied in the run.
+   */
   readonly choices: HandSetChoices;
   /** A fingerprint of which events ran when and where. It does not depend on tracing. */
   readonly digest: string;
 }
 
-/** How many probe reads started `afterMs` after an acknowledged write and succeeded, and how many of them returned that write. */
+/**
+ * How many probe reads started `afterMs` after an acknowledged write and succeeded, and how many of them
+ * returned that write.
+ */
 export interface VisibilityPoint {
   readonly afterMs: number;
   readonly probeCount: number;

@@ -4,12 +4,15 @@ import { exceedsClockBounds } from "../plan/clock-band.ts";
 import { kindOfFault } from "../world/faults/index.ts";
 
 /**
- * The value of a violation's `endedBy` field when the guarantee no longer applied, because the run had more faults than the
- * system claims to tolerate.
+ * The value of a violation's `endedBy` field when the guarantee no longer applied, because the run had more
+ * faults than the system claims to tolerate.
  */
 export const OVER_BUDGET = "fault-budget";
 
-/** The time from which an invariant is waived because the faults exceed the budget, or Infinity if it never is. */
+/**
+ * The time from which an invariant is waived because the faults exceed the budget, or Infinity if it never
+ * is.
+ */
 export function waivedFromUs({ plan, clockBounds }: RunRecord, invariant: Invariant): number {
   const { forgettingFromMs = Infinity } = plan.overBudget ?? {};
   const { holdsAfterDataLoss = false, dependsOnClocks = false } = invariant;

@@ -1,6 +1,6 @@
 /**
- * Drives a simulation through the phases of its plan: injecting faults, checking that a quorum of machines makes progress,
- * recovery, and the final reads.
+ * Drives a simulation through the phases of its plan: injecting faults, checking that a quorum of machines
+ * makes progress, recovery, and the final reads.
  */
 import type { Invariant, MachineEnd } from "../contract/invariant.ts";
 import { hasRule, type Plan } from "../contract/plan.ts";
@@ -50,8 +50,8 @@ export const planDriver: RunDriver = async (simulation, options) => {
 };
 
 /**
- * How often to check whether the run can end early. `last` applies while waiting for a workload's last operation, and `audit`
- * while waiting for the final reads.
+ * How often to check whether the run can end early. `last` applies while waiting for a workload's last
+ * operation, and `audit` while waiting for the final reads.
  */
 const POLL_MS = { last: 2000, audit: 50 };
 
@@ -89,8 +89,9 @@ async function runInSteps({ kernel }: Simulation, untilMs: number, isOver: () =>
 }
 
 /**
- * Returns a test for the end of the fault phase of a plan with `term` faults, which script a sequence of leaders. Elections vary
- * in length, so the phase ends when all terms, faults and operations have ended, or at `healMs` at the latest.
+ * Returns a test for the end of the fault phase of a plan with `term` faults, which script a sequence of
+ * leaders. Elections vary in length, so the phase ends when all terms, faults and operations have ended, or
+ * at `healMs` at the latest.
  */
 function endOfTermsTest({ plan, kernel, clients }: Simulation, haveEnded: () => boolean): () => boolean {
   const {
@@ -107,7 +108,10 @@ function endOfTermsTest({ plan, kernel, clients }: Simulation, haveEnded: () => 
   return () => haveEnded() && clients.areIdle() && kernel.nowUs >= micros(lastMs);
 }
 
-/** Each phase after the faults lasts at least as long as the plan says, and then until its goal is met or `limitMs` has passed. */
+/**
+ * Each phase after the faults lasts at least as long as the plan says, and then until its goal is met or
+ * `limitMs` has passed.
+ */
 async function runByProgress(
   simulation: Simulation,
   { keepMs, limitMs }: NonNullable<Plan["progress"]>,
@@ -144,8 +148,8 @@ async function runByProgress(
   clients.release(Infinity, settledMs - settleMs, micros(settledMs + endMs - settleMs + limitMs));
   await runToEnd(simulation, settledMs - settleMs);
   await runUntilIdle();
-  // After the final reads, wait only for the invariants that held before those reads. An invariant that did not hold then has
-  // already been waited for until its time limit.
+  // After the final reads, wait only for the invariants that held before those reads. An invariant that did
+  // not hold then has already been waited for until its time limit.
   const afterReads = await runUntilMet(
     invariants.filter((each) => !beforeReads.unmet.includes(each)),
     settledMs,
@@ -157,13 +161,14 @@ async function runByProgress(
 }
 
 /**
- * Runs a plan that has no `progress` field, so that its phases end at fixed times. Resource leaks are checked only if all clients
- * are idle at least `deadlineMs` before the end.
+ * Runs a plan that has no `progress` field, so that its phases end at fixed times. Resource leaks are checked
+ * only if all clients are idle at least `deadlineMs` before the end.
  */
 async function runByTimes(simulation: Simulation): Promise<Phases> {
   const { plan, kernel, world, clients } = simulation;
   const [settleUs, endUs] = [micros(plan.phases.settleMs), micros(plan.phases.endMs)];
-  // Inspect the machines just before `settleMs`, because the first final read begins then and may trigger a repair at once.
+  // Inspect the machines just before `settleMs`, because the first final read begins then and may trigger a
+  // repair at once.
   await kernel.run(Math.max(kernel.nowUs, settleUs - 1));
   const settled = lookAtMachines(simulation, NO_LEFTOVERS);
   await kernel.run(Math.max(kernel.nowUs, settleUs));

@@ -5,12 +5,15 @@ import { runUntil } from "./run-until.ts";
 import type { Simulation } from "./simulation.ts";
 
 export interface ProgressClients {
-  /** Runs a client on each quorum machine, which retries each of its operations until it succeeds. @returns whether all succeeded */
+  /**
+   * Runs a client on each quorum machine, which retries each of its operations until it succeeds. @returns
+   * whether all succeeded
+   */
   readonly serve: (quorum: readonly string[], outsiders: readonly string[]) => Promise<boolean>;
   readonly hasServed: () => boolean;
   /**
-   * Whether `machine` is a primary for all the keys that one member's client could use. If so, the quorum must include it, or
-   * that client cannot succeed.
+   * Whether `machine` is a primary for all the keys that one member's client could use. If so, the quorum
+   * must include it, or that client cannot succeed.
    */
   readonly isNeeded: (machine: string, members: readonly string[]) => boolean;
 }
@@ -54,8 +57,9 @@ export function createProgressClients(
   }
 
   /**
-   * If any machine is full, returns a read to send instead of a write, because that machine may reject new keys forever. The read
-   * is for a key that was never written, because reading a written key may require writing its value to more replicas.
+   * If any machine is full, returns a read to send instead of a write, because that machine may reject new
+   * keys forever. The read is for a key that was never written, because reading a written key may require
+   * writing its value to more replicas.
    */
   function readIfFull(): Pick<PlanOperation, "f" | "key"> | undefined {
     const { audit } = system.workload;
@@ -64,8 +68,9 @@ export function createProgressClients(
   }
 
   /**
-   * Picks a key that the workload has not used, so that the workload's keys keep the state in which the faults left them. Prefers
-   * a key that has a replica among `outsiders` (the machines outside the quorum), but whose primary is in the quorum.
+   * Picks a key that the workload has not used, so that the workload's keys keep the state in which the
+   * faults left them. Prefers a key that has a replica among `outsiders` (the machines outside the quorum),
+   * but whose primary is in the quorum.
    */
   function keyOf(machine: string, outsiders: readonly string[]): string {
     if (!system.workload.isKeyed) return plan.operations[0]?.key ?? "k1";
@@ -93,7 +98,10 @@ export function createProgressClients(
   };
 }
 
-/** The machines without which the key's operations cannot succeed, if the policy declares that it needs a primary. */
+/**
+ * The machines without which the key's operations cannot succeed, if the policy declares that it needs a
+ * primary.
+ */
 export function primariesOf(
   { system, guarantees }: Pick<Simulation, "system" | "guarantees">,
   key: string,

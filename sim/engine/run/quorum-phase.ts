@@ -1,6 +1,6 @@
 /**
- * The liveness check after the fault phase: a quorum is healed while one fault stays active, and the quorum's clients must make
- * progress.
+ * The liveness check after the fault phase: a quorum is healed while one fault stays active, and the quorum's
+ * clients must make progress.
  */
 import { latestMembers, membersAtLast, movesMachines, withMembers } from "../contract/members.ts";
 import { clusterOf } from "../contract/plan.ts";
@@ -16,8 +16,8 @@ import type { Simulation } from "./simulation.ts";
 export interface QuorumPhase {
   readonly quorum: readonly string[];
   /**
-   * The fault that was kept active while the quorum was tested, with its actual start and end. Null if the policy needs all
-   * machines, or no fault of the plan can be prolonged.
+   * The fault that was kept active while the quorum was tested, with its actual start and end. Null if the
+   * policy needs all machines, or no fault of the plan can be prolonged.
    */
   readonly kept: Fault | null;
 }
@@ -35,8 +35,8 @@ export async function runQuorumPhase(
   const { serve, hasServed, isNeeded } = createProgressClients(simulation, planNow, limitUs);
 
   /**
-   * Waits until all members have recovered and joined. Only then can the cluster afford to lose machines to the fault that stays
-   * active.
+   * Waits until all members have recovered and joined. Only then can the cluster afford to lose machines to
+   * the fault that stays active.
    */
   async function waitForAllMembers(): Promise<boolean> {
     if (system.tellsRecovery !== true) {
@@ -45,8 +45,8 @@ export async function runQuorumPhase(
       return !hasOutages || serve(membersNow(), []);
     }
     const hasRecovered = (machine: string): boolean => nodes.get(machine)?.hasRecovered?.() === true;
-    // When members are found by discovery, machines are stopped without telling the cluster. So also wait until the cluster has
-    // noticed and removed them.
+    // When members are found by discovery, machines are stopped without telling the cluster. So also wait
+    // until the cluster has noticed and removed them.
     const hasFoundOut = (): boolean =>
       !movesMachines(plan) ||
       (latestMembers(views())?.members ?? []).every((id) => membersNow().includes(id));
@@ -83,7 +83,8 @@ export async function runQuorumPhase(
   const keptUntilUs = kernel.nowUs + Math.round(keepMs * 1000);
   const fault = { ...kept.fault, startMs: kernel.nowUs / 1000, endMs: keptUntilUs / 1000 };
   await turn(fault, "start");
-  // Check again later, because some systems make progress at first, and stall when a queue has filled or a timer has fired.
+  // Check again later, because some systems make progress at first, and stall when a queue has filled or a
+  // timer has fired.
   if ((await serve(quorum, outsiders)) && kernel.nowUs < keptUntilUs) {
     await kernel.run(keptUntilUs);
     await serve(quorum, outsiders);

@@ -1,5 +1,5 @@
 /**
- * The value of a violation's `endedBy` field if a timing guarantee was waived because the machines are real processes, whose
- * speed depends on the computer's load.
+ * The value of a violation's `endedBy` field if a timing guarantee was waived because the machines are real
+ * processes, whose speed depends on the computer's load.
  */
 export const REAL_TIME = "real-time";

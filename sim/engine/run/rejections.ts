@@ -20,7 +20,10 @@ export function watchRejections(onRejection: (reason: unknown) => void): () => P
   };
 }
 
-/** The reasons of the promises that were rejected during `work` and never handled. The run's own watcher sees them too. */
+/**
+ * The reasons of the promises that were rejected during `work` and never handled. The run's own watcher sees
+ * them too.
+ */
 export async function rejectionsDuring(work: () => Promise<unknown>): Promise<unknown[]> {
   const reasons: unknown[] = [];
   const listener = (reason: unknown): void => void reasons.push(reason);

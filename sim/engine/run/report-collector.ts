@@ -1,4 +1,7 @@
-/** Collects the assertions, facts and log lines of programs from the notes of their machines, simulated or real. */
+/**
+ * Collects the assertions, facts and log lines of programs from the notes of their machines, simulated or
+ * real.
+ */
 import type { Assertion, Fact, LogLine, ProgramReports, ReportOrigin } from "../contract/program-reports.ts";
 import type { SystemNote } from "../contract/system-note.ts";
 
@@ -40,8 +43,8 @@ export class ReportCollector {
 }
 
 /**
- * Throws when an invariant reads logs that exceeded the size limit, because it must not pass on incomplete logs. If no invariant
- * reads the logs, a run may print any amount.
+ * Throws when an invariant reads logs that exceeded the size limit, because it must not pass on incomplete
+ * logs. If no invariant reads the logs, a run may print any amount.
  */
 function refuseLogs(): never {
   throw new RangeError(

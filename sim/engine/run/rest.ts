@@ -6,14 +6,14 @@ import { runUntil } from "./run-until.ts";
 import type { Simulation } from "./simulation.ts";
 
 /**
- * Each machine's resource usage, sampled at the first moment when every gauge was within its limit for an idle node, or else at
- * the last check.
+ * Each machine's resource usage, sampled at the first moment when every gauge was within its limit for an
+ * idle node, or else at the last check.
  */
 export type Leftovers = ReadonlyMap<string, readonly Gauge[]>;
 
 /**
- * Runs until each machine has been seen at least once without leftover resources. Background work holds resources briefly, so the
- * machines may never all be clean at the same moment.
+ * Runs until each machine has been seen at least once without leftover resources. Background work holds
+ * resources briefly, so the machines may never all be clean at the same moment.
  */
 export async function runUntilClean({ kernel, nodes }: Simulation, limitUs: number): Promise<Leftovers> {
   const leftovers = new Map<string, readonly Gauge[]>();
@@ -55,8 +55,8 @@ export interface Rest {
 }
 
 /**
- * Runs the idle system until all invariants that it guarantees for the idle state hold, but for at most `limitUs`. No operation
- * may be in progress.
+ * Runs the idle system until all invariants that it guarantees for the idle state hold, but for at most
+ * `limitUs`. No operation may be in progress.
  * @param recordOf builds the record that the run would have if it ended now
  */
 export async function runToRest(

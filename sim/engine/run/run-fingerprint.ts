@@ -22,7 +22,10 @@ export interface Fingerprinter {
 export interface RunFingerprint {
   /** A hash of which events ran when and where. */
   readonly digest: string;
-  /** A hash of what the machines sent and wrote, and of the code paths that they took wherever the simulator can intervene. */
+  /**
+   * A hash of what the machines sent and wrote, and of the code paths that they took wherever the simulator
+   * can intervene.
+   */
   readonly seen: number;
   /** A hash of the client responses, the final state, and the violations. */
   readonly results: number;

@@ -13,13 +13,16 @@ import type { Fingerprinter } from "./run-fingerprint.ts";
 
 export interface RunOptions extends Extras {
   readonly system: System;
-  /** Converts the plan, which the run may have extended, to the public form in which the caller expects it in the run's record. */
+  /**
+   * Converts the plan, which the run may have extended, to the public form in which the caller expects it in
+   * the run's record.
+   */
   readonly exposePlan?: ((plan: Plan) => Plan) | undefined;
   /** The invariants to check, usually those that the plan names. */
   readonly invariants: readonly Invariant[];
   /**
-   * The invariants that the caller enforces even where the policy does not guarantee them. This affects only the reported counts
-   * of checked and waived guarantees.
+   * The invariants that the caller enforces even where the policy does not guarantee them. This affects only
+   * the reported counts of checked and waived guarantees.
    */
   readonly required?: readonly string[] | undefined;
   /** Receives every event. Without it the run is faster and has the same outcome. */
@@ -37,15 +40,15 @@ export interface RunOptions extends Extras {
    */
   readonly chooser?: ((usual: Chooser, nowUs: () => number) => Chooser) | undefined;
   /**
-   * Times in the fault phase at which the run pauses. The next time is requested only when the previous one has been reached, so
-   * a generator can inspect the machines in between. Ignored if the system has a `host`.
+   * Times in the fault phase at which the run pauses. The next time is requested only when the previous one
+   * has been reached, so a generator can inspect the machines in between. Ignored if the system has a `host`.
    */
   readonly stopsUs?: Iterable<number> | undefined;
   /** Computes a fingerprint of what machines send and write. The digest of the run does not cover that. */
   readonly fingerprinter?: Fingerprinter | undefined;
   /**
-   * Ends the run as soon as its rest cannot change whether the invariants hold: see `Invariant.decidedBy`. The statistics and
-   * the states of the machines are then those of the shorter run.
+   * Ends the run as soon as its rest cannot change whether the invariants hold: see `Invariant.decidedBy`.
+   * The statistics and the states of the machines are then those of the shorter run.
    */
   readonly endsEarly?: boolean | undefined;
   /** The run ends with a RunawayError after this many events, even if the plan's event budget allows more. */
@@ -60,7 +63,10 @@ export interface RunOptions extends Extras {
 /** Returns the present state of a machine, or null if it is down or reports none. */
 export type StateOf = (machine: string) => Snapshot | null;
 
-/** Measures how early the values of a run may expire, which depends on how the system passes TTLs between machines. */
+/**
+ * Measures how early the values of a run may expire, which depends on how the system passes TTLs between
+ * machines.
+ */
 export interface ExpiryMeter {
   /** Wraps a machine's environment to measure the transit times of its messages. */
   watch(env: MachineEnv): MachineEnv;
@@ -69,7 +75,10 @@ export interface ExpiryMeter {
 }
 
 export interface MeteredSystem extends System {
-  /** Creates a meter for how early values may expire in a run. Returns null if that follows from the plan's clock skew alone. */
+  /**
+   * Creates a meter for how early values may expire in a run. Returns null if that follows from the plan's
+   * clock skew alone.
+   */
   readonly meterExpiry?:
     | ((kernel: Kernel, plan: Plan, guarantees?: SubjectGuarantees) => ExpiryMeter | null)
     | undefined;

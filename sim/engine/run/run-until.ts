@@ -1,8 +1,8 @@
 import type { Kernel } from "../kernel/kernel.ts";
 
 /**
- * The polling interval grows by this factor, so that polls do not stay in phase with periodic work, and a long wait needs few of
- * them.
+ * The polling interval grows by this factor, so that polls do not stay in phase with periodic work, and a
+ * long wait needs few of them.
  */
 const GROWTH = 1.3;
 const FIRST_STEP_US = 3000;

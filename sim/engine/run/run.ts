@@ -26,8 +26,8 @@ import { takeTurn } from "./turn.ts";
  * @throws RunawayError if the system schedules work without end
  */
 export async function run(given: Plan, options: RunOptions, driver?: RunDriver): Promise<Outcome> {
-  // Let the system adjust the plan before `inIsolation` takes this thread's run lock, because adjusting it may need simulation
-  // runs of its own.
+  // Let the system adjust the plan before `inIsolation` takes this thread's run lock, because adjusting it
+  // may need simulation runs of its own.
   const { plan = given, system = options.system } = (await options.system.fitPlan?.(given, options)) ?? {};
   const fitted = { ...options, system };
 
@@ -45,12 +45,14 @@ export async function run(given: Plan, options: RunOptions, driver?: RunDriver):
   });
 }
 
-/** Waits until no other run is active in this thread, and guards `work` against real time, randomness and I/O. */
+/**
+ * Waits until no other run is active in this thread, and guards `work` against real time, randomness and I/O.
+ */
 function inIsolation(plan: Plan, system: System, work: () => Promise<Outcome>): Promise<Outcome> {
   return takeTurn(async () => {
     await system.prepare?.(plan);
-    // Guard against real time, randomness and I/O, unless the system has its own `host`, which isolates its machines by other
-    // means.
+    // Guard against real time, randomness and I/O, unless the system has its own `host`, which isolates its
+    // machines by other means.
     const restoreGuards = system.host === undefined ? holdGuards() : suspendGuards();
     return work().finally(restoreGuards);
   }).catch((error: unknown) => {

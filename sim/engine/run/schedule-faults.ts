@@ -11,8 +11,8 @@ import type { Simulation } from "./simulation.ts";
 export const NEXT = Number.MIN_SAFE_INTEGER;
 
 /**
- * Schedules the faults of a plan, except those of the kinds `aimed` and `term` (forced elections), which `aim/` and `terms/`
- * handle.
+ * Schedules the faults of a plan, except those of the kinds `aimed` and `term` (forced elections), which
+ * `aim/` and `terms/` handle.
  */
 export function scheduleFaults(
   simulation: Simulation,
@@ -36,8 +36,8 @@ export function switchFault(
 }
 
 /**
- * The machine that claims to lead the key in the latest term. If there is none, returns the default machine that the fault names
- * (`placeholder`), or any running machine if that one is down.
+ * The machine that claims to lead the key in the latest term. If there is none, returns the default machine
+ * that the fault names (`placeholder`), or any running machine if that one is down.
  */
 export function currentLeader(
   { kernel, nodes }: Simulation,
@@ -71,7 +71,10 @@ function scheduleFault(fault: Fault, simulation: Simulation, gate: FaultGate): v
   const start = (): void => switchFault(simulation, fault, "start");
   const stop = (): void => switchFault(simulation, fault, "stop");
 
-  /** Starts the fault right after the event in which its trigger step occurs. Stops waiting at the fault's end time. */
+  /**
+   * Starts the fault right after the event in which its trigger step occurs. Stops waiting at the fault's end
+   * time.
+   */
   function wait(when: When): void {
     const step = stepOf(when);
     if (step === null) throw new RangeError(`${label} waits for no step, or for several`);
@@ -94,8 +97,9 @@ function scheduleFault(fault: Fault, simulation: Simulation, gate: FaultGate): v
     kernel.schedule(startUs, begin.hash, WORLD_LANE, begin, () => wait(when));
     return;
   }
-  // Whether the limits on faults allow this fault. It is decided once, by whichever of the fault's events runs first, because its
-  // first intermediate step may be due at the start time and run before the start event.
+  // Whether the limits on faults allow this fault. It is decided once, by whichever of the fault's events
+  // runs first, because its first intermediate step may be due at the start time and run before the start
+  // event.
   let isTaken: boolean | undefined;
   const happens = (): boolean => (isTaken ??= gate.take(fault));
   kernel.schedule(startUs, begin.hash, WORLD_LANE, begin, () => {

@@ -57,30 +57,39 @@ export interface Observations {
   readonly behaviour: BehaviourRecorder;
   readonly hits: Hit[];
   /**
-   * The kinds of protocol step that have occurred, by name. Empty unless the plan has an `aimed` fault, which strikes at such a
-   * step.
+   * The kinds of protocol step that have occurred, by name. Empty unless the plan has an `aimed` fault, which
+   * strikes at such a step.
    */
   readonly steps: Map<string, StepKind>;
-  /** The conditional faults whose trigger (the step named by `when`) has occurred, and the leader-term faults that have begun. */
+  /**
+   * The conditional faults whose trigger (the step named by `when`) has occurred, and the leader-term faults
+   * that have begun.
+   */
   readonly triggered: Set<Fault>;
   /** The operator faults that did not happen, because they would have exceeded the fault budget. */
   readonly heldBack: Set<Fault>;
   readonly killedProcesses: Set<string>;
   /**
-   * Maps each planned fault that targets the leader to the fault as it really happened: with the name of the machine that was
-   * leader, or with what occurred during the leader's term.
+   * Maps each planned fault that targets the leader to the fault as it really happened: with the name of the
+   * machine that was leader, or with what occurred during the leader's term.
    */
   readonly atLeader: Map<Fault, Fault>;
   leadership?: RunRecord["leadership"];
-  /** The machines from which a simple case has demanded progress, and the fault that was active. It replaces the quorum phase. */
+  /**
+   * The machines from which a simple case has demanded progress, and the fault that was active. It replaces
+   * the quorum phase.
+   */
   caseQuorum?: { readonly quorum: readonly string[]; readonly kept: Fault | null };
   /** The planned outages and those that `mayCrash` has permitted. Undefined until its first call. */
   outages?: Outage[];
-  /** Called when a fault starts or stops, so that the code that drives a run can follow the faults even if tracing is off. */
+  /**
+   * Called when a fault starts or stops, so that the code that drives a run can follow the faults even if
+   * tracing is off.
+   */
   onFault?: ((fault: Fault, to: "start" | "stop") => void) | undefined;
   /**
-   * Receives the scheduled event that ends a triggered fault (`when` or `aimed`), if the fault can safely be ended early. Only
-   * scripted tests set this.
+   * Receives the scheduled event that ends a triggered fault (`when` or `aimed`), if the fault can safely be
+   * ended early. Only scripted tests set this.
    */
   onStopScheduled?: ((stop: Scheduled) => void) | undefined;
   /** Adds an `aimed` fault during the run. Undefined until the run follows the steps of its machines. */
@@ -111,7 +120,9 @@ export interface Simulation extends PlanKernel, Pick<RunOptions, "exposePlan"> {
   readonly budget: FaultBudget;
   readonly gate: FaultGate;
   readonly clients: Clients;
-  /** Measures how early values may expire. Null if the tested system needs no such measurement for this plan. */
+  /**
+   * Measures how early values may expire. Null if the tested system needs no such measurement for this plan.
+   */
   readonly meter: ExpiryMeter | null;
   /** Measures resource use. Undefined unless the plan is a measurement. */
   readonly windowMeter: WindowMeter | undefined;
@@ -307,8 +318,8 @@ function endIncarnation(
 }
 
 /**
- * Passes a machine's journal entry to the records that the checks use, to the trace, and to the faults that wait for a particular
- * step as their trigger.
+ * Passes a machine's journal entry to the records that the checks use, to the trace, and to the faults that
+ * wait for a particular step as their trigger.
  */
 function observeNote(simulation: Simulation, machine: string, incarnation: number, note: SystemNote): void {
   const { plan, host, kernel, world, nodes, observed } = simulation;
@@ -317,8 +328,8 @@ function observeNote(simulation: Simulation, machine: string, incarnation: numbe
   const { type, operation, edge, data } = note;
   accounts.note(machine, incarnation, note);
   behaviour.noted(machine, note);
-  // Ignore the violations that monitors report once there have been more faults than the system tolerates, because the monitors
-  // assume that this limit holds.
+  // Ignore the violations that monitors report once there have been more faults than the system tolerates,
+  // because the monitors assume that this limit holds.
   if (note.contradiction !== undefined && isWithinBudget(plan, kernel.nowUs))
     contradictions.push(note.contradiction);
   if (note.survived !== undefined) rejections.push({ machine, message: note.survived });

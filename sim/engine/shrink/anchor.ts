@@ -1,7 +1,7 @@
 /**
- * The last step of shrinking. Earlier steps leave no spare time: a plan may end 1 ms after the wrong read, and a fault may wait
- * only 1 ms for its trigger. This step lets the operations finish, and ties faults and operations to events, so that the plan
- * still reproduces the failure if the code gets slower.
+ * The last step of shrinking. Earlier steps leave no spare time: a plan may end 1 ms after the wrong read,
+ * and a fault may wait only 1 ms for its trigger. This step lets the operations finish, and ties faults and
+ * operations to events, so that the plan still reproduces the failure if the code gets slower.
  */
 import type { Operation } from "../contract/history.ts";
 import type { Plan, PlanOperation } from "../contract/plan.ts";
@@ -16,13 +16,17 @@ import type { Attempts } from "./attempts.ts";
 import { judgeRun } from "./failure.ts";
 import { withTimeToFinish } from "./time-to-finish.ts";
 
-/** Plans with more operations and faults than this are not anchored to events, because that would take too many runs. */
+/**
+ * Plans with more operations and faults than this are not anchored to events, because that would take too
+ * many runs.
+ */
 const PARTS_MAX = 100;
 
 /**
- * Makes the plan's faults and operations wait for events instead of fixed times. Each change is kept only if the plan still fails
- * in the same way.
- * @param hasTime if false, the plan is only extended so that its operations can finish, which takes at most one run
+ * Makes the plan's faults and operations wait for events instead of fixed times. Each change is kept only if
+ * the plan still fails in the same way.
+ * @param hasTime if false, the plan is only extended so that its operations can finish, which takes at most
+ * one run
  */
 export async function anchorToEvents(
   attempts: Attempts,
@@ -34,8 +38,8 @@ export async function anchorToEvents(
   if (!hasTime || operations.length + faults.length > PARTS_MAX || measurement !== undefined) return;
   for (const target of new Set(faults.filter(isLoss).map((fault) => fault.target)))
     await attempts.attempt(withLastingLoss(attempts.plan, target));
-  // Try each operation without the client's pause before it. A `term` fault skips an operation if the leader's term moves to its
-  // next stage while the client is still pausing.
+  // Try each operation without the client's pause before it. A `term` fault skips an operation if the
+  // leader's term moves to its next stage while the client is still pausing.
   for (const { id } of attempts.violation.operations) {
     const prompt = attempts.plan.operations.map((each) =>
       each.id === id && each.during ? without(each, "afterMs") : each,
@@ -58,7 +62,10 @@ export async function anchorToEvents(
 const isLoss = (fault: Fault): fault is AimedFault =>
   fault.kind === "aimed" && fault.effect === "lose" && isNamed(fault.target);
 
-/** Merges several message losses with one target into a lasting loss. They are usually retries, whose number depends on timeouts. */
+/**
+ * Merges several message losses with one target into a lasting loss. They are usually retries, whose number
+ * depends on timeouts.
+ */
 function withLastingLoss(plan: Plan, target: string): Plan {
   const [first, ...later] = plan.faults
     .filter(isLoss)
@@ -78,12 +85,14 @@ function lastSuccess(history: readonly Operation[], untilUs: number): Operation 
 }
 
 /**
- * A crash within this time after a response to a client is tied to that response, because the failure probably requires the crash
- * to come before the next disk sync or message.
+ * A crash within this time after a response to a client is tied to that response, because the failure
+ * probably requires the crash to come before the next disk sync or message.
  */
 const SOON_US = 20_000;
 
-/** Replaces each crash that comes just after a client response by a crash that is triggered by that response. */
+/**
+ * Replaces each crash that comes just after a client response by a crash that is triggered by that response.
+ */
 function withCrashesAtResults({ plan, record }: Outcome): Plan {
   const faults = plan.faults.map((fault): Fault => {
     if (fault.kind !== "crash" || fault.keepsDisk !== true || fault.when || fault.leader) return fault;
@@ -112,8 +121,8 @@ function withPatientFaults({ plan, record }: Outcome, healMs: number): Plan {
     if (fault.kind !== "aimed" || hit === undefined || fault.persists || !isNamed(fault.target)) return fault;
     const lastsMs = Math.min(fault.lastsMs, wholeMicros(fault.endMs - hit.atUs / 1000));
     const patient = { ...fault, endMs: healMs, lastsMs };
-    // If the trigger is a response to a client, count those responses from the start of the run. Their number does not depend on
-    // the code's speed, whereas the number of messages does.
+    // If the trigger is a response to a client, count those responses from the start of the run. Their number
+    // does not depend on the code's speed, whereas the number of messages does.
     const results = steps.find(({ name }) => name === fault.target && name.endsWith(CLIENT_RESULT));
     if (results === undefined) return patient;
     return { ...patient, startMs: 0, number: results.timesUs.indexOf(hit.atUs) + hit.number };
@@ -132,8 +141,9 @@ function withPatientFaults({ plan, record }: Outcome, healMs: number): Plan {
 function withOperationsInOrder({ plan, record: { history } }: Outcome): Plan {
   const timedIds = new Set(plan.operations.flatMap(({ id, during }) => (during === undefined ? id : [])));
   const timed = history.filter(({ id }) => timedIds.has(id));
-  // Keep the pauses between operations only if every fault is triggered by a protocol step. A fault at a fixed time does not
-  // shift when the code gets slower, so the operations must then shift as little as possible.
+  // Keep the pauses between operations only if every fault is triggered by a protocol step. A fault at a
+  // fixed time does not shift when the code gets slower, so the operations must then shift as little as
+  // possible.
   const keepsPauses = plan.faults.every(({ kind, when }) => kind === "aimed" || when !== undefined);
   const operations = plan.operations.map((operation): PlanOperation => {
     const { callUs = 0 } = timed.find(({ id }) => id === operation.id) ?? {};

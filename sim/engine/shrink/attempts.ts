@@ -32,7 +32,9 @@ export interface AttemptCounts {
   readonly firstError: string | null;
   /** Candidates that were skipped because they are not valid plans. */
   readonly invalid: number;
-  /** Candidates that were skipped because even a correct system might not survive them. See {@link isFair}. */
+  /**
+   * Candidates that were skipped because even a correct system might not survive them. See {@link isFair}.
+   */
   readonly unfair: number;
 }
 
@@ -147,7 +149,10 @@ export class Attempts {
     return true;
   }
 
-  /** Runs `work` on an earlier plan. The result replaces the current plan only if it has fewer operations and faults. */
+  /**
+   * Runs `work` on an earlier plan. The result replaces the current plan only if it has fewer operations and
+   * faults.
+   */
   async retryFrom(
     { plan, violation }: Pick<Attempts, "plan" | "violation">,
     work: () => Promise<void>,
@@ -165,9 +170,9 @@ export class Attempts {
   }
 
   /**
-   * Speeds up `work` by running a shortened copy of each candidate plan, provided that the shortened current plan still fails.
-   * The current plan itself keeps its full length, and the simplifications found by `work` are discarded unless a full-length run
-   * still fails.
+   * Speeds up `work` by running a shortened copy of each candidate plan, provided that the shortened current
+   * plan still fails. The current plan itself keeps its full length, and the simplifications found by `work`
+   * are discarded unless a full-length run still fails.
    */
   async withShortRuns(shorten: (plan: Plan) => Plan, work: () => Promise<void>): Promise<void> {
     const before = this.current;
@@ -182,8 +187,8 @@ export class Attempts {
   }
 
   /**
-   * Speeds up `work` by ending each run once its verdict is final. The result may still throw an error or run away after that
-   * point, which would hide its violation. In that case, `work` is repeated with whole runs.
+   * Speeds up `work` by ending each run once its verdict is final. The result may still throw an error or run
+   * away after that point, which would hide its violation. In that case, `work` is repeated with whole runs.
    */
   async withEarlyEnds(work: () => Promise<void>): Promise<void> {
     if (this.kind !== "violation") return work();
@@ -202,7 +207,9 @@ export class Attempts {
     await work();
   }
 
-  /** Returns whether a whole run of the current plan shows the failure. If it does not, goes back to `before`. */
+  /**
+   * Returns whether a whole run of the current plan shows the failure. If it does not, goes back to `before`.
+   */
   private async confirmOrRestore(before: Pick<Attempts, "plan" | "violation">): Promise<boolean> {
     if (this.plan === before.plan) return true;
     const { runner, fingerprint, firstRunsMs } = this.options;
@@ -215,8 +222,8 @@ export class Attempts {
   }
 
   /**
-   * Whether a candidate plan is worth running: it is untried, valid, and survivable by a correct system (`isFair`). Counts the
-   * invalid and the unsurvivable ones.
+   * Whether a candidate plan is worth running: it is untried, valid, and survivable by a correct system
+   * (`isFair`). Counts the invalid and the unsurvivable ones.
    */
   private admit(candidate: Plan): boolean {
     const text = planText(this.toRun(candidate));
@@ -233,8 +240,8 @@ export class Attempts {
   }
 
   /**
-   * Whether a candidate keeps the disks that the policy declares it needs. Without them the policy could fail in a way that only
-   * looks the same, and loading the plan would put the disks back.
+   * Whether a candidate keeps the disks that the policy declares it needs. Without them the policy could fail
+   * in a way that only looks the same, and loading the plan would put the disks back.
    */
   private keepsDeclarations(candidate: Plan): boolean {
     if (this.plan.cluster.durability !== "journal" || candidate.cluster.durability === "journal") return true;
@@ -248,7 +255,10 @@ export class Attempts {
     );
   }
 
-  /** Whether the policy no longer guarantees the violated invariant in the candidate, for example with fewer replicas. */
+  /**
+   * Whether the policy no longer guarantees the violated invariant in the candidate, for example with fewer
+   * replicas.
+   */
   private isNewlyExpected(candidate: Plan, found: Violation): boolean {
     const reasonIn = (plan: Plan) => reasonOf(this.options.registry, plan, false);
     return reasonIn(candidate)(found) !== null && reasonIn(this.plan)(this.violation) === null;
@@ -276,8 +286,8 @@ function hasItsMachines({ machines }: System, { cluster }: Plan): boolean {
 }
 
 /**
- * Whether `found` happened when its guarantee no longer applied, while `original` happened when it did. In that case the shrunken
- * run no longer shows the bug.
+ * Whether `found` happened when its guarantee no longer applied, while `original` happened when it did. In
+ * that case the shrunken run no longer shows the bug.
  */
 export function isExcusedUnlike(found: Violation, original: Violation): boolean {
   return found.endedBy !== undefined && original.endedBy === undefined;

@@ -5,8 +5,8 @@ import type { Attempts } from "./attempts.ts";
 import { rounderNumbers } from "./round-numbers.ts";
 
 /**
- * Moves operations and faults to earlier, rounder times. It first cuts idle periods, which moves everything after them at once.
- * The recovery phase and the phase after it keep their lengths.
+ * Moves operations and faults to earlier, rounder times. It first cuts idle periods, which moves everything
+ * after them at once. The recovery phase and the phase after it keep their lengths.
  */
 export async function earlierTimes(attempts: Attempts): Promise<void> {
   await cutIdleTime(attempts);
@@ -32,7 +32,9 @@ export function momentsOf({ operations, faults, phases, changes = [] }: Plan): n
 
 const SHARE_MIN = 1 / 16;
 
-/** Removes each idle period of the plan, or else shortens it by halves for as long as the plan still fails. */
+/**
+ * Removes each idle period of the plan, or else shortens it by halves for as long as the plan still fails.
+ */
 async function cutIdleTime(attempts: Attempts): Promise<void> {
   for (let index = 1; index < momentsOf(attempts.plan).length; index++) {
     const cutBy = async (share: number): Promise<boolean> => {
@@ -51,8 +53,9 @@ export function cut(plan: Plan, fromMs: number, lengthMs: number): Plan {
 }
 
 /**
- * Applies `move` to every time in the plan. The phases after the faults shift along with the end of the faults and keep their
- * lengths, so the system still gets its full recovery time. A plan that was cut short has no such phases.
+ * Applies `move` to every time in the plan. The phases after the faults shift along with the end of the
+ * faults and keep their lengths, so the system still gets its full recovery time. A plan that was cut short
+ * has no such phases.
  */
 export function withTimes(plan: Plan, move: (ms: number) => number): Plan {
   const { healMs, settleMs, endMs } = plan.phases;

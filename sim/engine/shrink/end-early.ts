@@ -3,8 +3,8 @@ import type { Registry } from "../registry/registry.ts";
 import type { Attempts } from "./attempts.ts";
 
 /**
- * Makes the remaining shrinking runs cheaper by checking only the violated invariant. Also ends the plan right after the
- * violation, if later events cannot undo a violation of that invariant (`isPrefixClosed`).
+ * Makes the remaining shrinking runs cheaper by checking only the violated invariant. Also ends the plan
+ * right after the violation, if later events cannot undo a violation of that invariant (`isPrefixClosed`).
  */
 export async function endEarly(attempts: Attempts, { invariants }: Registry): Promise<void> {
   const { invariant } = attempts.violation;

@@ -1,4 +1,7 @@
-/** Decides how a run failed. Replaying, shrinking, verifying, regression plans and tests all ask here, so that they agree. */
+/**
+ * Decides how a run failed. Replaying, shrinking, verifying, regression plans and tests all ask here, so that
+ * they agree.
+ */
 import { withCompanionRuns, type PlanSource } from "../check/measures/companion-runs.ts";
 import { expectationOf, figureText, measureRun } from "../check/measures/expectations.ts";
 import type { Operation } from "../contract/history.ts";
@@ -25,12 +28,15 @@ import {
 export interface Failure {
   readonly kind: FailureKind;
   /**
-   * The violation. Other kinds of failure have the same form, without operations. Their `invariant` is the text of the bound, the
-   * name of the error, or "nondeterminism".
+   * The violation. Other kinds of failure have the same form, without operations. Their `invariant` is the
+   * text of the bound, the name of the error, or "nondeterminism".
    */
   readonly violation: Violation;
   readonly fingerprint: Fingerprint;
-  /** Why the policy may have this violation, as a phrase to follow "expected: ". Null if it makes the run fail. */
+  /**
+   * Why the policy may have this violation, as a phrase to follow "expected: ". Null if it makes the run
+   * fail.
+   */
   readonly whyExpected: string | null;
 }
 
@@ -48,14 +54,21 @@ export const MISMATCH = "nondeterminism";
 export interface JudgeOptions extends Partial<RunOptions> {
   /** Whether every violation is a failure, even if the policy does not guarantee the invariant. */
   readonly isStrict?: boolean | undefined;
-  /** Whether to run the plan twice and compare the runs. Default: only if the plan was saved because its runs differed. */
+  /**
+   * Whether to run the plan twice and compare the runs. Default: only if the plan was saved because its runs
+   * differed.
+   */
   readonly isRepeated?: boolean | undefined;
-  /** The plan's scenario, if it is known. Recovery times are also measured from its changes of the request rate. */
+  /**
+   * The plan's scenario, if it is known. Recovery times are also measured from its changes of the request
+   * rate.
+   */
   readonly source?: PlanSource | undefined;
 }
 
 /**
- * Runs a plan, with the further runs that its bounds need, and says how it failed. An error of the run is one of its failures.
+ * Runs a plan, with the further runs that its bounds need, and says how it failed. An error of the run is one
+ * of its failures.
  *
  * @throws AbortedError if it is stopped; RangeError if the plan names an unknown system or invariant
  */
@@ -77,7 +90,10 @@ export async function judgeRun(registry: Registry, plan: Plan, given: JudgeOptio
   return { ...ended, failures: failuresOf(registry, plan, ended, isStrict) };
 }
 
-/** Adds the results of the further runs that the bounds of the outcome's plan need. `failuresOf` relies on them. */
+/**
+ * Adds the results of the further runs that the bounds of the outcome's plan need. `failuresOf` relies on
+ * them.
+ */
 export async function withBoundsMeasured(
   outcome: Outcome,
   options: Pick<RunOptions, "system" | "isAborted">,
@@ -87,7 +103,10 @@ export async function withBoundsMeasured(
   return measures.length === 0 ? outcome : withCompanionRuns(outcome, measures, options, source);
 }
 
-/** Lists the failures of a run that has ended: nondeterminism first, then its error, or else its violations and crossed bounds. */
+/**
+ * Lists the failures of a run that has ended: nondeterminism first, then its error, or else its violations
+ * and crossed bounds.
+ */
 export function failuresOf(registry: Registry, plan: Plan, ended: EndedRun, isStrict = false): Failure[] {
   const { outcome, error, mismatch } = ended;
   const { policy } = plan;
@@ -108,8 +127,8 @@ export function failuresOf(registry: Registry, plan: Plan, ended: EndedRun, isSt
 }
 
 /**
- * The part of `failuresOf` that judges violations. Campaigns, studies and tests of many runs need only this part, because they
- * judge a bound over all their runs together.
+ * The part of `failuresOf` that judges violations. Campaigns, studies and tests of many runs need only this
+ * part, because they judge a bound over all their runs together.
  */
 export function violationsOf(
   registry: Registry,
@@ -122,7 +141,8 @@ export function violationsOf(
   return violations.map((violation) => ({
     kind: "violation",
     violation,
-    // A getter, because computing a fingerprint goes through the whole history, and most callers need at most one.
+    // A getter, because computing a fingerprint goes through the whole history, and most callers need at most
+    // one.
     get fingerprint() {
       return fingerprintOf(plan.policy, violation, record.history);
     },
@@ -138,7 +158,10 @@ export function errorFailure(policy: string, { name, message }: Pick<Error, "nam
   return otherFailure(policy, kind, name, message, namelessText(lasting));
 }
 
-/** Whether the failure with this name hangs or kills the thread of its run, so that only another thread can observe it. */
+/**
+ * Whether the failure with this name hangs or kills the thread of its run, so that only another thread can
+ * observe it.
+ */
 export const isStuck = (name: string): boolean => name === "RunTooLong" || name === "WorkerDied";
 
 export function errorKindOf(name: string): FailureKind {
@@ -146,7 +169,10 @@ export function errorKindOf(name: string): FailureKind {
   return name === "NondeterminismError" ? "nondeterminism" : "error";
 }
 
-/** Describes a failure that is not a violation. @param cause the part of the summary that identifies the failure */
+/**
+ * Describes a failure that is not a violation. @param cause the part of the summary that identifies the
+ * failure
+ */
 export function otherFailure(
   policy: string,
   kind: FailureKind,
@@ -203,7 +229,10 @@ export function withFailure(
   };
 }
 
-/** The planned operations that succeeded in a counterexample. With them, later runs tell a fixed bug from one that was not triggered. */
+/**
+ * The planned operations that succeeded in a counterexample. With them, later runs tell a fixed bug from one
+ * that was not triggered.
+ */
 export function succeededIn(plan: Plan, violation: Violation): Pick<SavedFailure, "operations"> {
   const planned = new Set(plan.trials === undefined ? plan.operations.map(({ id }) => id) : []);
   const succeeded = violation.operations.filter(({ result }) => result === "ok");
@@ -214,7 +243,10 @@ export function succeededIn(plan: Plan, violation: Violation): Pick<SavedFailure
 /** The run adds `~2`, `~3` and so on to the id of an operation that it repeats. */
 export const plannedIdOf = ({ id }: Pick<Operation, "id">): string => id.replace(/~\d+$/, "");
 
-/** Removes the bounds of a plan, except the one that is its failure. They were meant for the whole scenario, not for a part of it. */
+/**
+ * Removes the bounds of a plan, except the one that is its failure. They were meant for the whole scenario,
+ * not for a part of it.
+ */
 export function withOwnBound(
   plan: Plan,
   { kind, invariant }: Pick<SavedFailure, "kind" | "invariant">,

@@ -38,8 +38,8 @@ export function isFair(before: Plan, after: Plan): boolean {
 }
 
 /**
- * How many more machines than a minority may lose their data in this plan. Some plans exceed a minority on purpose, and check
- * fewer invariants.
+ * How many more machines than a minority may lose their data in this plan. Some plans exceed a minority on
+ * purpose, and check fewer invariants.
  */
 function forgettingBeyond({ forgettingMax = 0, cluster }: Plan): number {
   return forgettingMax - minorityOf(cluster.replication);
@@ -54,7 +54,10 @@ function forgetfulMachines(plan: Plan): ReadonlySet<string> {
   return new Set(certainFaults(plan).flatMap((fault) => kindOfFault(fault).forgets(fault, cluster)));
 }
 
-/** The periods in which machines are down. A period with an empty machine name is a network fault, which may delay catching up. */
+/**
+ * The periods in which machines are down. A period with an empty machine name is a network fault, which may
+ * delay catching up.
+ */
 function outages(plan: Plan): Outage[] {
   const cluster = clusterOf(plan);
   return certainFaults(plan).flatMap((fault) => {

@@ -8,14 +8,15 @@ import { judgeRun } from "./failure.ts";
 import { minimize } from "./minimize.ts";
 
 /**
- * The choices of a run are not minimized if there are more than this many. Finding the few that matter would take too long, and
- * nobody would read the list.
+ * The choices of a run are not minimized if there are more than this many. Finding the few that matter would
+ * take too long, and nobody would read the list.
  */
 const CHOICES_MAX = 20_000;
 
 /**
- * Sets every random choice to its mildest outcome (such as the shortest delay), except the few that the failure needs. Those are
- * written into the plan, so only the random numbers of programs still depend on its seed.
+ * Sets every random choice to its mildest outcome (such as the shortest delay), except the few that the
+ * failure needs. Those are written into the plan, so only the random numbers of programs still depend on its
+ * seed.
  */
 export async function milderChoices(attempts: Attempts, registry: Registry): Promise<void> {
   const { plan } = attempts;
@@ -23,7 +24,8 @@ export async function milderChoices(attempts: Attempts, registry: Registry): Pro
     if (!(await attempts.attempt(withChoices(plan, [])))) {
       const taken = await choicesOf(plan, registry);
       if (taken.length > CHOICES_MAX) return;
-      // The plan with explicit choices should repeat the run exactly. It can differ only if some choices have no stable identity.
+      // The plan with explicit choices should repeat the run exactly. It can differ only if some choices have
+      // no stable identity.
       if (!(await attempts.attempt(withChoices(plan, taken)))) return;
     }
   }
@@ -46,8 +48,8 @@ export function withChoices(given: Plan, kept: readonly ExplicitChoice[]): Plan 
 }
 
 /**
- * Returns the plan of a run without the choices that the run never used, which does not change the run. An interrupted search
- * leaves such choices behind when it removes operations or faults.
+ * Returns the plan of a run without the choices that the run never used, which does not change the run. An
+ * interrupted search leaves such choices behind when it removes operations or faults.
  */
 export function withAppliedChoices({ plan, choices: { notApplied } }: Outcome): Plan {
   if (notApplied.length === 0) return plan;

@@ -28,9 +28,9 @@ export async function minimize<T>(
 }
 
 /**
- * Removes items in a single pass, which needs few tests if the needed items come first. It doubles the length of a prefix until
- * that prefix passes, and then tries to remove ever smaller parts from its end. The result may not be minimal, because an item
- * that was needed when it was tried may no longer be.
+ * Removes items in a single pass, which needs few tests if the needed items come first. It doubles the length
+ * of a prefix until that prefix passes, and then tries to remove ever smaller parts from its end. The result
+ * may not be minimal, because an item that was needed when it was tried may no longer be.
  *
  * @param ranked a list that passes, with the items most likely to be needed first
  */

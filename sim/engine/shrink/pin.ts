@@ -1,4 +1,7 @@
-/** Writes the times and targets observed in the first run into the plan, so that they stay fixed when other parts are removed. */
+/**
+ * Writes the times and targets observed in the first run into the plan, so that they stay fixed when other
+ * parts are removed.
+ */
 import { without } from "../kernel/collections.ts";
 import type { Outcome } from "../run/outcome.ts";
 import type { Fault } from "../world/faults/index.ts";
@@ -7,8 +10,9 @@ import type { Attempts } from "./attempts.ts";
 import { withOperations } from "./remove-operations.ts";
 
 /**
- * Writes into each `aimed` fault the step at which it was injected. Otherwise the fault would choose another step whenever an
- * operation is removed. A fault that was injected several times becomes one fault per injection.
+ * Writes into each `aimed` fault the step at which it was injected. Otherwise the fault would choose another
+ * step whenever an operation is removed. A fault that was injected several times becomes one fault per
+ * injection.
  */
 export async function pinTargets(attempts: Attempts, { record: { hits } }: Outcome): Promise<void> {
   if (hits === undefined) return;
@@ -23,12 +27,14 @@ export async function pinTargets(attempts: Attempts, { record: { hits } }: Outco
 }
 
 /**
- * Sets the time of each operation to when it really began. A client waits for each response before its next operation, so an
- * operation may be late only because of earlier ones. Once it is pinned, the earlier ones can be removed.
+ * Sets the time of each operation to when it really began. A client waits for each response before its next
+ * operation, so an operation may be late only because of earlier ones. Once it is pinned, the earlier ones
+ * can be removed.
  */
 export async function pinTimes(attempts: Attempts, { record }: Outcome): Promise<void> {
-  // Operations with an `after` dependency mean that the plan was already shrunk. Try removing those dependencies first, so that
-  // shrinking resumes from the same plan as last time and reaches the same result.
+  // Operations with an `after` dependency mean that the plan was already shrunk. Try removing those
+  // dependencies first, so that shrinking resumes from the same plan as last time and reaches the same
+  // result.
   const { plan } = attempts;
   if (plan.operations.some(({ after }) => after !== undefined)) {
     const unanchored = plan.operations.map((operation) => without(operation, "after"));

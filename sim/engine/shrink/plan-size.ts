@@ -1,6 +1,9 @@
 import type { Plan } from "../contract/plan.ts";
 
-/** The size of a plan. Shrinking never increases these numbers, except that it may lengthen the run so that operations can finish. */
+/**
+ * The size of a plan. Shrinking never increases these numbers, except that it may lengthen the run so that
+ * operations can finish.
+ */
 export interface PlanSize {
   readonly operations: number;
   readonly faults: number;
@@ -11,7 +14,10 @@ export interface PlanSize {
   readonly invariants: number;
   /** The length of the run, in virtual time. */
   readonly endMs: number;
-  /** The number of random choices whose outcome the plan fixes explicitly. Null if the remaining choices still come from the seed. */
+  /**
+   * The number of random choices whose outcome the plan fixes explicitly. Null if the remaining choices still
+   * come from the seed.
+   */
   readonly choices: number | null;
 }
 

@@ -1,7 +1,7 @@
 /**
- * The shrinking search for systems whose runs are expensive, because each run starts programs. It builds up from the parts that
- * the counterexample probably needs, so even its first runs are small. It spends its runs on removing parts, not on rounding
- * times.
+ * The shrinking search for systems whose runs are expensive, because each run starts programs. It builds up
+ * from the parts that the counterexample probably needs, so even its first runs are small. It spends its runs
+ * on removing parts, not on rounding times.
  */
 import type { Violation } from "../contract/invariant.ts";
 import type { Plan, PlanOperation } from "../contract/plan.ts";
@@ -33,7 +33,8 @@ export async function quickSearch(attempts: Attempts, registry: Registry): Promi
     await skipWarmUps(attempts);
     await closeGaps(attempts);
   });
-  // Repeat until nothing shrinks: a part that was needed before other parts moved or were removed may now be unnecessary.
+  // Repeat until nothing shrinks: a part that was needed before other parts moved or were removed may now be
+  // unnecessary.
   for (let before = Infinity; partCount(attempts.plan) < before;) {
     before = partCount(attempts.plan);
     await removeFaults(attempts);
@@ -50,8 +51,9 @@ function partCount({ operations, faults, changes = [], choices = {} }: Plan): nu
 }
 
 /**
- * Tries to end the fault phase soon after its last event, allowing first one and then four operation deadlines. This saves time,
- * because timers and polling make idle periods as expensive to simulate as busy ones.
+ * Tries to end the fault phase soon after its last event, allowing first one and then four operation
+ * deadlines. This saves time, because timers and polling make idle periods as expensive to simulate as busy
+ * ones.
  */
 async function healEarly(attempts: Attempts): Promise<void> {
   const { plan } = attempts;
@@ -71,12 +73,16 @@ function rankedBy<T>(items: readonly T[], rank: (item: T) => number): T[] {
 }
 
 /**
- * Operations and faults are ranked by their distance in time from the counterexample. This factor increases the distance of those
- * that come later, or concern another machine or key, since they are less likely to matter.
+ * Operations and faults are ranked by their distance in time from the counterexample. This factor increases
+ * the distance of those that come later, or concern another machine or key, since they are less likely to
+ * matter.
  */
 const UNLIKELY = 4;
 
-/** The distance of a period from the nearest operation of the counterexample, or from time zero if that has no operations. */
+/**
+ * The distance of a period from the nearest operation of the counterexample, or from time zero if that has no
+ * operations.
+ */
 function distanceMs({ operations }: Violation, startMs: number, endMs: number): number {
   const distances = operations.map(({ callUs, returnUs }) =>
     Math.max(1, callUs / 1000 - endMs, (startMs - returnUs / 1000) * UNLIKELY ** 2),
@@ -106,8 +112,8 @@ async function keepNearOperations(attempts: Attempts): Promise<void> {
       return distanceMs(violation, atMs, atMs) * UNLIKELY ** likenesses.filter((isLike) => !isLike).length;
     },
   );
-  // Start the warm-up operations together: a few concurrent ones can replace many sequential ones, or a fault that made them
-  // overlap.
+  // Start the warm-up operations together: a few concurrent ones can replace many sequential ones, or a fault
+  // that made them overlap.
   const warmUps = new Set(warmUpsOf(attempts));
   const likely = ranked.filter((each) => warmUps.has(each)).slice(0, GATHERED_MAX);
   const atMs = warmUpTimeMs(attempts);
@@ -138,8 +144,8 @@ const GATHERED_MAX = 8;
 const WARM_UP_MS = 100;
 
 /**
- * When to send warm-up operations: shortly before the counterexample's first operation, and before the last fault that overlaps
- * it.
+ * When to send warm-up operations: shortly before the counterexample's first operation, and before the last
+ * fault that overlaps it.
  */
 function warmUpTimeMs({ plan, violation }: Attempts): number {
   const [first] = rankedBy(violation.operations, ({ callUs }) => callUs);
@@ -152,8 +158,8 @@ function warmUpTimeMs({ plan, violation }: Attempts): number {
 const COLD_DELAYS_MS = [2, 5, 10, 20] as const;
 
 /**
- * Tries to remove the warm-up operations. The remaining operations then take longer to reach the step at which a fault struck, so
- * the faults are delayed to match.
+ * Tries to remove the warm-up operations. The remaining operations then take longer to reach the step at
+ * which a fault struck, so the faults are delayed to match.
  */
 async function skipWarmUps(attempts: Attempts): Promise<void> {
   const warmUps = warmUpsOf(attempts);
@@ -174,14 +180,14 @@ async function keepNearFaults(attempts: Attempts): Promise<void> {
 }
 
 /**
- * The search considers only this many random choices. Finding others would take hundreds of runs, so if these are not enough, the
- * plan keeps taking its choices from its seed.
+ * The search considers only this many random choices. Finding others would take hundreds of runs, so if these
+ * are not enough, the plan keeps taking its choices from its seed.
  */
 const CHOICES_MAX = 32;
 
 /**
- * Sets every random choice to its mildest outcome (such as the shortest delay), except those that the failure needs. The most
- * extreme choices of the counterexample's operations are tried first.
+ * Sets every random choice to its mildest outcome (such as the shortest delay), except those that the failure
+ * needs. The most extreme choices of the counterexample's operations are tried first.
  */
 async function keepHarshChoices(attempts: Attempts, registry: Registry): Promise<void> {
   const { plan, violation } = attempts;

@@ -3,8 +3,8 @@ import type { Attempts } from "./attempts.ts";
 const KEEP_MS = [0, 100, 500, 1000, 2000, 5000, 10_000, 20_000, 60_000] as const;
 
 /**
- * Removes the phase in which a quorum must make progress, or else shortens the fault that stays active during it. The time limit
- * for progress does not change.
+ * Removes the phase in which a quorum must make progress, or else shortens the fault that stays active during
+ * it. The time limit for progress does not change.
  */
 export async function shortenQuorumPhase(attempts: Attempts): Promise<void> {
   const { plan } = attempts;

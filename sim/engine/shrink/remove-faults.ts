@@ -5,14 +5,14 @@ import type { Attempts } from "./attempts.ts";
 import { minimize } from "./minimize.ts";
 
 /**
- * Shrinks a plan by removing membership changes, detours (forced rare code paths) and faults. It first tries to remove all faults
- * of a kind at once.
+ * Shrinks a plan by removing membership changes, detours (forced rare code paths) and faults. It first tries
+ * to remove all faults of a kind at once.
  */
 export async function removeFaults(attempts: Attempts): Promise<void> {
   const { detours, changes = [] } = attempts.plan;
   await minimize(changes, (kept) => attempts.attempt(withChanges(attempts.plan, kept)));
-  // Simplify membership changes: make them sequential, retried until they succeed, sent to the first machine, and not triggered
-  // by a step.
+  // Simplify membership changes: make them sequential, retried until they succeed, sent to the first machine,
+  // and not triggered by a step.
   for (const field of ["meanwhile", "givesUpMs", "asks", "when"] as const) {
     const simpler = attempts.plan.changes?.map((change) => without(change, field)) ?? [];
     await attempts.attempt(withChanges(attempts.plan, simpler));
@@ -29,8 +29,8 @@ export async function removeFaults(attempts: Attempts): Promise<void> {
 }
 
 /**
- * Removes `term` faults together with the operations that they send. There are far fewer terms than operations, and each term that
- * is removed makes all later runs shorter.
+ * Removes `term` faults together with the operations that they send. There are far fewer terms than
+ * operations, and each term that is removed makes all later runs shorter.
  */
 export async function removeTerms(attempts: Attempts): Promise<void> {
   const { plan } = attempts;
@@ -45,8 +45,8 @@ export async function removeTerms(attempts: Attempts): Promise<void> {
 export type PlanChange = NonNullable<Plan["changes"]>[number];
 
 /**
- * Replaces the faults of a plan. Also drops the plan's `swarm` field, which only describes the original faults and would no
- * longer be true.
+ * Replaces the faults of a plan. Also drops the plan's `swarm` field, which only describes the original
+ * faults and would no longer be true.
  */
 export function withFaults(plan: Plan, faults: readonly Plan["faults"][number][]): Plan {
   return { ...without(plan, "swarm"), faults: [...faults] };

@@ -13,7 +13,8 @@ export async function removeIdleClients(attempts: Attempts): Promise<void> {
 /** Removes idle clients and unneeded machines, and lowers the replication factor. */
 export async function removeMachines(attempts: Attempts): Promise<void> {
   await removeIdleClients(attempts);
-  // A bound is meant for the cluster of its scenario. With fewer machines or replicas, even a repaired system could cross it.
+  // A bound is meant for the cluster of its scenario. With fewer machines or replicas, even a repaired system
+  // could cross it.
   if (attempts.kind === "bound") return;
   for (const machine of attempts.plan.cluster.machines.toReversed()) {
     const plan = withoutMachine(attempts.plan, machine);
@@ -26,7 +27,10 @@ export async function removeMachines(attempts: Attempts): Promise<void> {
   }
 }
 
-/** Removes a machine from the plan, and moves its clients to the first remaining one. Returns null if it is the only machine. */
+/**
+ * Removes a machine from the plan, and moves its clients to the first remaining one. Returns null if it is
+ * the only machine.
+ */
 export function withoutMachine(plan: Plan, machine: string): Plan | null {
   const { cluster, clients, network } = plan;
   const machines = cluster.machines.filter((name) => name !== machine);

@@ -4,7 +4,9 @@ import type { Attempts } from "./attempts.ts";
 import { minimize } from "./minimize.ts";
 import { partCount } from "./plan-size.ts";
 
-/** Removes operations: first all that the counterexample is unlikely to need, then as many others as possible. */
+/**
+ * Removes operations: first all that the counterexample is unlikely to need, then as many others as possible.
+ */
 export async function removeOperations(attempts: Attempts): Promise<void> {
   const { violation } = attempts;
   const counterexample = new Set(violation.operations.map(({ id }) => id));
@@ -17,10 +19,12 @@ export async function removeOperations(attempts: Attempts): Promise<void> {
   if (counterexample.size > 0) await keep(({ atMs }) => atMs * 1000 <= lastReturnUs);
 
   const clients = new Set(attempts.plan.operations.map(({ client }) => client));
-  // If most clients have a single operation, this would remove operations one by one while the plan is still large.
+  // If most clients have a single operation, this would remove operations one by one while the plan is still
+  // large.
   if (2 * clients.size <= attempts.plan.operations.length)
     for (const client of clients) await keep((operation) => operation.client !== client);
-  // The counterexample's own operations can seldom go, and would make every large piece that contains one of them look needed.
+  // The counterexample's own operations can seldom go, and would make every large piece that contains one of
+  // them look needed.
   const likely = new Set(attempts.violation.operations.map(({ id }) => id));
   const others = attempts.plan.operations.filter(({ id }) => !likely.has(id));
   await minimize(others, (kept) => {
@@ -51,7 +55,10 @@ export async function simplifyInputs(attempts: Attempts, registry: Registry): Pr
   }
 }
 
-/** Pairs are tried only in plans with at most this many operations and faults. Larger plans have too many pairs. */
+/**
+ * Pairs are tried only in plans with at most this many operations and faults. Larger plans have too many
+ * pairs.
+ */
 const PARTS_MAX = 16;
 
 /**

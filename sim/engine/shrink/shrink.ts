@@ -43,17 +43,31 @@ import { withTrafficListed } from "../plan/draw/draw-traffic.ts";
 
 export interface ShrinkOptions {
   readonly registry: Registry;
-  /** Returns whether a violation is one for which the plan should be shrunk. By default, every violation is. */
+  /**
+   * Returns whether a violation is one for which the plan should be shrunk. By default, every violation is.
+   */
   readonly isMeant?: (violation: Violation) => boolean;
   /** Selects the violation to preserve if there are several. Without a match, the first one is used. */
   readonly preferred?: (violation: Violation) => boolean;
-  /** For Node.js programs: also remove pairs of parts and round every number, as for other systems. Takes several times the runs. */
+  /**
+   * For Node.js programs: also remove pairs of parts and round every number, as for other systems. Takes
+   * several times the runs.
+   */
   readonly isThorough?: boolean | undefined;
-  /** The maximum number of candidate plans to run. Unlike a time limit, it gives a reproducible result. Default: 5000. */
+  /**
+   * The maximum number of candidate plans to run. Unlike a time limit, it gives a reproducible result.
+   * Default: 5000.
+   */
   readonly candidatesMax?: number | undefined;
-  /** A real-time limit in milliseconds. If it ends the search, `ended` says so, and the shrunk plan may differ the next time. */
+  /**
+   * A real-time limit in milliseconds. If it ends the search, `ended` says so, and the shrunk plan may differ
+   * the next time.
+   */
   readonly timeMsMax?: number | undefined;
-  /** Whether to check determinism by running the original plan and the shrunk plan a second time. Default: true. */
+  /**
+   * Whether to check determinism by running the original plan and the shrunk plan a second time. Default:
+   * true.
+   */
   readonly checksDeterminism?: boolean | undefined;
   /** Ends the search with the best plan so far. */
   readonly signal?: AbortSignal | undefined;
@@ -71,12 +85,18 @@ export interface Shrunk {
   /** The shrunk plan. Its field `failure` records the failure that it shows. */
   readonly plan: Plan;
   readonly fingerprint: Fingerprint;
-  /** The violation in the run of the shrunk plan. A crossed bound or an error has the same form, without operations. */
+  /**
+   * The violation in the run of the shrunk plan. A crossed bound or an error has the same form, without
+   * operations.
+   */
   readonly violation: Violation;
   /** The plan before shrinking, with all its operations listed. */
   readonly original: Plan;
   readonly counts: AttemptCounts;
-  /** Why the search ended: `minimal` if no step makes the plan smaller, or else the limit or interruption that stopped it. */
+  /**
+   * Why the search ended: `minimal` if no step makes the plan smaller, or else the limit or interruption that
+   * stopped it.
+   */
   readonly ended: "minimal" | AttemptsOver["reason"];
   /** Set if the quick search was used, so that `isThorough` might simplify the plan further. */
   readonly isQuick?: true;
@@ -86,7 +106,10 @@ export interface Shrunk {
 /** The result of shrinking. Plain data. */
 export type Shrinking =
   | Shrunk
-  /** The plan violates nothing, or only invariants that `isMeant` excludes. `warned` names the checks that gave a warning, if any. */
+  /**
+   * The plan violates nothing, or only invariants that `isMeant` excludes. `warned` names the checks that
+   * gave a warning, if any.
+   */
   | { readonly kind: "passes"; readonly broken: readonly string[]; readonly warned?: readonly string[] }
   /** Two runs of the plan differ, so it cannot be shrunk reliably. */
   | { readonly kind: "nondeterministic"; readonly mismatch: Mismatch }
@@ -97,8 +120,8 @@ export type Shrinking =
 
 const CANDIDATES_MAX = 5000;
 /**
- * A plan with at most this many operations and faults keeps its step-triggered (`aimed`) faults, which tolerate code changes
- * better than faults at fixed times.
+ * A plan with at most this many operations and faults keeps its step-triggered (`aimed`) faults, which
+ * tolerate code changes better than faults at fixed times.
  */
 const READABLE_PARTS = 10;
 const UNLIMITED = { candidatesMax: Infinity, isOver: () => null, onKept() {} };
@@ -157,7 +180,7 @@ export async function shrink(
   const attempts = new Attempts(start, limits);
   let ended: Shrunk["ended"] = "minimal";
   try {
-    // A plan that tests two requests for a race is already minimal: it contains only what those requests need.
+    // A plan that races two requests is already minimal: it contains only what those requests need.
     if (plan.trials === undefined) {
       if (outcome !== null) {
         await pinTargets(attempts, outcome);
@@ -172,14 +195,14 @@ export async function shrink(
     ended = error.reason;
   }
 
-  // Run `anchorToEvents`, which ties the plan's times to events, without the search's limits. The search may have used them up,
-  // and this step takes only a few runs.
+  // Run `anchorToEvents`, which ties the plan's times to events, without the search's limits. The search may
+  // have used them up, and this step takes only a few runs.
   const result = new Attempts(start, { ...limits, ...UNLIMITED }, attempts);
   if (plan.trials === undefined && ended !== "interrupted")
     await anchorToEvents(result, registry, ended !== "time");
 
-  // Run the shrunk plan once more, as it will be read from its file, and this time decoding the calls between programs. This run's
-  // violation gets printed, and decoding finds the secrets that must be hidden in it.
+  // Run the shrunk plan once more, as it will be read from its file, and this time decoding the calls between
+  // programs. This run's violation gets printed, and decoding finds the secrets that must be hidden in it.
   const { checksDeterminism } = options;
   const last =
     checksDeterminism === false && result.plan.choices === undefined
@@ -210,7 +233,10 @@ export async function shrink(
   };
 }
 
-/** Chooses the failure to preserve: the one that the plan records if the run still shows it, and otherwise a preferred one. */
+/**
+ * Chooses the failure to preserve: the one that the plan records if the run still shows it, and otherwise a
+ * preferred one.
+ */
 function failureToKeep(
   failures: readonly Failure[],
   saved: SavedFailure | undefined,
@@ -237,7 +263,8 @@ async function search(attempts: Attempts, registry: Registry): Promise<void> {
     await removeMachines(attempts);
     await simplifyWorld(attempts);
     await usualSettings(attempts);
-    // These steps often enable each other and seldom enable a removal, so they finish before the removals are tried again.
+    // These steps often enable each other and seldom enable a removal, so they finish before the removals are
+    // tried again.
     for (let before: Plan | null = null; attempts.plan !== before;) {
       before = attempts.plan;
       await endEarly(attempts, registry);
@@ -252,9 +279,9 @@ async function search(attempts: Attempts, registry: Registry): Promise<void> {
 }
 
 /**
- * Removes the operations and faults that the failure does not need. If too many remain, simplifies the faults and tries the
- * removal again. This must happen before `weakenFaults` and `earlierTimes`, because after them even a small change of a fault
- * tends to hide the failure.
+ * Removes the operations and faults that the failure does not need. If too many remain, simplifies the faults
+ * and tries the removal again. This must happen before `weakenFaults` and `earlierTimes`, because after them
+ * even a small change of a fault tends to hide the failure.
  */
 async function removeParts(attempts: Attempts, registry: Registry): Promise<void> {
   await removeTerms(attempts);
@@ -274,8 +301,8 @@ async function removeParts(attempts: Attempts, registry: Registry): Promise<void
 type CheckedRun = { readonly kind: "ran"; readonly judged: JudgedRun } | Exclude<Shrinking, Shrunk>;
 
 /**
- * Runs a plan twice to check that it is deterministic. A difference is tolerated if it comes from a real server outside the
- * simulation.
+ * Runs a plan twice to check that it is deterministic. A difference is tolerated if it comes from a real
+ * server outside the simulation.
  */
 async function runChecked(
   plan: Plan,

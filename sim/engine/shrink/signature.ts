@@ -3,20 +3,25 @@ import type { Violation } from "../contract/invariant.ts";
 import { subjectIdentity } from "../contract/subject-text.ts";
 
 /**
- * Identifies a failure without its names and times. A smaller plan counts as the same failure only if it has the same
- * fingerprint: the same violated invariant, the same policy, and the same kinds of operations and results in the counterexample.
+ * Identifies a failure without its names and times. A smaller plan counts as the same failure only if it has
+ * the same fingerprint: the same violated invariant, the same policy, and the same kinds of operations and
+ * results in the counterexample.
  */
 export interface Fingerprint {
   readonly invariant: string;
   readonly policy: string;
   /**
-   * The distinct kinds of operations in the counterexample, sorted. Their number is ignored, because a smaller plan has fewer.
-   * For a violation without operations, the shape is its summary, with names and numbers removed.
+   * The distinct kinds of operations in the counterexample, sorted. Their number is ignored, because a
+   * smaller plan has fewer. For a violation without operations, the shape is its summary, with names and
+   * numbers removed.
    */
   readonly shape: readonly string[];
 }
 
-/** @param history the history of the run, used to find the writes whose values the counterexample's reads returned */
+/**
+ * @param history the history of the run, used to find the writes whose values the counterexample's reads
+ * returned
+ */
 export function fingerprintOf(subject: string, violation: Violation, history: History): Fingerprint {
   const { invariant, operations, summary, cause } = violation;
   if (cause !== undefined) return { invariant, policy: subject, shape: [cause] };
@@ -35,8 +40,9 @@ export function fingerprintOf(subject: string, violation: Violation, history: Hi
 }
 
 /**
- * Returns the fingerprint `shape` that earlier versions saved for this violation, so that old baselines and plans still match. It
- * differs only for violations found by request trials, where it was based on the routes. Null for other violations.
+ * Returns the fingerprint `shape` that earlier versions saved for this violation, so that old baselines and
+ * plans still match. It differs only for violations found by request trials, where it was based on the
+ * routes. Null for other violations.
  */
 export function formerShapeOf(violation: Violation): readonly string[] | null {
   if (violation.rule === undefined) return null;
@@ -48,8 +54,9 @@ export function isSameFingerprint(a: Fingerprint, b: Fingerprint): boolean {
 }
 
 /**
- * Normalizes a shape for comparison. A shape may be a summary sentence, and saved files still contain the sentences of earlier
- * versions, which wrote times of ten seconds or more in seconds, and worded one message differently.
+ * Normalizes a shape for comparison. A shape may be a summary sentence, and saved files still contain the
+ * sentences of earlier versions, which wrote times of ten seconds or more in seconds, and worded one message
+ * differently.
  */
 export function comparableShape(shape: readonly string[] | null): readonly string[] | null {
   const comparable = (part: string): string =>
@@ -75,7 +82,10 @@ export function fingerprintText({ invariant, policy, shape }: Fingerprint): stri
 /** A message may contain a whole stack or state. Its beginning is enough to identify it. */
 const TEXT_MAX = 500;
 
-/** Describes an operation without its key or value, for example as "set indeterminate" or "get ok, a value of a failed set". */
+/**
+ * Describes an operation without its key or value, for example as "set indeterminate" or "get ok, a value of
+ * a failed set".
+ */
 function shapeOf(operation: Operation, writes: ReadonlyMap<string, Operation>): string {
   const { kind, result, effect } = operation;
   if (kind === "call") return `${operation.f ?? kind} ${result}`;
@@ -93,7 +103,10 @@ function valueRead({ kind, effect, value, found }: Operation): string | null {
   return kind === "get" ? value : effect === "found" ? (found ?? null) : null;
 }
 
-/** Replaces the quoted strings and the words with digits in a sentence by placeholders, and drops plural endings after numbers. */
+/**
+ * Replaces the quoted strings and the words with digits in a sentence by placeholders, and drops plural
+ * endings after numbers.
+ */
 export function namelessText(text: string): string {
   return text
     .slice(0, TEXT_MAX)

@@ -18,7 +18,10 @@ const inMemory: PlanEdit = (plan) => withoutInCluster(usualDisk(plan), "durabili
 /** Uses the default disk, which syncs in 1 ms and has unlimited capacity. */
 const usualDisk: PlanEdit = (plan) => without(plan, "disk");
 
-/** Uses the message transport, unless a fault needs connections, or membership changes start and stop machines. */
+/**
+ * Uses the message transport, unless a fault needs connections, or membership changes start and stop
+ * machines.
+ */
 const withMessageTransport: PlanEdit = (plan) => {
   if (movesMachines(plan)) return plan;
   if (plan.faults.some(({ kind }) => faultKind(kind)?.needsConnections === true)) return plan;
@@ -31,7 +34,10 @@ const withoutDiscovery: PlanEdit = (plan) => {
   return withoutInCluster(plan, "discovery");
 };
 
-/** Removes deadlines that are shorter than the plan's default. Longer ones stay, or a slow recovery could become a failure. */
+/**
+ * Removes deadlines that are shorter than the plan's default. Longer ones stay, or a slow recovery could
+ * become a failure.
+ */
 const withoutShortDeadlines: PlanEdit = (plan) => {
   const operations = plan.operations.map((given) => {
     const { deadlineMs = 0, ...operation } = given;
@@ -91,7 +97,10 @@ function withoutInNetwork(
 
 export const SETTINGS = ["timing", "thresholds"] as const;
 
-/** Resets the system's intervals, thresholds and sizes to their defaults, except those that the failure depends on. */
+/**
+ * Resets the system's intervals, thresholds and sizes to their defaults, except those that the failure
+ * depends on.
+ */
 export async function usualSettings(attempts: Attempts): Promise<void> {
   for (const group of SETTINGS) {
     await minimize(Object.entries(attempts.plan[group] ?? {}), (kept) =>

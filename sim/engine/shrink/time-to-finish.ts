@@ -3,9 +3,9 @@ import { CLIENT_PATIENCE_MS } from "../run/calls.ts";
 import { isTerm } from "../world/faults/term.ts";
 
 /**
- * Extends the plan so that the last operation gets its whole deadline, even after waiting a whole deadline for the previous one.
- * Each `term` fault gets time for a stalled election plus one deadline. Returns the plan unchanged if it is long enough, or has a
- * `progress` field.
+ * Extends the plan so that the last operation gets its whole deadline, even after waiting a whole deadline
+ * for the previous one. Each `term` fault gets time for a stalled election plus one deadline. Returns the
+ * plan unchanged if it is long enough, or has a `progress` field.
  */
 export function withTimeToFinish(plan: Plan): Plan {
   if (plan.progress !== undefined) return plan;

@@ -7,13 +7,19 @@ import type { RunOptions } from "../run/run-options.ts";
 import { isSameFailure, judgeRun } from "./failure.ts";
 import type { Fingerprint } from "./signature.ts";
 
-/** A request to run one candidate plan. It is plain data, like its result, so that it can be sent to a worker thread. */
+/**
+ * A request to run one candidate plan. It is plain data, like its result, so that it can be sent to a worker
+ * thread.
+ */
 export interface CandidateTask {
   readonly candidate: Plan;
   readonly fingerprint: Fingerprint;
   /** Default: the plan's own limit, which a candidate must reach to count as the same runaway. */
   readonly eventsMax: number | undefined;
-  /** Whether the run may end once its verdict is final. An error that the rest of the run would throw then goes unseen. */
+  /**
+   * Whether the run may end once its verdict is final. An error that the rest of the run would throw then
+   * goes unseen.
+   */
   readonly endsEarly?: boolean;
 }
 

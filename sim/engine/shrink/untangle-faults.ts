@@ -36,14 +36,17 @@ async function joinOverlapping(attempts: Attempts): Promise<void> {
 }
 
 /**
- * Simplifies each fault that a protocol step triggers (kind `aimed`). Gives it a fixed time if possible, and otherwise merges it
- * into the previous fault with the same effect and target.
+ * Simplifies each fault that a protocol step triggers (kind `aimed`). Gives it a fixed time if possible, and
+ * otherwise merges it into the previous fault with the same effect and target.
  */
 async function rewriteAimed(attempts: Attempts, registry: Registry): Promise<void> {
   const { plan } = attempts;
   if (!plan.faults.some(({ kind }) => kind === "aimed")) return;
   const hits = (await judgeRun(registry, plan)).outcome?.record.hits ?? [];
-  /** The latest fault for each effect and target. The next fault with the same effect and target may be merged into it. */
+  /**
+   * The latest fault for each effect and target. The next fault with the same effect and target may be merged
+   * into it.
+   */
   const latest = new Map<string, AimedFault>();
   for (const hit of hits) {
     const fault = plan.faults[hit.fault];
@@ -69,8 +72,8 @@ const endOf = ({ endMs, lastsMs }: AimedFault, hit: Hit): number =>
   Math.min(endMs, wholeMicros(justAfterMs(hit) + lastsMs));
 
 /**
- * Converts a fault that is triggered by a step to one at a fixed time, so that the operations that only served to trigger it can
- * be removed. Returns null if no such fault is equivalent.
+ * Converts a fault that is triggered by a step to one at a fixed time, so that the operations that only
+ * served to trigger it can be removed. Returns null if no such fault is equivalent.
  */
 function atFixedTime(fault: AimedFault, hit: Hit, { cluster }: Plan): Fault | null {
   const { effect, on, persists } = fault;

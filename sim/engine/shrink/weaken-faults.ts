@@ -40,7 +40,10 @@ async function spareMachines(attempts: Attempts, index: number): Promise<void> {
   }
 }
 
-/** Removes optional fields of a `term` fault (a forced election). Its times are only upper limits, so they are not worth shrinking. */
+/**
+ * Removes optional fields of a `term` fault (a forced election). Its times are only upper limits, so they are
+ * not worth shrinking.
+ */
 async function simplifyTerm(attempts: Attempts, index: number): Promise<void> {
   const current = (): TermFault => attempts.plan.faults[index] as TermFault;
   for (const field of [

@@ -4,7 +4,10 @@ const WORDS_MAX = 3;
 const NAMING_FIELD = /"(?:type|kind|op|cmd|method|event|msg|message|t)":\s*"([^"]+)/;
 const WORD = /^[A-Za-z][A-Za-z_-]{0,23}$/;
 
-/** Summarizes a log line, or a message in an unknown protocol, by its first words without values. Returns "" if it has no words. */
+/**
+ * Summarizes a log line, or a message in an unknown protocol, by its first words without values. Returns ""
+ * if it has no words.
+ */
 export function gistOf(text: string): string {
   const head = text.slice(0, LOOKED_AT);
   const end = head.indexOf("\n");

@@ -1,6 +1,9 @@
 /** Decides from the name of a variable, field, column or header whether its value is secret. */
 
-/** Which values under a name are secret: none, those that look random, all but common ones (see `isCommon`), or all. */
+/**
+ * Which values under a name are secret: none, those that look random, all but common ones (see `isCommon`),
+ * or all.
+ */
 export const SECRECY = { never: 0, ifRandom: 1, unlessCommon: 2, always: 3 } as const;
 export type Secrecy = (typeof SECRECY)[keyof typeof SECRECY];
 
@@ -16,7 +19,9 @@ const ATTRIBUTE =
   /\b(?:type|name|id|at|in|count|length|size|ttl|expiry|expires|file|path|dir|folder|prefix|host|hostname|port|domain|service|user|username|email|provider|scope|algorithm|alg|env|mode|level|format|region|zone|tz|locale|queue|topic|bucket|db|database|schema|table|options|error|message|status|reason)s?$/;
 const ADDRESS = /\b(?:ur[il]|dsn|endpoint)s?$/;
 
-/** Rules that are matched against a name's words, in lower case and separated by spaces. The first match wins. */
+/**
+ * Rules that are matched against a name's words, in lower case and separated by spaces. The first match wins.
+ */
 const RULES: readonly (readonly [RegExp, Secrecy])[] = [
   [/(?:session|secret|access ?key) ?id$/, SECRECY.always],
   [ATTRIBUTE, SECRECY.never],
@@ -41,16 +46,16 @@ const wordsOf = (name: string): string =>
 /** @param outer the secrecy of the object that has this name as a field */
 export function secrecyOf(name: string, outer: Secrecy = SECRECY.never): Secrecy {
   if (outer === SECRECY.never && !HAS_SECRET_WORD.test(name)) return outer;
-  // MongoDB's object ids are not secret, although they look random and its errors quote them under the secret-sounding name
-  // `keyValue`.
+  // MongoDB's object ids are not secret, although they look random and its errors quote them under the
+  // secret-sounding name `keyValue`.
   if (name === "$oid" && outer !== SECRECY.always) return SECRECY.never;
   const [least, most] = boundsOf(name);
   return Math.min(Math.max(least, outer), most) as Secrecy;
 }
 
 /**
- * Memoizes the lowest and highest secrecy level that a value can have under each field name, because a system's messages repeat
- * the same few names.
+ * Memoizes the lowest and highest secrecy level that a value can have under each field name, because a
+ * system's messages repeat the same few names.
  */
 const bounds = new Map<string, readonly [least: Secrecy, most: Secrecy]>();
 const NAMES_MAX = 1000;
@@ -68,7 +73,10 @@ function boundsOf(name: string): readonly [least: Secrecy, most: Secrecy] {
 
 export const isSecretName = (name: string): boolean => secrecyOf(name) === SECRECY.always;
 
-/** Values that are not secret even under a secret name: booleans, dates, and small numbers such as fencing tokens or counts. */
+/**
+ * Values that are not secret even under a secret name: booleans, dates, and small numbers such as fencing
+ * tokens or counts.
+ */
 const NO_SECRET = /^(?:|true|false|null|undefined|\d{1,5}|\d{4}-\d\d-\d\d[T \d:.Z+-]*)$/;
 const NUMERIC_SECRET = /(?:password|passwd|otp|cv[cv])$/i;
 
@@ -80,8 +88,8 @@ export function isSecret(name: string, value: string, secrecy = secrecyOf(name))
 }
 
 /**
- * Whether a value is short, a plain word or a number. Such values also occur in ordinary text, so they are hidden only next to
- * their names.
+ * Whether a value is short, a plain word or a number. Such values also occur in ordinary text, so they are
+ * hidden only next to their names.
  */
 export function isCommon(value: string): boolean {
   if (value.length <= 5 || /^[\d.,:/-]{0,9}[a-z%]{0,2}$/.test(value)) return true;
@@ -90,20 +98,26 @@ export function isCommon(value: string): boolean {
 
 const UUID = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/gi;
 
-/** Whether part of a value looks randomly generated. UUIDs do not count, because most are ids that a report needs to show. */
+/**
+ * Whether part of a value looks randomly generated. UUIDs do not count, because most are ids that a report
+ * needs to show.
+ */
 export function isRandom(value: string): boolean {
   return (value.replaceAll(UUID, "").match(/[A-Za-z\d]{8,}/g) ?? []).some(
     (run) => (/\d/.test(run) && /[A-Za-z]/.test(run)) || /(?:[a-z]{1,2}[A-Z]{1,3}){4}/.test(run),
   );
 }
 
-/** Matches a version, an IP address, a duration, a path, or a URL without credentials on a host without a domain. */
+/**
+ * Matches a version, an IP address, a duration, a path, or a URL without credentials on a host without a
+ * domain.
+ */
 const SETTING =
   /^(?:v?\d+(?:\.\d+)+(?::\d+)?|\d{1,9} ?[a-z]{1,7}|\.{0,2}\/\S*|(?:\w+:\/\/)?(?:[\w-]+|[\d.]+):\d+[\w/-]*|\w+:\/\/[\w-]+[\w/-]*)$/;
 
 /**
- * Whether a value is clearly ordinary configuration, such as a port. In a git-ignored file, every other value is treated as
- * secret.
+ * Whether a value is clearly ordinary configuration, such as a port. In a git-ignored file, every other value
+ * is treated as secret.
  */
 export function isSetting(name: string, value: string): boolean {
   if (isSecret(name, value)) return false;

@@ -1,4 +1,6 @@
-/** Finds the secrets in a text by their names, as in `password=...`, and by their shapes, as that of a JWT. */
+/**
+ * Finds the secrets in a text by their names, as in `password=...`, and by their shapes, as that of a JWT.
+ */
 import { isCommon, isSecret, SECRECY, type Secrecy, SECRET_WORDS, secrecyOf } from "./secret-names.ts";
 
 export interface Span {
@@ -14,9 +16,15 @@ export interface NamedSpan extends Span {
 const NAME_LENGTH_MAX = 60;
 const NESTED_LENGTH_MAX = 16_384;
 
-/** Matches the text between a name and its value in JSON (escaped to any depth), URLs, source code, XML, multipart forms and prose. */
+/**
+ * Matches the text between a name and its value in JSON (escaped to any depth), URLs, source code, XML,
+ * multipart forms and prose.
+ */
 const SEPARATOR = String.raw`"\r\n\r\n|>|(?:\\*["'\x60]\]?)?(?:, ?\\*"value\\*")? ?(?:=>|:|={1,3}|\?\?|\|\|) ?| (?:is )?(?=\w)`;
-/** Matches a secret's name and separator. It starts at a secret word such as "token", so that the search skips other text quickly. */
+/**
+ * Matches a secret's name and separator. It starts at a secret word such as "token", so that the search skips
+ * other text quickly.
+ */
 const NAMED = new RegExp(
   String.raw`((?:${SECRET_WORDS})[\w.%[\]-]{0,${NAME_LENGTH_MAX}})(${SEPARATOR})`,
   "gi",
@@ -49,7 +57,8 @@ export function findSecrets(text: string): NamedSpan[] {
     const secrecy = secrecyOf(name);
     const at = index + whole.length;
     if (secrecy === SECRECY.never || (separator === ">" && before !== "<")) continue;
-    // A file name or a URL path followed by a colon, as in an error message, is ordinary text and does not introduce a secret.
+    // A file name or a URL path followed by a colon, as in an error message, is ordinary text and does not
+    // introduce a secret.
     const isProse = separator === ": " && (before === "/" || /\.\w{1,4}$/.test(name));
     if (/[[{]/.test(text[at] ?? "")) {
       if (at >= nestedUntil) nestedUntil = findNested(text, at, secrecy, found);
@@ -80,7 +89,10 @@ function valueAt(text: string, at: number, name: string, separator: string, secr
   return isSecret(name, value, own) ? [{ ...span, name }] : [];
 }
 
-/** Returns the pattern for an unquoted value after this separator, and the highest secrecy that such a value may get. */
+/**
+ * Returns the pattern for an unquoted value after this separator, and the highest secrecy that such a value
+ * may get.
+ */
 function bareValue(name: string, separator: string): readonly [RegExp, Secrecy] {
   if (separator === ">") return [/[^<]+/y, SECRECY.always];
   if (separator.endsWith("\n")) return [/[^\r]+/y, SECRECY.always];
@@ -100,8 +112,8 @@ function bareValue(name: string, separator: string): readonly [RegExp, Secrecy] 
 const CUT_MARKER = /^\[(?:h|hi|hid|hidd|hidde|hidden\]?)?…/;
 
 /**
- * The contents of the quoted string that starts at `at`. An unterminated one ends at the last ellipsis of its line, or at the
- * line's end.
+ * The contents of the quoted string that starts at `at`. An unterminated one ends at the last ellipsis of its
+ * line, or at the line's end.
  */
 function quotedAt(text: string, at: number): Span | null {
   const [opening, { length: depth } = "", quote] = /^(\\*)(["'`])/.exec(text.slice(at, at + 16)) ?? [];
@@ -114,8 +126,8 @@ function quotedAt(text: string, at: number): Span | null {
     if (text[end] === "…") cutAt = end;
     // SQL escapes a quote by doubling it.
     if (text[end] === "'" && quote === "'" && text[end + 1] === "'") end++;
-    // Find the closing quote at this escaping depth. Each level of nested JSON doubles the backslashes, and adds one before a
-    // quote.
+    // Find the closing quote at this escaping depth. Each level of nested JSON doubles the backslashes, and
+    // adds one before a quote.
     else if (text[end] === quote && backslashes % (2 * depth + 2) <= depth)
       return { start, end: end - Math.min(depth, backslashes) };
     backslashes = text[end] === "\\" ? backslashes + 1 : 0;
@@ -123,7 +135,10 @@ function quotedAt(text: string, at: number): Span | null {
   return { start, end: cutAt < 0 ? end : cutAt + 1 };
 }
 
-/** Collects the secret strings in the object or array that starts at `at`, in JSON or `util.inspect` syntax. Returns its end. */
+/**
+ * Collects the secret strings in the object or array that starts at `at`, in JSON or `util.inspect` syntax.
+ * Returns its end.
+ */
 function findNested(text: string, at: number, secrecy: Secrecy, found: NamedSpan[]): number {
   const open: Secrecy[] = [];
   const token = /\\*["']|[[\]{}…]|\n(?![\s\]}])/g;
@@ -137,8 +152,8 @@ function findNested(text: string, at: number, secrecy: Secrecy, found: NamedSpan
       token.lastIndex = quoted.end + sign.length;
       const isName = text[token.lastIndex] === ":";
       const value = text.slice(quoted.start, quoted.end);
-      // Ignore commonplace words in nested fields with their own name. For example, "body" in `"password": { "in": "body" }` is
-      // not a secret.
+      // Ignore commonplace words in nested fields with their own name. For example, "body" in
+      // `"password": { "in": "body" }` is not a secret.
       if (!isName && isSecret(name, value, own) && (/^(?:|value)$/.test(name) || !isCommon(value)))
         found.push({ ...quoted, name });
       // The object was truncated, so the indented lines that follow do not belong to it.

@@ -1,6 +1,7 @@
 /**
- * Finds known secret values in a text, however they are encoded. The text is unescaped, so any mix of escapes is found, and the
- * base64 and hexadecimal forms of each value are searched for too. Whitespace is ignored, so line wrapping hides nothing.
+ * Finds known secret values in a text, however they are encoded. The text is unescaped, so any mix of escapes
+ * is found, and the base64 and hexadecimal forms of each value are searched for too. Whitespace is ignored,
+ * so line wrapping hides nothing.
  */
 import { isCommon, isRandom } from "./secret-names.ts";
 import type { Span } from "./secret-patterns.ts";
@@ -15,19 +16,27 @@ interface Piece {
   readonly offset: number;
 }
 
-/** Each encoded form of a value is indexed by consecutive pieces of this length. Shorter values are not searched for. */
+/**
+ * Each encoded form of a value is indexed by consecutive pieces of this length. Shorter values are not
+ * searched for.
+ */
 const PIECE_LENGTH = 6;
 /**
- * The minimum length from which a fragment of a secret is hidden: one limit for the secret's beginning, and one for any
- * random-looking part.
+ * The minimum length from which a fragment of a secret is hidden: one limit for the secret's beginning, and
+ * one for any random-looking part.
  */
 const PART_LENGTH_MIN = { beginning: 8, random: 16 };
-/** Below this length, a match that contains a space is treated as different text: `redis 1` is not `redis1`. */
+/**
+ * Below this length, a match that contains a space is treated as different text: `redis 1` is not `redis1`.
+ */
 const SPACED_LENGTH_MIN = 12;
 
 const BYTE = String.raw`(?:%(?:25)*|\\+x)`;
 const HEX = String.raw`[\da-fA-F]`;
-/** Matches ANSI colours, URL and C byte escapes, backslash escapes, HTML and Mermaid entities, SQL quotes, and whitespace or `+`. */
+/**
+ * Matches ANSI colours, URL and C byte escapes, backslash escapes, HTML and Mermaid entities, SQL quotes, and
+ * whitespace or `+`.
+ */
 const ESCAPE = new RegExp(
   String.raw`\x1b\[[\d;]*m|${BYTE}(?:[0-7]${HEX}|[c-fC-F]${HEX}(?:${BYTE}[89abAB]${HEX})+)|\\+(?:u${HEX}{4}|[nrt])?|` +
     String.raw`&(?:amp;)*(?:amp|lt|gt|quot|apos|#x?${HEX}{1,5});|#\d{2,3};|''|[\s+]+`,
@@ -69,7 +78,10 @@ function placesOf(text: string, decode = kept): { readonly starts: number[]; rea
   return { starts, ends };
 }
 
-/** Decodes an escape but keeps word boundaries: colours and lone backslashes vanish, and whitespace becomes a space. */
+/**
+ * Decodes an escape but keeps word boundaries: colours and lone backslashes vanish, and whitespace becomes a
+ * space.
+ */
 const spaced = (escape: string): string =>
   escape === " "
     ? escape
@@ -100,8 +112,8 @@ function formsOf(value: string): Set<string> {
   const decoded = value.replaceAll(ESCAPE, (escape) => (/^[%\\]/.test(escape) ? unescaped(escape) : escape));
   const encoded = [...new Set([value, decoded])].flatMap((text) => {
     const hex = bytesOf(text).toString("hex");
-    // Inside longer base64 text, the value may start at any of three byte alignments. For each, keep only the characters that do
-    // not depend on neighbouring bytes.
+    // Inside longer base64 text, the value may start at any of three byte alignments. For each, keep only the
+    // characters that do not depend on neighbouring bytes.
     const base64 = [0, 1, 2].map((shift) => {
       const bytes = bytesOf(" ".repeat(shift) + text);
       return bytes.toString("base64").slice(Math.ceil((shift * 4) / 3), Math.floor((bytes.length * 4) / 3));
@@ -160,7 +172,8 @@ export class SecretSearch {
           form[offset - before - 1] === simple[at - before - 1]
         )
           before++;
-        // The match extends at least `PIECE_LENGTH` characters to the left, so it was already found at that earlier position.
+        // The match extends at least `PIECE_LENGTH` characters to the left, so it was already found at that
+        // earlier position.
         if (before === PIECE_LENGTH) continue;
         while (offset + length < form.length && form[offset + length] === simple[at + length]) length++;
         if (length < PIECE_LENGTH) continue;

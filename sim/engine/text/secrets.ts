@@ -1,6 +1,7 @@
 /**
- * Hides passwords, tokens and cookies. Secrets are recognized by their names and shapes, and their values are then hidden
- * wherever they occur. `sim/engine/files/output.ts` applies this to all text that leaves the process.
+ * Hides passwords, tokens and cookies. Secrets are recognized by their names and shapes, and their values are
+ * then hidden wherever they occur. `sim/engine/files/output.ts` applies this to all text that leaves the
+ * process.
  */
 import { isCommon, isRandom, isSecret, SECRECY, type Secrecy, secrecyOf } from "./secret-names.ts";
 import { findSecrets, type Span } from "./secret-patterns.ts";
@@ -15,8 +16,8 @@ export class Secrets {
   base: Secrets | undefined;
   readonly values = new Set<string>();
   /**
-   * For each file that defines simulated machines, a function that replaces values from the rows of its copied databases with
-   * pseudonyms.
+   * For each file that defines simulated machines, a function that replaces values from the rows of its
+   * copied databases with pseudonyms.
    */
   readonly pseudonymizers = new Map<string, (text: string) => string>();
   private readonly names = new Set<string>();
@@ -38,14 +39,17 @@ export class Secrets {
     return !this.areShown && (this.values.size + this.names.size > 0 || this.base?.isUsed === true);
   }
 
-  /** Registers names of machines, operations and files that must stay readable, even if a password is the same. */
+  /**
+   * Registers names of machines, operations and files that must stay readable, even if a password is the
+   * same.
+   */
   keep(names: readonly string[]): void {
     for (const name of names) this.names.add(name);
   }
 
   /**
-   * Registers a secret value. Returns the value if later output can be searched for it. Returns `[hidden]` if it is too common
-   * for that.
+   * Registers a secret value. Returns the value if later output can be searched for it. Returns `[hidden]` if
+   * it is too common for that.
    */
   add(value: string): string {
     if (this.areShown) return value;
@@ -76,7 +80,9 @@ export class Secrets {
     );
   }
 
-  /** Hides only the values noted before. It does not look for secret names, so the text's syntax stays intact. */
+  /**
+   * Hides only the values noted before. It does not look for secret names, so the text's syntax stays intact.
+   */
   hideKnown(text: string): string {
     const shown = hidden(text, this.find(text));
     return shown === text ? this.withPseudonyms(text) : this.hideKnown(shown);
@@ -112,7 +118,10 @@ export class Secrets {
     return this.base?.isKept(value) === true;
   }
 
-  /** Registers the secrets that can be recognized in a text by their name or shape, and returns their positions. */
+  /**
+   * Registers the secrets that can be recognized in a text by their name or shape, and returns their
+   * positions.
+   */
   private learn(text: string, name: string, secrecy: Secrecy): readonly Span[] {
     const isWhole = isSecret(name, text, secrecy);
     const named = findSecrets(text);
@@ -121,8 +130,8 @@ export class Secrets {
     for (const span of named) {
       const value = text.slice(span.start, span.end);
       this.add(value);
-      // Also register the token without its scheme (such as `Bearer`), and each cookie separately, because programs pass them on
-      // in that form.
+      // Also register the token without its scheme (such as `Bearer`), and each cookie separately, because
+      // programs pass them on in that form.
       if (/authorization$/i.test(span.name)) this.add(value.slice(value.indexOf(" ") + 1));
       if (!/cookie$/i.test(span.name)) continue;
       const pairs = /^set/i.test(span.name) ? /^[^=]*=([^;\n]*)/gm : /=([^;]*)/g;
@@ -138,7 +147,10 @@ export const givenSecrets = new Secrets();
 export const knownSecrets = new Secrets();
 knownSecrets.base = givenSecrets;
 
-/** Hides the secrets in an error and its causes. It modifies the error in place, so that its class is preserved. */
+/**
+ * Hides the secrets in an error and its causes. It modifies the error in place, so that its class is
+ * preserved.
+ */
 export function withoutSecretsInError<T>(error: T): T {
   if (!(error instanceof Error) || !knownSecrets.isUsed) return error;
   for (const field of ["message", "stack"] as const) {
@@ -150,7 +162,9 @@ export function withoutSecretsInError<T>(error: T): T {
   return error;
 }
 
-/** Extracts the secrets inside a value: keys in a list or a URL, and the password of HTTP Basic credentials. */
+/**
+ * Extracts the secrets inside a value: keys in a list or a URL, and the password of HTTP Basic credentials.
+ */
 function partsOf(value: string): string[] {
   const parts = value.split(/[\s,;:/@?&="]+/).filter((part) => part !== value && isRandom(part));
   if (!/^(?:[A-Za-z\d+/]{4})+(?:[A-Za-z\d+/]{2}==|[A-Za-z\d+/]{3}=)?$/.test(value)) return parts;
@@ -160,7 +174,10 @@ function partsOf(value: string): string[] {
 // oxlint-disable-next-line no-control-regex
 export const LAYOUT = /\n|\x1b\[[\d;]*m/g;
 
-/** Replaces each span with `[hidden]`. Keeps line breaks and colours, the surrounding quotes and escapes, and a trailing ellipsis. */
+/**
+ * Replaces each span with `[hidden]`. Keeps line breaks and colours, the surrounding quotes and escapes, and
+ * a trailing ellipsis.
+ */
 function hidden(text: string, spans: readonly Span[]): string {
   let [shown, done] = ["", 0];
   for (const span of spans.toSorted((a, b) => a.start - b.start)) {
@@ -170,7 +187,8 @@ function hidden(text: string, spans: readonly Span[]): string {
     if (end <= start) continue;
     const isNew = start > done || done === 0;
     const before = text.slice(done, start);
-    // If an odd number of backslashes precedes the span, it starts inside an escape, so drop the last backslash.
+    // If an odd number of backslashes precedes the span, it starts inside an escape, so drop the last
+    // backslash.
     shown += before.endsWith("\\") ? before.replace(/(?<!\\)((?:\\\\)*)\\$/, "$1") : before;
     shown += (isNew ? HIDDEN : "") + (text.slice(start, end).match(LAYOUT) ?? []).join("");
     done = end;
@@ -179,12 +197,15 @@ function hidden(text: string, spans: readonly Span[]): string {
 }
 
 /**
- * Numbers of at least this size may be secrets wherever they appear. Smaller numbers are hidden only in a field with a name such
- * as `password`.
+ * Numbers of at least this size may be secrets wherever they appear. Smaller numbers are hidden only in a
+ * field with a name such as `password`.
  */
 const NUMBER_MIN = 1e9;
 
-/** Copies data, passing each string, key and large number through `change`. A result of undefined keeps the original. */
+/**
+ * Copies data, passing each string, key and large number through `change`. A result of undefined keeps the
+ * original.
+ */
 export function mapLeaves<T>(
   data: T,
   change: (text: string, name: string, secrecy: Secrecy) => string | undefined,

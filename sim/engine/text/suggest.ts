@@ -21,7 +21,10 @@ export function suggest(text: string, candidates: readonly string[]): string | u
 
 const TEXT_LENGTH_MAX = 64;
 
-/** Describes invalid input for an error message: a phrase to follow the word "expected", and what the user probably meant. */
+/**
+ * Describes invalid input for an error message: a phrase to follow the word "expected", and what the user
+ * probably meant.
+ */
 export interface Mistake {
   readonly expected: string;
   readonly suggestion: string | undefined;
@@ -41,7 +44,10 @@ export function alternatives(names: readonly string[]): string {
 
 const NAMES_SHOWN_MAX = 12;
 
-/** Formats a phrase such as "one of the machines n1, n2 or n3". If there are too many names for a line, gives only their number. */
+/**
+ * Formats a phrase such as "one of the machines n1, n2 or n3". If there are too many names for a line, gives
+ * only their number.
+ */
 export function oneOf(what: string, names: readonly string[]): string {
   if (names.length === 0) return `one of the ${what} (there are none)`;
   if (names.length > NAMES_SHOWN_MAX) return `one of the ${names.length} ${what}`;

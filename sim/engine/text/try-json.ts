@@ -7,7 +7,10 @@ export function tryJson(text: string): unknown {
   }
 }
 
-/** Like `tryJson`, but only for a text that begins as an object or a list, so that other texts cost no exception. */
+/**
+ * Like `tryJson`, but only for a text that begins as an object or a list, so that other texts cost no
+ * exception.
+ */
 export function tryJsonObject(text: string): object | undefined {
   return /^[[{]/.test(text) ? (tryJson(text) as object | undefined) : undefined;
 }

@@ -1,6 +1,7 @@
 /**
- * Shared memory between a campaign and its workers. The campaign can ask a worker to stop in the middle of a batch. A worker
- * reports its progress and its current seed, so that the seed is known if it kills the worker.
+ * Shared memory between a campaign and its workers. The campaign can ask a worker to stop in the middle of a
+ * batch. A worker reports its progress and its current seed, so that the seed is known if it kills the
+ * worker.
  */
 export interface Control {
   /** Pass this to a worker, which opens it with {@link openControl}. */

@@ -1,7 +1,7 @@
 /**
- * Limits a run by CPU time, so that the load of the computer changes no result. Node.js 20 reports CPU time only for the whole
- * process, so it is divided equally among the runs in progress. A blocked run uses none, and is ended by a much longer real-time
- * limit.
+ * Limits a run by CPU time, so that the load of the computer changes no result. Node.js 20 reports CPU time
+ * only for the whole process, so it is divided equally among the runs in progress. A blocked run uses none,
+ * and is ended by a much longer real-time limit.
  */
 import { performance } from "node:perf_hooks";
 
@@ -13,11 +13,16 @@ export interface TimeSpent {
 /** The real-time limit is this multiple of the CPU time limit, and at least a minute. */
 const WALL_FACTOR = 10;
 const WALL_MS_MIN = 60_000;
-/** A replay may take this many times the run limit, because that limit is meant for campaign runs, which record no events. */
+/**
+ * A replay may take this many times the run limit, because that limit is meant for campaign runs, which
+ * record no events.
+ */
 export const RECORDING_FACTOR = 4;
 export const LOOK_EVERY_MS = 100;
 export const NO_TIME: TimeSpent = { cpuMs: 0, wallMs: 0 };
-/** A longer interval between two measurements means that the process was suspended, so it is capped at this. */
+/**
+ * A longer interval between two measurements means that the process was suspended, so it is capped at this.
+ */
 const PAUSE_MS_MAX = 5000;
 
 function timesOfProcess(): TimeSpent {
@@ -26,8 +31,8 @@ function timesOfProcess(): TimeSpent {
 }
 
 /**
- * @returns a function to call regularly, which gives the time that each of `runCount` concurrent runs has spent since the last
- * call
+ * @returns a function to call regularly, which gives the time that each of `runCount` concurrent runs has
+ * spent since the last call
  */
 export function createMeter(now: () => TimeSpent = timesOfProcess): (runCount?: number) => TimeSpent {
   let last = now();
@@ -35,7 +40,8 @@ export function createMeter(now: () => TimeSpent = timesOfProcess): (runCount?: 
     const before = last;
     last = now();
     const wallMs = Math.min(PAUSE_MS_MAX, last.wallMs - before.wallMs);
-    // Cap CPU time at real time, because the process total includes the threads of the garbage collector and the compiler.
+    // Cap CPU time at real time, because the process total includes the threads of the garbage collector and
+    // the compiler.
     return { cpuMs: Math.min(wallMs, (last.cpuMs - before.cpuMs) / Math.max(1, runCount)), wallMs };
   };
 }
@@ -58,7 +64,10 @@ export function overrunOf({ cpuMs, wallMs }: TimeSpent, limitMs: number): Overru
   return wallMs > wallMsMax ? { limit: `${wallMsMax / 1000} s of real time`, hasWaited: true } : null;
 }
 
-/** The summary of a run that exceeded its limit. It has no run-specific details, so it is the same for all such runs. */
+/**
+ * The summary of a run that exceeded its limit. It has no run-specific details, so it is the same for all
+ * such runs.
+ */
 export const overrunSummary = ({ limit }: Overrun): string =>
   `the run had not ended after ${limit}, the limit of cache-sim`;
 
@@ -74,7 +83,10 @@ export interface RunLimit {
   readonly clear: () => void;
 }
 
-/** Starts the time limit for one run in another thread. `runCount` is the number of runs that share the process. */
+/**
+ * Starts the time limit for one run in another thread. `runCount` is the number of runs that share the
+ * process.
+ */
 export function startRunLimit(limitMs: number, runCount = 1): RunLimit {
   const controller = new AbortController();
   const meter = createMeter();

@@ -1,4 +1,7 @@
-/** A worker's result with the secrets that occur in it. Only the main thread prints, so it must learn which values to redact. */
+/**
+ * A worker's result with the secrets that occur in it. Only the main thread prints, so it must learn which
+ * values to redact.
+ */
 import { guardStream } from "../files/output.ts";
 import { knownSecrets, withoutSecretsInError } from "../text/secrets.ts";
 

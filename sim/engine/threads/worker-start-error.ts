@@ -1,4 +1,7 @@
-/** Thrown if a worker thread ends before it is ready, because its code is missing, damaged, or cannot be loaded here. */
+/**
+ * Thrown if a worker thread ends before it is ready, because its code is missing, damaged, or cannot be
+ * loaded here.
+ */
 export class WorkerStartError extends Error {
   override readonly name = "WorkerStartError";
 

@@ -17,12 +17,17 @@ export interface WorkerThreads<Task, Result> {
   close(): Promise<void>;
 }
 
-/** A run allocates about 10 MB. With space for several runs, a run's objects die before the garbage collector would promote them. */
+/**
+ * A run allocates about 10 MB. With space for several runs, a run's objects die before the garbage collector
+ * would promote them.
+ */
 const YOUNG_GENERATION_MB = 192;
 
 const deaths = new WeakSet<Error>();
 
-/** Whether a task was rejected because its thread died, for example out of memory, and not because it threw. */
+/**
+ * Whether a task was rejected because its thread died, for example out of memory, and not because it threw.
+ */
 export function isDeath(error: unknown): error is Error {
   return error instanceof Error && deaths.has(error);
 }
@@ -56,8 +61,8 @@ export function startThreads<Task, Result>(
    * or one that never becomes ready. Tasks would then wait forever.
    */
   function watch(thread: TinypoolWorker): void {
-    // The pool awaits a thread's exit with `events.once`. If the thread fails instead, `once` calls `removeListener`, which the
-    // pool's threads lack, and the process would end with a TypeError.
+    // The pool awaits a thread's exit with `events.once`. If the thread fails instead, `once` calls
+    // `removeListener`, which the pool's threads lack, and the process would end with a TypeError.
     Object.assign(thread, { removeListener: () => thread });
     let isReady = false;
     let hasFailed = false;

@@ -11,7 +11,8 @@ export function canonicalLine({ index, timeUs, machine, kind, cause, activity, d
   try {
     return JSON.stringify(event);
   } catch {
-    // `JSON.stringify` failed because `data` has a bigint or a circular reference, so write a placeholder instead.
+    // `JSON.stringify` failed because `data` has a bigint or a circular reference, so write a placeholder
+    // instead.
     return JSON.stringify({ ...event, data: "cannot be written as JSON" });
   }
 }
@@ -30,8 +31,8 @@ export function createLineWriter(): (event: TraceEvent) => string {
 export type LinePiece = string | number;
 
 /**
- * How many serialized messages are kept. A message is usually received within this many others, and keeping more would waste
- * memory.
+ * How many serialized messages are kept. A message is usually received within this many others, and keeping
+ * more would waste memory.
  */
 const MESSAGES_KEPT = 256;
 
@@ -107,7 +108,9 @@ interface PeerMessage {
   readonly message: object;
 }
 
-/** Returns the peer and the message, if the event's data consists of only these two fields. Otherwise null. */
+/**
+ * Returns the peer and the message, if the event's data consists of only these two fields. Otherwise null.
+ */
 function peerMessageOf(data: object): PeerMessage | null {
   const names = Object.keys(data);
   if (names.length !== 2 || names[1] !== "message") return null;

@@ -24,7 +24,10 @@ export function consequences(events: readonly TraceEvent[], index: number): Trac
   return found;
 }
 
-/** For an event that delivers, drops, holds or corrupts a message, returns the event that sent it. Null for all other events. */
+/**
+ * For an event that delivers, drops, holds or corrupts a message, returns the event that sent it. Null for
+ * all other events.
+ */
 export function sendOf(events: readonly TraceEvent[], { kind, cause }: TraceEvent): TraceEvent | null {
   if (!/^net\.(deliver|drop|hold|corrupt)$/.test(kind)) return null;
   let event = events[cause];
@@ -33,8 +36,9 @@ export function sendOf(events: readonly TraceEvent[], { kind, cause }: TraceEven
 }
 
 /**
- * The operation or background work that an event belongs to. A response belongs to the operation that it ends, but its
- * `activity` names whatever completed that operation, such as a batch timer, an election or another client's request.
+ * The operation or background work that an event belongs to. A response belongs to the operation that it
+ * ends, but its `activity` names whatever completed that operation, such as a batch timer, an election or
+ * another client's request.
  */
 export function ownerOf({ kind, activity, data }: TraceEvent): string {
   return kind === "client.return" ? ((data as { readonly id?: string }).id ?? activity) : activity;

@@ -14,8 +14,9 @@ import { teeSinks } from "./recording.ts";
 import { createTraceHash } from "./trace-hash.ts";
 
 /**
- * Runs a plan twice and compares the runs. This finds nondeterminism that the checks during a single run cannot detect, such as a
- * reference to a random function that was saved before the run, or a counter that outlives the run.
+ * Runs a plan twice and compares the runs. This finds nondeterminism that the checks during a single run
+ * cannot detect, such as a reference to a random function that was saved before the run, or a counter that
+ * outlives the run.
  */
 
 /** How a run ended: with an outcome or with an error. */
@@ -92,7 +93,9 @@ export async function recordTwice(plan: Plan, options: RunOptions): Promise<Reco
   return { eventCount, traceHash, mismatch: mismatch ?? unlocated(difference, INTERMITTENT) };
 }
 
-/** Asks the system whether an external server caused the difference. It must be called before any further run. */
+/**
+ * Asks the system whether an external server caused the difference. It must be called before any further run.
+ */
 function causedOutside({ system }: RunOptions): Mismatch | null {
   const cause = system.outsideDivergence?.() ?? null;
   if (cause === null) return null;

@@ -14,12 +14,15 @@ export interface Divergence {
 }
 
 const BEFORE_MAX = 5;
-/** The maximum number of run pairs to compare. With real randomness, each pair may diverge at a different event. */
+/**
+ * The maximum number of run pairs to compare. With real randomness, each pair may diverge at a different
+ * event.
+ */
 const PAIRS_MAX = 6;
 
 /**
- * The result of comparing two recordings: they are equal, they differ at an event in their window, or they differ somewhere after
- * `from`, outside the window.
+ * The result of comparing two recordings: they are equal, they differ at an event in their window, or they
+ * differ somewhere after `from`, outside the window.
  */
 type RecordingComparison =
   | { readonly kind: "nowhere" }
@@ -71,8 +74,8 @@ function plain(event: TraceEvent): TraceEvent {
 }
 
 /**
- * Reruns a plan and compares the runs in pairs, to find the first event at which two of them differ. Both events in the result
- * come from the same pair of runs.
+ * Reruns a plan and compares the runs in pairs, to find the first event at which two of them differ. Both
+ * events in the result come from the same pair of runs.
  * @param first a recording of one run, starting at its first event
  * @param record runs the plan again into the given recording
  * @param second a recording of another run, if there already is one

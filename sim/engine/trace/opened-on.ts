@@ -2,7 +2,8 @@ import type { Violation } from "../contract/invariant.ts";
 import type { Replay } from "./replay.ts";
 
 /**
- * Sorts a replay's violations so that those of one invariant come first. Every report of a run opens on its first violation.
+ * Sorts a replay's violations so that those of one invariant come first. Every report of a run opens on its
+ * first violation.
  *
  * @param story if it begins with the summary of one of these violations, that violation comes first
  */

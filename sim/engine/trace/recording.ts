@@ -49,14 +49,17 @@ export class CallRecording implements CallSink {
 }
 
 /**
- * A system that may be able to load a `CallReporter`, as systems that run whole programs do. The engine does not use the
- * reporter, and only passes it on to the report code.
+ * A system that may be able to load a `CallReporter`, as systems that run whole programs do. The engine does
+ * not use the reporter, and only passes it on to the report code.
  */
 export type ReportingSystem<Reporter = object> = System & {
   readonly loadReporter?: (() => Promise<Reporter>) | undefined;
 };
 
-/** Loads a system's call reporter. It waits for other runs to finish, because no file may be read during a run. */
+/**
+ * Loads a system's call reporter. It waits for other runs to finish, because no file may be read during a
+ * run.
+ */
 export const reporterFor = async <Reporter>(
   system: ReportingSystem<Reporter>,
 ): Promise<Reporter | undefined> => system.loadReporter && takeTurn(system.loadReporter);

@@ -3,7 +3,9 @@ import type { Plan } from "../contract/plan.ts";
 export const TRACE_FORMAT = "cache-sim/trace";
 export const TRACE_VERSION = 1;
 
-/** The first line of a trace file. The others are the canonical lines of the events, which the hash covers. */
+/**
+ * The first line of a trace file. The others are the canonical lines of the events, which the hash covers.
+ */
 export interface TraceHeader {
   readonly format: typeof TRACE_FORMAT;
   readonly version: typeof TRACE_VERSION;

@@ -2,11 +2,16 @@ import { createHash } from "node:crypto";
 import type { TraceEvent, TraceSink } from "../kernel/trace-sink.ts";
 import { createPieceWriter, type LinePiece } from "./canonical-line.ts";
 
-/** The number of pieces to batch, about 64 KiB of text. With smaller batches, the calls to `update` cost more than the hashing. */
+/**
+ * The number of pieces to batch, about 64 KiB of text. With smaller batches, the calls to `update` cost more
+ * than the hashing.
+ */
 const CHUNK_PIECES = 4096;
 
 export interface TraceHash extends TraceSink {
-  /** Ends the hash and returns it: SHA-256 of the canonical lines, each ended by a newline, in hexadecimal. */
+  /**
+   * Ends the hash and returns it: SHA-256 of the canonical lines, each ended by a newline, in hexadecimal.
+   */
   digest(): string;
 }
 

@@ -1,8 +1,8 @@
 import type { Replay } from "./replay.ts";
 
 /**
- * Hides the secrets in a replay, for reports. The result's plan no longer reproduces the run, and its events no longer match the
- * hash.
+ * Hides the secrets in a replay, for reports. The result's plan no longer reproduces the run, and its events
+ * no longer match the hash.
  */
 export function withoutSecrets(replay: Replay): Replay {
   const { hideSecrets, outcome, events, calls } = replay;
@@ -17,7 +17,8 @@ export function withoutSecrets(replay: Replay): Replay {
     operations: outcome.plan.operations,
     called: outcome.record.plan.operations,
   };
-  // A first pass learns the secrets, because a value may occur before the place that identifies it as a secret.
+  // A first pass learns the secrets, because a value may occur before the place that identifies it as a
+  // secret.
   hideSecrets([parts.history, events]);
   const { history, violations, operations, called, ...shown } = hideSecrets(parts);
   const plan = { ...outcome.plan, operations };

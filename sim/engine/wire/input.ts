@@ -1,4 +1,7 @@
-/** A decoder is a generator that yields while it waits for bytes, so it can be written as if all bytes were already there. */
+/**
+ * A decoder is a generator that yields while it waits for bytes, so it can be written as if all bytes were
+ * already there.
+ */
 export type Reading<T = void> = Generator<void, T, void>;
 
 /** Buffers the bytes that one side of a connection has written, until a decoder consumes them. */
@@ -15,7 +18,9 @@ export class Input {
     this.length += bytes.length;
   }
 
-  /** Waits until at least `count` bytes are buffered, and returns all buffered bytes without consuming them. */
+  /**
+   * Waits until at least `count` bytes are buffered, and returns all buffered bytes without consuming them.
+   */
   *peek(count = 1): Reading<Buffer> {
     while (this.length < count) yield;
     if (this.chunks.length !== 1) this.chunks = [Buffer.concat(this.chunks)];
@@ -65,7 +70,10 @@ export function inputOf(bytes: Buffer): Input {
   return input;
 }
 
-/** Runs a decoder on the buffered bytes. Returns undefined if it needs more; bytes that it consumed are not put back. */
+/**
+ * Runs a decoder on the buffered bytes. Returns undefined if it needs more; bytes that it consumed are not
+ * put back.
+ */
 export function withoutWaiting<T>(reading: Reading<T>): T | undefined {
   const step = reading.next();
   return step.done === true ? step.value : undefined;

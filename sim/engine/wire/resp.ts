@@ -1,7 +1,10 @@
 /** The Redis protocol, RESP2 and RESP3. */
 import type { Input, Reading } from "./input.ts";
 
-/** A decoded RESP value. A map becomes a list of alternating keys and values, and an unsafe integer becomes a string. */
+/**
+ * A decoded RESP value. A map becomes a list of alternating keys and values, and an unsafe integer becomes a
+ * string.
+ */
 export type RespValue = string | number | null | RespValue[];
 
 export interface RespOptions {

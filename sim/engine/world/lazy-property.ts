@@ -1,11 +1,14 @@
 /**
  * Properties whose values are created when they are first read.
  *
- * A getter in an object literal would do the same, at a price: V8 allocates it in the old generation, where it keeps the whole
- * run alive until the next full garbage collection. Here all objects share one getter.
+ * A getter in an object literal would do the same, at a price: V8 allocates it in the old generation, where
+ * it keeps the whole run alive until the next full garbage collection. Here all objects share one getter.
  */
 
-/** Returns a function that adds the enumerable property `name` to an object. Each read of the property calls `read`. */
+/**
+ * Returns a function that adds the enumerable property `name` to an object. Each read of the property calls
+ * `read`.
+ */
 export function lazyProperty<Name extends string>(
   name: Name,
 ): <Target extends object, Value>(

@@ -1,6 +1,6 @@
 /**
- * The protocol steps that faults and membership changes can wait for. `sim/engine/world/faults/when.ts` defines the fields that
- * name one.
+ * The protocol steps that faults and membership changes can wait for. `sim/engine/world/faults/when.ts`
+ * defines the fields that name one.
  */
 
 import type { MessageHold } from "./network/message-hold.ts";
@@ -8,8 +8,8 @@ import type { MessageHold } from "./network/message-hold.ts";
 export const STEP_VERBS = ["sends", "receives", "reaches"] as const;
 
 /**
- * What a machine does in a step: it `sends` or `receives` a kind of message, or `reaches` a named point in the system's code or
- * one of the system's states.
+ * What a machine does in a step: it `sends` or `receives` a kind of message, or `reaches` a named point in
+ * the system's code or one of the system's states.
  */
 export type StepVerb = (typeof STEP_VERBS)[number];
 
@@ -23,7 +23,10 @@ export interface StepPattern {
   readonly number: number;
 }
 
-/** An error that a fault makes a backend return. `cancel` is any rejection of one call: a cancelled statement, a full Redis, a 503. */
+/**
+ * An error that a fault makes a backend return. `cancel` is any rejection of one call: a cancelled statement,
+ * a full Redis, a 503.
+ */
 export type BackendError = "cancel" | "deadlock";
 
 /** A message that a program is about to write to a connection. */
@@ -38,7 +41,10 @@ export interface Outgoing {
   hold?(hold: MessageHold): void;
   /** Makes a copy of a datagram arrive now. It may be called long after the datagram was sent. */
   deliverCopy?(): void;
-  /** Returns a function that sends a duplicate of the request on a new connection. Only for requests that need no session. */
+  /**
+   * Returns a function that sends a duplicate of the request on a new connection. Only for requests that need
+   * no session.
+   */
   readonly repeat?: (() => () => void) | undefined;
   /** Makes the backend return an error without executing the request. Only for requests to backends. */
   readonly fail?: ((error: BackendError) => void) | undefined;
@@ -50,7 +56,9 @@ export interface Injection {
   readonly machine: string;
   readonly message: Outgoing | undefined;
   readonly untilUs: number;
-  /** Whether the fault begins in the middle of the current event, as a crash between two blocking writes must. */
+  /**
+   * Whether the fault begins in the middle of the current event, as a crash between two blocking writes must.
+   */
   readonly isAtOnce?: boolean;
 }
 
@@ -69,8 +77,8 @@ export class Moments {
   /** Called for every step of a program. Null if no fault needs them. */
   listener: StepListener | null = null;
   /**
-   * Called with each encoded frame before it is sent. `message` is undefined for a frame on a connection. Null if no fault
-   * targets frames.
+   * Called with each encoded frame before it is sent. `message` is undefined for a frame on a connection.
+   * Null if no fault targets frames.
    */
   frameListener: ((from: string, frame: Uint8Array, message?: Outgoing) => void) | null = null;
   /** Called when an operation has succeeded on a machine. Null if no fault targets results. */
@@ -83,7 +91,8 @@ export class Moments {
   }
 
   /**
-   * @param begin called in the middle of the event in which the step happens. If it returns false, it is called again
+   * @param begin called in the middle of the event in which the step happens. If it returns false, it is
+   * called again
    *   when the step happens again.
    */
   wait(owner: object, step: StepPattern, begin: Begin): void {

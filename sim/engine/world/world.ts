@@ -65,18 +65,24 @@ export interface WorldOptions {
   readonly origin?: Origin | undefined;
   /** The kind of message in a frame. Only networks with a latency for each kind need it. */
   readonly kindOf?: KindOf | undefined;
-  /** Like `kindOf`, but returns the more specific kind that a replication policy gives to its own messages. */
+  /**
+   * Like `kindOf`, but returns the more specific kind that a replication policy gives to its own messages.
+   */
   readonly ownKindOf?: KindOf | undefined;
   readonly syncLatency?: LatencyModel | undefined;
   /** The capacity of each disk. Default: no limit. */
   readonly diskCapacityBytes?: number | undefined;
   /** Creates the CPU meter of each machine. By default, work takes no time. */
   readonly createCpuMeter?: CreateCpuMeter | undefined;
-  /** Whether a sync makes only the directory changes of its own file or folder durable; see `FileTree.isStrict`. */
+  /**
+   * Whether a sync makes only the directory changes of its own file or folder durable; see
+   * `FileTree.isStrict`.
+   */
   readonly hasStrictSyncs?: boolean | undefined;
   /**
-   * What the monotonic clock of each machine shows at the start, in milliseconds. The clocks of later incarnations
-   * then begin at 0. By default a machine has one monotonic clock for all incarnations, which begins at 0.
+   * What the monotonic clock of each machine shows at the start, in milliseconds. The clocks of later
+   * incarnations then begin at 0. By default a machine has one monotonic clock for all incarnations, which
+   * begins at 0.
    */
   readonly uptimesMs?: Readonly<Record<string, number>> | undefined;
   /** From this time, the clocks of all machines stand still for a millisecond. */

@@ -6,8 +6,8 @@ import type { Release } from "../../engine/contract/release.ts";
 const COMPARED = "compared";
 
 /**
- * Adapts a plan so that it tests the given build. If the build is a folder, the cluster runs it as a release. If it is a single
- * file, it replaces the user's own system, service or policy.
+ * Adapts a plan so that it tests the given build. If the build is a folder, the cluster runs it as a release.
+ * If it is a single file, it replaces the user's own system, service or policy.
  */
 export function planWith(plan: Plan, build: Release): Plan {
   const { cluster, system, policy } = plan;
@@ -23,8 +23,8 @@ export function planWith(plan: Plan, build: Release): Plan {
 }
 
 /**
- * Returns the name under which to test the same system in the build at `path`. The variant suffix of `subject` is kept, unless
- * `path` has its own.
+ * Returns the name under which to test the same system in the build at `path`. The variant suffix of
+ * `subject` is kept, unless `path` has its own.
  */
 export function subjectIn(path: string, subject: string): string {
   return systemFileOf(path) === path ? path + subject.slice(systemFileOf(subject).length) : path;

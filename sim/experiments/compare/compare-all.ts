@@ -21,7 +21,10 @@ export interface ComparisonOptions<J extends Job> {
   readonly onProgress: (done: number, total: number) => void;
 }
 
-/** Runs every seed of every job with both builds, in several threads. If it is interrupted, it returns the comparisons made so far. */
+/**
+ * Runs every seed of every job with both builds, in several threads. If it is interrupted, it returns the
+ * comparisons made so far.
+ */
 export async function compareAll<J extends Job>(
   jobs: readonly J[],
   options: ComparisonOptions<J>,

@@ -1,4 +1,7 @@
-/** The kinds of difference between two builds, from the most visible to the least. A difference gets the first kind that applies. */
+/**
+ * The kinds of difference between two builds, from the most visible to the least. A difference gets the first
+ * kind that applies.
+ */
 import type { Violation } from "../../engine/contract/invariant.ts";
 import type { History, Operation } from "../../engine/contract/history.ts";
 import { endText, type RunEnding } from "../../engine/trace/determinism.ts";
@@ -18,7 +21,9 @@ export type BuildDifference =
   | {
       readonly kind: "checks" | "inside";
       readonly summary: string;
-      /** Set if the runs killed their thread or never finished. They should not be repeated in another thread. */
+      /**
+       * Set if the runs killed their thread or never finished. They should not be repeated in another thread.
+       */
       readonly endsThread?: true;
     }
   /** The first operation that differs. Null if that build did not call it. */
@@ -65,7 +70,10 @@ function answerOf({ result, error, output, value, effect, found }: Operation): s
   return JSON.stringify([result, error?.replace(STACK, ""), output, value, effect, found]);
 }
 
-/** Matches the stack trace in an error text. It is ignored, because two builds have their code in different files and lines. */
+/**
+ * Matches the stack trace in an error text. It is ignored, because two builds have their code in different
+ * files and lines.
+ */
 const STACK = /\bat (?:\S+ \()?\S.*:\d+:\d+[\s\S]*$/;
 
 function firstUnlike(

@@ -51,7 +51,8 @@ const ROWS_MAX = 50_000;
 export class TooManyRows extends Error {}
 
 /**
- * Lists every combination of `count` operations of the workload, without a crash and with a crash of each machine.
+ * Lists every combination of `count` operations of the workload, without a crash and with a crash of each
+ * machine.
  *
  * @throws TooManyRows
  */
@@ -68,8 +69,8 @@ export function casesOf(
     throw new TooManyRows(`${count} of ${kinds.length} kinds of operations make ${rows} rows`);
   const audit = first.operations.filter(({ atMs }) => atMs >= first.phases.settleMs);
   const { durability, supports } = declarationsOf(systemOf(registry, first), subject);
-  // Crashes must keep the disk if the policy does not support disk loss, or if the system is a user's own, which may rely on its
-  // disks.
+  // Crashes must keep the disk if the policy does not support disk loss, or if the system is a user's own,
+  // which may rely on its disks.
   const needsDisk = isSubjectFile(first.system) || supports?.diskLoss === false;
   const hasDisk =
     (needsDisk || first.cluster.durability === "journal") && durability?.includes("journal") !== false;
@@ -96,8 +97,8 @@ export function casesOf(
 }
 
 /**
- * Draws plans until each client has called each kind of operation. Keeps the first operation for each combination of client and
- * kind.
+ * Draws plans until each client has called each kind of operation. Keeps the first operation for each
+ * combination of client and kind.
  */
 function drawOperations(registry: Registry, subject: string, scenario: Scenario) {
   const systems = registry.systems.map((each) => ({
@@ -138,8 +139,8 @@ export function scopeOf(plan: Plan, limits: Pick<SearchScope, "atOnce" | "isExac
 }
 
 /**
- * Lists all ordered combinations. Which client does what matters: for example, machine names break ties between writes with equal
- * counters.
+ * Lists all ordered combinations. Which client does what matters: for example, machine names break ties
+ * between writes with equal counters.
  */
 function combinations(kinds: readonly string[], count: number): readonly (readonly string[])[] {
   if (count === 0) return [[]];

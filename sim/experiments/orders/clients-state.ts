@@ -1,9 +1,10 @@
 /**
- * The clients' part of a search state: the responses so far, and which of them preceded which calls. Consistency depends only on
- * these.
+ * The clients' part of a search state: the responses so far, and which of them preceded which calls.
+ * Consistency depends only on these.
  *
- * If an operation ended before another one was called, it must take effect first. A history with more of these constraints is
- * harder to satisfy. So a state can be skipped if it was already searched with more constraints, and the fingerprint omits them.
+ * If an operation ended before another one was called, it must take effect first. A history with more of
+ * these constraints is harder to satisfy. So a state can be skipped if it was already searched with more
+ * constraints, and the fingerprint omits them.
  */
 import { memoized } from "../../engine/kernel/collections.ts";
 import type { StateFingerprint } from "./fingerprints.ts";
@@ -12,9 +13,15 @@ import type { ScopedCall, SearchScope } from "./step.ts";
 import type { MachineInput, Transition } from "./transitions.ts";
 
 export interface ClientsState extends StateFingerprint {
-  /** The response to each call, by index. It is null before the call is made, and empty while the call is in progress. */
+  /**
+   * The response to each call, by index. It is null before the call is made, and empty while the call is in
+   * progress.
+   */
   readonly answers: readonly (string | null)[];
-  /** A bit set with one bit for each ordered pair of operations. The bit is set if the first had ended when the second was called. */
+  /**
+   * A bit set with one bit for each ordered pair of operations. The bit is set if the first had ended when
+   * the second was called.
+   */
   readonly precedence: number;
   readonly calls: readonly ScopedCall[];
   readonly next: Map<MachineInput | Transition, ClientsState>;

@@ -16,13 +16,16 @@ export interface StateSpace {
   /** The inputs that can happen next. Empty at the end of an interleaving. */
   inputsOf(state: ClusterState): readonly MachineInput[];
   after(state: ClusterState, input: MachineInput, transition: Transition): ClusterState;
-  /** The input for making a call in this state. It goes to the client's machine, or to the next one if that is down. */
+  /**
+   * The input for making a call in this state. It goes to the client's machine, or to the next one if that is
+   * down.
+   */
   inputOf(state: ClusterState, call: ScopedCall): MachineInput;
 }
 
 /**
- * Whether a message can be dropped because the machine that made the request no longer waits for an answer. This applies to
- * responses and to read requests.
+ * Whether a message can be dropped because the machine that made the request no longer waits for an answer.
+ * This applies to responses and to read requests.
  */
 export function isNeedless({ purpose }: MachineInput, machines: readonly MachineState[]): boolean {
   if (purpose === null) return false;
@@ -51,12 +54,12 @@ export function createStateSpace(scope: SearchScope, transitions: Transitions): 
     inputOf,
     inputsOf(state) {
       const { machines, underWay, clients } = state;
-      // Connection resets, and inputs for a crashed machine, are delivered first, without trying other orders. A crashed machine
-      // reacts the same way at any time, and its peers learn of the crash at once.
+      // Connection resets, and inputs for a crashed machine, are delivered first, without trying other
+      // orders. A crashed machine reacts the same way at any time, and its peers learn of the crash at once.
       const urgent = underWay.find(({ kind, to }) => kind === "reset" || machines[to]?.isDown);
       if (urgent !== undefined) return [urgent];
-      // List new client calls after the pending messages. The search then starts with interleavings in which calls overlap less,
-      // and so have more ordering constraints.
+      // List new client calls after the pending messages. The search then starts with interleavings in which
+      // calls overlap less, and so have more ordering constraints.
       return clients.calls.length === 0
         ? underWay
         : [...underWay, ...clients.calls.map((call) => inputOf(state, call))];

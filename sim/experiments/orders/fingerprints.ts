@@ -1,6 +1,7 @@
 /**
- * States are identified by 64-bit fingerprints, as in TLC. A state's fingerprint is the sum of its parts' fingerprints, so the
- * order of the messages in flight makes no difference. With 100 million states, about 1 search in 3,700 has a collision.
+ * States are identified by 64-bit fingerprints, as in TLC. A state's fingerprint is the sum of its parts'
+ * fingerprints, so the order of the messages in flight makes no difference. With 100 million states, about 1
+ * search in 3,700 has a collision.
  */
 import { finalize, mixInt } from "../../engine/kernel/mix.ts";
 
@@ -15,8 +16,9 @@ export function createFingerprints(): () => StateFingerprint {
 }
 
 /**
- * The set of visited states: fingerprints, each with a mask of up to 16 precedence constraints. It is a hash table with open
- * addressing, which takes 13 to 27 bytes per entry. A `Map` takes more, and is limited to 16 million entries.
+ * The set of visited states: fingerprints, each with a mask of up to 16 precedence constraints. It is a hash
+ * table with open addressing, which takes 13 to 27 bytes per entry. A `Map` takes more, and is limited to 16
+ * million entries.
  */
 export class SeenStates {
   size = 0;
@@ -26,8 +28,8 @@ export class SeenStates {
   private constraints = new Uint16Array(1024);
 
   /**
-   * Adds a fingerprint with the constraint mask `bits`. Returns false, and adds nothing, if it is already stored with a mask that
-   * includes all of those bits.
+   * Adds a fingerprint with the constraint mask `bits`. Returns false, and adds nothing, if it is already
+   * stored with a mask that includes all of those bits.
    */
   add(high: number, anyLow: number, bits: number): boolean {
     const { highs, lows, constraints } = this;

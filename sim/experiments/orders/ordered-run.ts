@@ -18,7 +18,9 @@ export interface OrderedRun {
   readonly plan: Plan;
 }
 
-/** Matches the choice of how much unsynced data a crash loses. The search always chooses to lose all of it. */
+/**
+ * Matches the choice of how much unsynced data a crash loses. The search always chooses to lose all of it.
+ */
 const LOSS = /^disk\/.+\/loss$/;
 const ALL = 0.999_999;
 const JOURNEY = /^net\/.+>(.+)\/(delay|reset)$/;
@@ -37,8 +39,8 @@ export function crashingIn({ faults: [crash] }: Plan): string | null {
 }
 
 /**
- * Runs a plan that begins with the given steps. The remaining steps follow in the order in which they become possible. Messages
- * that timers send afterwards have no delay.
+ * Runs a plan that begins with the given steps. The remaining steps follow in the order in which they become
+ * possible. Messages that timers send afterwards have no delay.
  *
  * @param recalls whether to read each machine's state with `recall`
  */
@@ -88,8 +90,8 @@ export async function runInOrder(
   const senders = new Set<string>();
   const diskFreeUs = new Map<string, number>();
   /**
-   * Schedules the message or disk write that starts now at its position in the chosen order of steps, and returns the delay until
-   * then. Returns null if the search does not control its order.
+   * Schedules the message or disk write that starts now at its position in the chosen order of steps, and
+   * returns the delay until then. Returns null if the search does not control its order.
    */
   function delayUsOf(label: string, nowUs: number): number | null {
     const [, receiver, kind] = JOURNEY.exec(label) ?? DISK_WORK.exec(label) ?? [];

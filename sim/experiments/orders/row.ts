@@ -1,4 +1,7 @@
-/** Searches all interleavings of one test case, and collects the violations that it finds. Each test case is one row of the report. */
+/**
+ * Searches all interleavings of one test case, and collects the violations that it finds. Each test case is
+ * one row of the report.
+ */
 import { mergeEvidence, type RunEvidence } from "../../engine/contract/run-evidence.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -16,7 +19,9 @@ export interface RowOptions {
   readonly transitions: Transitions;
   /** How many operations may be in progress at a time. */
   readonly atOnce: number;
-  /** Treats each machine's state as its whole input history, even if it reports a smaller state with `recall`. */
+  /**
+   * Treats each machine's state as its whole input history, even if it reports a smaller state with `recall`.
+   */
   readonly isExact: boolean;
 }
 
@@ -30,13 +35,16 @@ export interface Found {
 export interface Row {
   readonly name: string;
   readonly plan: Plan;
-  /** The first violation of each invariant, with the plan that shows it. An unexpected one replaces an expected one. */
+  /**
+   * The first violation of each invariant, with the plan that shows it. An unexpected one replaces an
+   * expected one.
+   */
   readonly broken: ReadonlyMap<string, Found>;
   readonly evidence: () => RunEvidence | undefined;
   readonly soFar: () => OrderSearch;
   /**
-   * Whether some operation was still sending messages after the last step that the search controlled. Other orders of those
-   * messages were not tried.
+   * Whether some operation was still sending messages after the last step that the search controlled. Other
+   * orders of those messages were not tried.
    */
   readonly wentOn: () => boolean;
   /** Whether the search is complete, or was abandoned because it needs too much memory. */

@@ -11,8 +11,8 @@ export interface OrderSearch {
   /** The number of runs, including those that only served to learn a machine's transition. */
   readonly runs: number;
   /**
-   * The number of interleavings that could not be reproduced: a step did not come at its time, a machine behaved differently in
-   * the same state, or there were too many steps.
+   * The number of interleavings that could not be reproduced: a step did not come at its time, a machine
+   * behaved differently in the same state, or there were too many steps.
    */
   readonly unmade: number;
   readonly isComplete: boolean;
@@ -32,8 +32,8 @@ interface Place {
 const STATES_PER_REPORT = 20_000;
 
 /**
- * Visits each reachable state once, depth first. It makes one run for each machine transition that is not known yet, and one for
- * each end state.
+ * Visits each reachable state once, depth first. It makes one run for each machine transition that is not
+ * known yet, and one for each end state.
  *
  * @param transitions the known machine transitions, which searches of the same system can share
  */
@@ -88,8 +88,8 @@ function transitionAt({ state, inputs, chosen }: Place, transitions: Transitions
 }
 
 /**
- * Names the steps of a path. If several identical inputs are in flight, the oldest is taken to arrive first, so that disk
- * requests and resets keep their order.
+ * Names the steps of a path. If several identical inputs are in flight, the oldest is taken to arrive first,
+ * so that disk requests and resets keep their order.
  */
 function namesOf(path: readonly Place[], transitions: Transitions): StepName[] {
   const underWay: { readonly input: MachineInput; readonly name: StepName }[] = [];

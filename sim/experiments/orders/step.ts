@@ -1,8 +1,8 @@
 import type { MessageRole, Memory } from "../../engine/contract/memory.ts";
 
 /**
- * Names one step of an interleaving: a client's call, the planned crash, or an arrival. An arrival is named after the step that
- * sent it.
+ * Names one step of an interleaving: a client's call, the planned crash, or an arrival. An arrival is named
+ * after the step that sent it.
  */
 export type StepName = `call ${string}` | "crash" | `sent ${number} ${number}`;
 
@@ -39,7 +39,10 @@ export interface SearchScope {
   readonly crashing: string | null;
   /** The maximum number of client operations that may be in progress at the same time. */
   readonly atOnce: number;
-  /** If true, the search skips only interleavings that no machine and no client can distinguish from another one. */
+  /**
+   * If true, the search skips only interleavings that no machine and no client can distinguish from another
+   * one.
+   */
   readonly isExact: boolean;
 }
 

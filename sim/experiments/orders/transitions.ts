@@ -1,18 +1,25 @@
 /**
- * A table of the machine transitions that runs have shown: for a state and an input, the next state and the outputs. The search
- * explores interleavings with these transitions, and needs a run only for one that it does not know yet.
+ * A table of the machine transitions that runs have shown: for a state and an input, the next state and the
+ * outputs. The search explores interleavings with these transitions, and needs a run only for one that it
+ * does not know yet.
  */
 import type { MessageRole } from "../../engine/contract/memory.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
 import { createFingerprints, type StateFingerprint } from "./fingerprints.ts";
 import type { StepOutput, OrderStep } from "./step.ts";
 
-/** An event that can happen to a machine. Inputs are interned, so equal ones are the same object. Machines are identified by index. */
+/**
+ * An event that can happen to a machine. Inputs are interned, so equal ones are the same object. Machines are
+ * identified by index.
+ */
 export interface MachineInput extends StateFingerprint {
   readonly kind: StepOutput["kind"] | "call" | "crash";
   readonly to: number;
   readonly call: string | null;
-  /** The request that this input belongs to. The input has no effect once the requesting machine stops awaiting responses to it. */
+  /**
+   * The request that this input belongs to. The input has no effect once the requesting machine stops
+   * awaiting responses to it.
+   */
   readonly purpose: { readonly asker: number; readonly request: number } | null;
   readonly isRequest: boolean;
 }
@@ -25,8 +32,8 @@ export interface MachineState extends StateFingerprint {
   /** The client calls that the machine has received, in order. */
   readonly calls: readonly { readonly input: MachineInput; readonly isOpen: boolean }[];
   /**
-   * The machine's state, split into the part that answers requests (`kept`) and the part that tracks its own operations (`own`).
-   * Null if the system does not expose its state through `recall`.
+   * The machine's state, split into the part that answers requests (`kept`) and the part that tracks its own
+   * operations (`own`). Null if the system does not expose its state through `recall`.
    */
   readonly parts: { readonly kept: ServingState; readonly own: OperationsState } | null;
   readonly next: Map<MachineInput, Transition>;
@@ -39,8 +46,8 @@ export interface Transition {
 }
 
 /**
- * The part of a machine's state that determines its responses to requests. `served` remembers the result of each request that
- * left the rest of the state unchanged.
+ * The part of a machine's state that determines its responses to requests. `served` remembers the result of
+ * each request that left the rest of the state unchanged.
  */
 interface ServingState {
   readonly served: Map<
@@ -50,8 +57,8 @@ interface ServingState {
 }
 
 /**
- * The part of a machine's state that tracks the client operations that it runs. `states` maps the rest of the state to the
- * combined machine state.
+ * The part of a machine's state that tracks the client operations that it runs. `states` maps the rest of the
+ * state to the combined machine state.
  */
 interface OperationsState {
   readonly states: Map<ServingState, MachineState>;
@@ -91,8 +98,8 @@ export class Transitions {
   }
 
   /**
-   * Records the transition that one step of a run showed. Returns null if it conflicts with an earlier transition for the same
-   * state and input.
+   * Records the transition that one step of a run showed. Returns null if it conflicts with an earlier
+   * transition for the same state and input.
    */
   learn(before: MachineState, input: MachineInput, step: OrderStep): Transition | null {
     const state = this.stateAfter(before, input, step);
@@ -171,8 +178,9 @@ export class Transitions {
   }
 
   /**
-   * Derives a transition without running the system, if the machine has served the same request before while the request-serving
-   * part of its state (`kept`) was the same. The state of the machine's own operations does not affect its response.
+   * Derives a transition without running the system, if the machine has served the same request before while
+   * the request-serving part of its state (`kept`) was the same. The state of the machine's own operations
+   * does not affect its response.
    */
   private servedBefore(state: MachineState, input: MachineInput): Transition | undefined {
     const served = state.parts?.kept.served.get(input);

@@ -1,7 +1,9 @@
 import type { Socket as RealSocket } from "node:net";
 import type { Socket } from "../../engine/world/sockets/port.ts";
 
-/** Runs a function as an event of the simulation, in reaction to something that happened in a real process. */
+/**
+ * Runs a function as an event of the simulation, in reaction to something that happened in a real process.
+ */
 export type RunAsEvent = (work: () => void) => void;
 
 /** Observes the bytes that a real process sends and receives on one connection. */
@@ -10,7 +12,10 @@ export interface MessageTap {
   received(bytes: Uint8Array): void;
 }
 
-/** Pipes a real socket to a simulated one and back, so that all bytes are subject to the simulated network's delays and faults. */
+/**
+ * Pipes a real socket to a simulated one and back, so that all bytes are subject to the simulated network's
+ * delays and faults.
+ */
 export function carry(real: RealSocket, simulated: Socket, act: RunAsEvent, tap?: MessageTap): void {
   let isOver = false;
   real.on("data", (bytes) =>
@@ -25,7 +30,8 @@ export function carry(real: RealSocket, simulated: Socket, act: RunAsEvent, tap?
   real.on("error", () => {});
   real.on("close", () =>
     act(() => {
-      // Do not reset after a clean close in both directions, because the simulated socket may still have bytes to deliver.
+      // Do not reset after a clean close in both directions, because the simulated socket may still have
+      // bytes to deliver.
       if (isOver || (real.readableEnded && real.writableFinished)) return;
       isOver = true;
       simulated.reset();

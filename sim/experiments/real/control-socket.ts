@@ -1,4 +1,7 @@
-/** The control connection over which a program requests network connections, reports internal events, and receives operations. */
+/**
+ * The control connection over which a program requests network connections, reports internal events, and
+ * receives operations.
+ */
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import type { OperationAnswer } from "../../engine/contract/workload.ts";
 import type { Proxies, SimulatedSide } from "./proxies.ts";

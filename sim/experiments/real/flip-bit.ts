@@ -2,7 +2,9 @@ import { existsSync } from "node:fs";
 import { open, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 
-/** Flips one random bit in the most recently written file under a folder. Does nothing if there is no file. */
+/**
+ * Flips one random bit in the most recently written file under a folder. Does nothing if there is no file.
+ */
 export async function flipBit(folder: string): Promise<void> {
   if (!existsSync(folder)) return;
   const names = await readdir(folder, { recursive: true });

@@ -5,7 +5,10 @@ import process from "node:process";
 import type { SystemNote } from "../../engine/contract/system-note.ts";
 import type { OperationAnswer, OperationRequest } from "../../engine/contract/workload.ts";
 
-/** The file descriptor on which a program blocks at a hook point, until the simulator writes a byte to let it continue. */
+/**
+ * The file descriptor on which a program blocks at a hook point, until the simulator writes a byte to let it
+ * continue.
+ */
 export const GO_ON = 3;
 
 export type ToSimulator =
@@ -19,8 +22,8 @@ export type ToSimulator =
   | { readonly kind: "changed"; readonly id: number; readonly problem: string | null };
 
 /**
- * An internal event of a program: it has reached a hook point, or writes a journal entry. If `waits` is true, it blocks until
- * every fault that this event triggers has begun: see {@link GO_ON}.
+ * An internal event of a program: it has reached a hook point, or writes a journal entry. If `waits` is true,
+ * it blocks until every fault that this event triggers has begun: see {@link GO_ON}.
  */
 export type FromInside =
   | {
@@ -49,7 +52,10 @@ export type ToProgram =
   | { readonly kind: "fail"; readonly process: string }
   | { readonly kind: "remove"; readonly id: number; readonly members: readonly string[] };
 
-/** Connects a program to the simulator. The program exits when that connection closes, so that it does not outlive the run. */
+/**
+ * Connects a program to the simulator. The program exits when that connection closes, so that it does not
+ * outlive the run.
+ */
 export async function joinSimulator<Message>(
   address: string,
   heard: (message: Message) => void,

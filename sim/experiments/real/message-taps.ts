@@ -1,4 +1,6 @@
-/** Lets the simulator observe a real program: the messages on its connections, and the events that it reports. */
+/**
+ * Lets the simulator observe a real program: the messages on its connections, and the events that it reports.
+ */
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { Programs } from "../../engine/contract/programs.ts";
 import { MachineStopped } from "../../engine/world/machines/hooks.ts";
@@ -8,8 +10,8 @@ import type { MessageTap } from "./carry.ts";
 import type { FromInside } from "./link.ts";
 
 /**
- * Creates listeners that report the protocol messages that a machine sends and receives. Returns undefined if no fault or
- * membership change waits for such a message.
+ * Creates listeners that report the protocol messages that a machine sends and receives. Returns undefined if
+ * no fault or membership change waits for such a message.
  * @param stepped called when the machine has sent or received a message
  */
 export function messageTapsOf(
@@ -32,8 +34,8 @@ export function messageTapsOf(
 }
 
 /**
- * Passes a journal entry, probe or crash point that a real program reported on to the simulator. A crash point may crash the
- * machine.
+ * Passes a journal entry, probe or crash point that a real program reported on to the simulator. A crash
+ * point may crash the machine.
  */
 export function follow({ journal, hooks }: Pick<MachineEnv, "journal" | "hooks">, message: FromInside): void {
   try {

@@ -1,7 +1,7 @@
 /**
- * A private file system for one machine, so that a fault can fill it. Linux lets any user mount a tmpfs in a new mount namespace.
- * A holder process keeps the namespace alive until the run ends, and the machine's programs start inside it, so files survive
- * restarts.
+ * A private file system for one machine, so that a fault can fill it. Linux lets any user mount a tmpfs in a
+ * new mount namespace. A holder process keeps the namespace alive until the run ends, and the machine's
+ * programs start inside it, so files survive restarts.
  */
 import { spawn, spawnSync } from "node:child_process";
 import { cp, stat, statfs } from "node:fs/promises";
@@ -16,7 +16,10 @@ import type { Reaper } from "./reaper.ts";
 export interface OwnDisk {
   /** Maps a path on this disk to the path at which the simulator can reach it. */
   outside(path: string): string;
-  /** Wraps a command so that it runs on this disk, after copying in any files that are newer in the folder outside. */
+  /**
+   * Wraps a command so that it runs on this disk, after copying in any files that are newer in the folder
+   * outside.
+   */
   inside(start: ProgramStart, folder: string): Promise<ProgramStart>;
   /** Shrinks the disk until it is full, or restores its normal size. Resolves when that is done. */
   fill(isFull: boolean): Promise<void>;
@@ -24,8 +27,9 @@ export interface OwnDisk {
 }
 
 /**
- * The holder's shell script. It mounts a tmpfs at the folder in its argument, and then resizes it for each line of input. `full`
- * sets the size to the space in use. A marker file keeps that above zero, because size 0 means unlimited.
+ * The holder's shell script. It mounts a tmpfs at the folder in its argument, and then resizes it for each
+ * line of input. `full` sets the size to the space in use. A marker file keeps that above zero, because size
+ * 0 means unlimited.
  */
 const HOLDER = `
 mount -t tmpfs cache-sim "$1" && echo > "$1/.in-use" && echo done || exit 1
@@ -36,15 +40,16 @@ while read -r wanted; do
 done`;
 
 /**
- * How many times to try resizing the disk. A resize fails if a program writes after the used space was measured and before the
- * disk is remounted.
+ * How many times to try resizing the disk. A resize fails if a program writes after the used space was
+ * measured and before the disk is remounted.
  */
 const TRIES_MAX = 100;
 /** How often a full disk is polled for free space. */
 const LOOK_MS = 10;
 
 function holderArgs(folder: string): string[] {
-  // Root needs only a mount namespace. Other users also need a user namespace in which they are mapped to root.
+  // Root needs only a mount namespace. Other users also need a user namespace in which they are mapped to
+  // root.
   return [isRoot() ? "-m" : "-rm", "sh", "-c", HOLDER, "sh", folder];
 }
 
@@ -60,7 +65,8 @@ export function ownDiskProblem(): string | null {
     ["unshare", holderArgs(tmpdir())],
   ] as const) {
     const { error, status, stderr } = spawnSync(command, args, { input: "full\n", encoding: "utf8" });
-    // Only ENOENT means that the program is missing. EPIPE just means that it exited before reading its input.
+    // Only ENOENT means that the program is missing. EPIPE just means that it exited before reading its
+    // input.
     const isMissing = error !== undefined && "code" in error && error.code === "ENOENT";
     if (isMissing) return `there is no program ${command}`;
     if (status !== 0) return stderr.trim().split("\n").at(-1) ?? `${command} does not work`;
@@ -75,7 +81,8 @@ export function ownDiskProblem(): string | null {
  * @throws Error if the disk cannot be created
  */
 export async function openOwnDisk(folder: string, reaper: Reaper): Promise<OwnDisk> {
-  // This helper process keeps the mount namespace alive. It exits when its input closes, so it ends when the simulator does.
+  // This helper process keeps the mount namespace alive. It exits when its input closes, so it ends when the
+  // simulator does.
   const holder = spawn("unshare", holderArgs(folder), { stdio: ["pipe", "pipe", "pipe"], detached: true });
   const id = holder.pid;
   if (id !== undefined) reaper.started(id);
@@ -140,7 +147,9 @@ export async function openOwnDisk(folder: string, reaper: Reaper): Promise<OwnDi
   };
 }
 
-/** Copies new and changed files, such as the settings that were written to the folder for a program's start. */
+/**
+ * Copies new and changed files, such as the settings that were written to the folder for a program's start.
+ */
 function copyNewer(from: string, to: string): Promise<void> {
   return cp(from, to, {
     recursive: true,

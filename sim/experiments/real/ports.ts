@@ -1,6 +1,9 @@
 import { createServer } from "node:net";
 
-/** The start of the port range. It is below the ephemeral range, so that no outgoing connection takes one of the ports by chance. */
+/**
+ * The start of the port range. It is below the ephemeral range, so that no outgoing connection takes one of
+ * the ports by chance.
+ */
 const FIRST = 15_000;
 const COUNT = 15_000;
 const TRIES_MAX = 1000;

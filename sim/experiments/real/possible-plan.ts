@@ -52,7 +52,10 @@ const REASONS: Readonly<Record<string, string>> = {
   "torn-write": ONE_DISK,
 };
 
-/** The minimum clock skew to allow. Real programs count whole milliseconds, so a value may expire this much too early. */
+/**
+ * The minimum clock skew to allow. Real programs count whole milliseconds, so a value may expire this much
+ * too early.
+ */
 const CLOCK_MS = 2;
 
 export interface PossiblePlan {
@@ -78,8 +81,8 @@ export function possiblePlan(plan: Plan, programs: Programs): PossiblePlan {
   const possible = new Set(operations.map(({ id }) => id));
   const missing = plan.operations.filter(({ id }) => !possible.has(id));
   const { changes, detours, timing, thresholds, ...others } = plan;
-  // Drop the transport settings: real processes open their own connections, and have discovered each other before the run's clock
-  // starts.
+  // Drop the transport settings: real processes open their own connections, and have discovered each other
+  // before the run's clock starts.
   const { transport: _, discovery: __, ...cluster } = plan.cluster;
   return {
     plan: {

@@ -7,8 +7,9 @@ import { type Burden, Processor } from "../../engine/world/machines/processor.ts
 const TURN_US = 1000;
 
 /**
- * The processor of a machine that runs a real process. A pause fault stops the process. A slow processor stops it repeatedly,
- * each time for as long as an event costs. Code outside the process, such as the simulated network, keeps running.
+ * The processor of a machine that runs a real process. A pause fault stops the process. A slow processor
+ * stops it repeatedly, each time for as long as an event costs. Code outside the process, such as the
+ * simulated network, keeps running.
  */
 export class ProcessPause extends Processor {
   private readonly clock: Kernel;

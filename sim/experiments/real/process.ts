@@ -36,7 +36,8 @@ export async function startProcess(
     cwd: folder,
     env: { ...process.env, ...env },
     stdio: ["ignore", "pipe", "pipe", "pipe"],
-    // Use a separate process group, so that terminal signals reach only the simulator, and it can signal the whole group.
+    // Use a separate process group, so that terminal signals reach only the simulator, and it can signal the
+    // whole group.
     detached: true,
   });
   const id = child.pid as number;
@@ -76,7 +77,10 @@ function watchOutput(child: ChildProcess, watcher: ProcessWatcher): void {
 
 const LOOK_MS = 20;
 
-/** Resolves with true once a port on 127.0.0.1 accepts connections, or with false if `isWanted` turns false first. */
+/**
+ * Resolves with true once a port on 127.0.0.1 accepts connections, or with false if `isWanted` turns false
+ * first.
+ */
 export async function untilListening(port: number, isWanted: () => boolean): Promise<boolean> {
   while (isWanted()) {
     if (await isAccepting(port)) return isWanted();

@@ -1,6 +1,6 @@
 /**
- * Connects real processes to the simulated network. Each machine has its own SOCKS5 proxy, which identifies the caller. Programs
- * without proxy support get a local forwarding port for each remote port instead.
+ * Connects real processes to the simulated network. Each machine has its own SOCKS5 proxy, which identifies
+ * the caller. Programs without proxy support get a local forwarding port for each remote port instead.
  */
 import { type AddressInfo, connect, createServer, type Server, type Socket as RealSocket } from "node:net";
 import { memoized } from "../../engine/kernel/collections.ts";
@@ -90,7 +90,10 @@ export async function createProxies(inside: SimulatedSide): Promise<Proxies> {
     return server;
   }
 
-  /** Connects a real socket to an address in the simulated network. `answer` gets the result before any byte is forwarded. */
+  /**
+   * Connects a real socket to an address in the simulated network. `answer` gets the result before any byte
+   * is forwarded.
+   */
   function lead(
     socket: RealSocket,
     to: SocketAddress,
@@ -107,7 +110,9 @@ export async function createProxies(inside: SimulatedSide): Promise<Proxies> {
     });
   }
 
-  /** Opens a local port that accepts one connection from the process, and pipes it to the simulated socket. */
+  /**
+   * Opens a local port that accepts one connection from the process, and pipes it to the simulated socket.
+   */
   async function meet(simulated: Socket): Promise<number> {
     const server = await listen((socket) => {
       clearTimeout(late);

@@ -39,7 +39,10 @@ export function inProcesses(system: System, programs: Programs): System {
   return { ...system, fitPlan: undefined, host: (plan) => createRealHost(plan, programs, probesOf(plan)) };
 }
 
-/** @param unseen the probes that may fire in a process without being reported, and are therefore assumed to have fired */
+/**
+ * @param unseen the probes that may fire in a process without being reported, and are therefore assumed to
+ * have fired
+ */
 function createRealHost(plan: Plan, programs: Programs, unseen: readonly string[]): Host {
   const machines = new Map<string, RealMachine>();
   let kernel: RealKernel | null = null;
@@ -119,8 +122,8 @@ function createRealHost(plan: Plan, programs: Programs, unseen: readonly string[
       return { ...SILENT_NODE, perform: (request) => inKernel(perform(request, id)) };
     },
     async end() {
-      // If the host computer's disk has filled up, the run's result says nothing about the programs, so report the full disk
-      // instead.
+      // If the host computer's disk has filled up, the run's result says nothing about the programs, so
+      // report the full disk instead.
       if (folder !== null && isFull(folder)) noteFullDisk(tmpdir());
       await Promise.all([...machines.values()].map((machine) => machine.close()));
       await reaper?.close();
@@ -141,8 +144,8 @@ function createRealHost(plan: Plan, programs: Programs, unseen: readonly string[
 }
 
 /**
- * Changes the membership as an operator would: starts the program of a new member, and gracefully stops that of a drained one. A
- * lost member cannot be stopped, so another member is told to remove it.
+ * Changes the membership as an operator would: starts the program of a new member, and gracefully stops that
+ * of a drained one. A lost member cannot be stopped, so another member is told to remove it.
  *
  * @param asked the machine that receives the operator's request
  * @returns null when the change is complete, or else a reason to retry

@@ -3,18 +3,23 @@ import type { Cause } from "../../engine/kernel/cause.ts";
 import { EventQueue } from "../../engine/kernel/event-queue.ts";
 import { AbortedError, type Kernel, type KernelOptions, type Scheduled } from "../../engine/kernel/kernel.ts";
 
-/** Before the plan begins, events that are due within this time fire immediately. It is shorter than any retransmission timeout. */
+/**
+ * Before the plan begins, events that are due within this time fire immediately. It is shorter than any
+ * retransmission timeout.
+ */
 const AT_ONCE_US = 150_000;
-/** Node's timers can be a millisecond or two late, so this last part of each wait is spent in short sleeps. */
+/**
+ * Node's timers can be a millisecond or two late, so this last part of each wait is spent in short sleeps.
+ */
 const TIMER_US = 2000;
 const NAP_MS = 0.1;
 
 /**
- * A kernel that runs in real time. Events fire when they are due, or later if the computer is busy, and `nowUs` is the time at
- * which the current event began. So all times that a run records are real.
+ * A kernel that runs in real time. Events fire when they are due, or later if the computer is busy, and
+ * `nowUs` is the time at which the current event began. So all times that a run records are real.
  *
- * Until `run` is called, messages take no time, so that programs can start: external events happen at time 0, and the events that
- * they cause fire immediately.
+ * Until `run` is called, messages take no time, so that programs can start: external events happen at time 0,
+ * and the events that they cause fire immediately.
  */
 export class RealKernel extends EventQueue implements Kernel {
   private readonly isAborted: (nowUs: number) => boolean;
@@ -67,7 +72,10 @@ export class RealKernel extends EventQueue implements Kernel {
     this.arm();
   }
 
-  /** Returns a function that later runs code as a continuation of the current event, for example when a response arrives. */
+  /**
+   * Returns a function that later runs code as a continuation of the current event, for example when a
+   * response arrives.
+   */
   later(): (work: () => void) => void {
     const { cause, lane, parent } = this;
     return (work) => this.act(cause, lane, work, parent);
@@ -77,7 +85,10 @@ export class RealKernel extends EventQueue implements Kernel {
     if (!this.isOver) this.end(error);
   }
 
-  /** Throws AbortedError if the run was cancelled, and rethrows any error that an event threw before the run began. */
+  /**
+   * Throws AbortedError if the run was cancelled, and rethrows any error that an event threw before the run
+   * began.
+   */
   throwIfStopped(): void {
     if (this.failure !== undefined) throw this.failure;
     if (this.isAborted(this.nowUs)) throw new AbortedError("the run was stopped");
@@ -156,7 +167,8 @@ export class RealKernel extends EventQueue implements Kernel {
         }
         this.queue.pop();
         this.perform(event.cause, event.lane, event.parent, event.due, event.fire);
-        // Yield to the event loop, so that the promises that this event has settled run before the next event.
+        // Yield to the event loop, so that the promises that this event has settled run before the next
+        // event.
         if (!event.isQuiet) break;
       }
     } catch (error) {

@@ -68,7 +68,10 @@ export class RealMachine {
     return join(this.options.folder, this.options.id);
   }
 
-  /** The folder of the current disk. Each disk has its own, so that a machine with a new disk finds no old files. */
+  /**
+   * The folder of the current disk. Each disk has its own, so that a machine with a new disk finds no old
+   * files.
+   */
   private get diskFolder(): string {
     return join(this.folder, `disk-${this.diskNumber}`);
   }
@@ -176,7 +179,10 @@ export class RealMachine {
       .catch((error: unknown) => kernel.fail(error));
   }
 
-  /** Resolves when the program serves clients. @throws Error with its last output if it keeps exiting or starts too slowly */
+  /**
+   * Resolves when the program serves clients. @throws Error with its last output if it keeps exiting or
+   * starts too slowly
+   */
   async ready(isLate: () => boolean): Promise<void> {
     const { id, kernel } = this.options;
     for (;;) {
@@ -253,8 +259,8 @@ export class RealMachine {
   }
 
   /**
-   * Waits until the program is ready, and then creates the clients that connect to it. Until then, client operations go to other
-   * machines, as they would after a refused connection.
+   * Waits until the program is ready, and then creates the clients that connect to it. Until then, client
+   * operations go to other machines, as they would after a refused connection.
    */
   private async letClientsIn(started: ProcessIncarnation, isWanted: () => boolean): Promise<void> {
     const { programs, plan } = this.options;

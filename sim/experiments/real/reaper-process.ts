@@ -1,7 +1,8 @@
 /**
- * Kills the processes of a run when the simulator exits, however that happens. It reads one command per line from standard input:
- * `+PID` for a process that has started, `-PID` for one that has ended, and `folder PATH` for a folder to remove. When the input
- * ends, it kills all remaining processes, including stopped ones.
+ * Kills the processes of a run when the simulator exits, however that happens. It reads one command per line
+ * from standard input: `+PID` for a process that has started, `-PID` for one that has ended, and
+ * `folder PATH` for a folder to remove. When the input ends, it kills all remaining processes, including
+ * stopped ones.
  */
 import { rmSync } from "node:fs";
 import process from "node:process";

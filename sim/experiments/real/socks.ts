@@ -15,7 +15,10 @@ const CODES: Readonly<Partial<Record<SocketProblem, number>>> = {
 };
 const FAILED = 1;
 
-/** Reads a SOCKS5 CONNECT request, and returns its destination. Null if the program sends something else, or closes the connection. */
+/**
+ * Reads a SOCKS5 CONNECT request, and returns its destination. Null if the program sends something else, or
+ * closes the connection.
+ */
 export async function readSocksRequest(socket: Socket): Promise<SocketAddress | null> {
   const [version, ways = 0] = await take(socket, 2);
   if (version !== VERSION) return null;

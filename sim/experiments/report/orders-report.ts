@@ -58,7 +58,10 @@ export function limitsOf(rows: readonly Row[], { isExact }: OrdersAsked): string
   ];
 }
 
-/** Lists the inputs that were used for a user's system, since the search tries only one per client and kind of operation. */
+/**
+ * Lists the inputs that were used for a user's system, since the search tries only one per client and kind of
+ * operation.
+ */
 function inputsOf(rows: readonly Row[]): string[] {
   const own = rows.filter(({ plan }) => isSubjectFile(plan.system));
   const operations = own.flatMap(({ plan }) => plan.operations.filter(isOrdered));

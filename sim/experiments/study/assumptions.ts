@@ -33,7 +33,10 @@ const ARRIVALS: Readonly<Record<ArrivalKind, string>> = {
   "closed-loop": "each client waits for its response (closed loop), so a slow policy gets less load",
 };
 
-/** The fields that `SECTIONS` or the results already show, or that only time a run. All others are quoted from the file. */
+/**
+ * The fields that `SECTIONS` or the results already show, or that only time a run. All others are quoted from
+ * the file.
+ */
 const UNQUOTED =
   /^(?:phases|cpu\.calibration|cluster\.(?:machines|replication|durability|zones)|network\.(?:latency|loss|duplicate|reorder|regions)|workload\.(?:clients|operations|rate|keys|mix|deadline|from|begins|warmUp))$/;
 
@@ -74,7 +77,10 @@ export function assumptionsOf(input: StudyInput, conditions: readonly StudyCondi
   ];
 }
 
-/** Describes a section once if all runs share it. Otherwise describes each variant, with the names that only its runs have. */
+/**
+ * Describes a section once if all runs share it. Otherwise describes each variant, with the names that only
+ * its runs have.
+ */
 function variants(section: string, conditions: readonly StudyCondition[]): string[] {
   const cells = conditions.flatMap((condition) =>
     [...condition.scenarios].map(([setting, scenario]) => ({
@@ -129,7 +135,9 @@ const faultsText = (part: unknown): string =>
     .replaceAll(/\bbetween ([^,)]+)/g, "$1 into the run")
     .replaceAll("..", " to ");
 
-/** Quotes a part of the study's file on one line, without its secrets, as in "crash (count 1, lasts 2s..6s)". */
+/**
+ * Quotes a part of the study's file on one line, without its secrets, as in "crash (count 1, lasts 2s..6s)".
+ */
 function fieldsText(part: unknown, prefix = "", omitted?: RegExp): string {
   if (Array.isArray(part)) return part.map((each) => fieldsText(each)).join(", ");
   if (!isMapping(part)) return String((part as string | number | undefined) ?? "");

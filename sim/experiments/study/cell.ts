@@ -88,15 +88,18 @@ export interface BrokenInvariant {
 
 /** Counts for the curves of a report. Those of several runs can be added up. */
 export interface Curves {
-  /** A histogram of hits by the time since the last write, with bins at powers of two from 1 ms. `staleHits` has the same bins. */
+  /**
+   * A histogram of hits by the time since the last write, with bins at powers of two from 1 ms. `staleHits`
+   * has the same bins.
+   */
   readonly hits: readonly number[];
   readonly staleHits: readonly number[];
   /** A histogram of operations by due time, in 40 equal bins up to the end of the settle phase. */
   readonly called: readonly number[];
   readonly answered: readonly number[];
   /**
-   * A histogram of the hits on keys that had been written, with the same time bins as `called`. `foundStale` counts the
-   * stale ones.
+   * A histogram of the hits on keys that had been written, with the same time bins as `called`. `foundStale`
+   * counts the stale ones.
    */
   readonly found: readonly number[];
   readonly foundStale: readonly number[];
@@ -109,7 +112,8 @@ export const TIME_BINS = 40;
 /**
  * Runs all seeds of the task, one after the other.
  *
- * @param onProgress receives the number of finished runs, and the share of its virtual time that the current run has done
+ * @param onProgress receives the number of finished runs, and the share of its virtual time that the current
+ * run has done
  */
 export async function runCell(
   task: CellTask,
@@ -188,8 +192,8 @@ async function runSeed(
         .sort((a, b) => Number(b.isPromised) - Number(a.isPromised)),
       curves: curvesOf(outcome),
       visibility: outcome.visibility,
-      // Use the planned phase times instead of the actual ones, so that all seeds have the same intervals however long each took
-      // to recover.
+      // Use the planned phase times instead of the actual ones, so that all seeds have the same intervals
+      // however long each took to recover.
       timeCounts: countOverTime({ ...outcome.record, plan: { ...outcome.record.plan, phases: plan.phases } }),
       windowSeconds: windowOf(outcome.record).seconds,
       ending: endingOf(outcome),

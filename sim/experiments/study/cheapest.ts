@@ -13,11 +13,20 @@ export interface BoundVerdict {
   readonly cost: string;
   /** Set if the study names no cost. A candidate can then win without a measured cost. */
   readonly isCostDefault?: true;
-  /** The name of the cheapest candidate that meets all bounds. Null if there is none, or none of them has a cost. */
+  /**
+   * The name of the cheapest candidate that meets all bounds. Null if there is none, or none of them has a
+   * cost.
+   */
   readonly cheapest: string | null;
-  /** True if fresh seeds have confirmed the recommendation, and false if it is provisional. Older reports lack this field. */
+  /**
+   * True if fresh seeds have confirmed the recommendation, and false if it is provisional. Older reports lack
+   * this field.
+   */
   readonly isConfirmed?: boolean;
-  /** The "= 0" bounds that the cheapest candidate meets only because no run showed the event. Its true rate may be above 0. */
+  /**
+   * The "= 0" bounds that the cheapest candidate meets only because no run showed the event. Its true rate
+   * may be above 0.
+   */
   readonly unseen: readonly Unseen[];
   readonly candidates: readonly JudgedCandidate[];
   /** Candidates that meet all bounds and are not significantly more expensive. Older reports lack it. */
@@ -27,13 +36,19 @@ export interface BoundVerdict {
 export interface Unseen {
   readonly bound: string;
   readonly measure: string;
-  /** The upper 95% confidence limit of the measured rate, taken from the study condition in which that limit is highest. */
+  /**
+   * The upper 95% confidence limit of the measured rate, taken from the study condition in which that limit
+   * is highest.
+   */
   readonly atMost: number;
 }
 
 export interface Tie {
   readonly policy: string;
-  /** About how many seeds would separate this policy's cost from the cheapest. Null if more seeds are unlikely to. */
+  /**
+   * About how many seeds would separate this policy's cost from the cheapest. Null if more seeds are unlikely
+   * to.
+   */
   readonly seedsNeeded: number | null;
 }
 
@@ -76,8 +91,8 @@ export interface JudgedBound {
 
 export interface Elimination {
   /**
-   * The text of the requirement that eliminated the candidate. Null if it was eliminated because runs did not finish, or for a
-   * reason in `unsupported` or `failure`.
+   * The text of the requirement that eliminated the candidate. Null if it was eliminated because runs did not
+   * finish, or for a reason in `unsupported` or `failure`.
    */
   readonly bound: string | null;
   readonly condition: string;
@@ -97,8 +112,8 @@ const NEAR_SATURATION = { reason: "a node is near saturation, where the calibrat
 const WORST_FIRST: readonly BoundOutcome[] = ["missed", "no-evidence", "undecided", "met"];
 
 /**
- * Finds the cheapest candidate that meets all bounds. Each bound must be met in every condition to which it applies, and which
- * has the faults or operations that its measure needs.
+ * Finds the cheapest candidate that meets all bounds. Each bound must be met in every condition to which it
+ * applies, and which has the faults or operations that its measure needs.
  *
  * @param study the study, with `seeds` set to the number of seeds that ran
  */
@@ -178,7 +193,10 @@ function exclusionOf(rows: readonly StudyRow[]): Elimination | null {
   return null;
 }
 
-/** Eliminates a candidate that violated a guarantee or went untested. Its measurements are valid, so its bounds are still reported. */
+/**
+ * Eliminates a candidate that violated a guarantee or went untested. Its measurements are valid, so its
+ * bounds are still reported.
+ */
 function failureIn(rows: readonly StudyRow[]): Elimination | null {
   const [first] = rows;
   const failure = first && failureOf(rows, first.policy);
@@ -234,7 +252,10 @@ function judgeBound(study: Study, bound: Bound, rows: readonly StudyRow[]): Judg
   );
 }
 
-/** Says what can meet a bound that is missed by arithmetic, which no number of seeds changes. Undefined for other misses. */
+/**
+ * Says what can meet a bound that is missed by arithmetic, which no number of seeds changes. Undefined for
+ * other misses.
+ */
 function remedyOf({ measure, limit }: Bound, { ceiling = Infinity }: Estimate): string | undefined {
   if (measureByName(measure)?.unit === "failures")
     return "That follows from the quorums, replicas and zones, so change those.";
@@ -243,8 +264,9 @@ function remedyOf({ measure, limit }: Bound, { ceiling = Infinity }: Estimate): 
 }
 
 /**
- * Returns the estimates that are compared with a study's requirement (`bound`). These are the estimates over a whole year, if the
- * requirement covers all the conditions that make up that year, and otherwise those of the single conditions.
+ * Returns the estimates that are compared with a study's requirement (`bound`). These are the estimates over
+ * a whole year, if the requirement covers all the conditions that make up that year, and otherwise those of
+ * the single conditions.
  */
 export function boundedEstimates(
   study: Study,

@@ -44,10 +44,12 @@ export function composeConditions(
     for (const [setting, settingPart] of settings) {
       const unswept = {
         measure: true,
-        // Turn off swarm testing and detours, because omitted faults and forced rare paths would distort a policy's costs.
+        // Turn off swarm testing and detours, because omitted faults and forced rare paths would distort a
+        // policy's costs.
         swarm: false,
         detours: { share: 0 },
-        // Use only the basic monitors. Those that scan the store affect no measured result, and can take most of a run's time.
+        // Use only the basic monitors. Those that scan the store affect no measured result, and can take most
+        // of a run's time.
         monitors: "basic",
         ...set(set(scenario, clusterPart), settingPart),
         name,
@@ -80,7 +82,10 @@ export function composeConditions(
   return { conditions, findings: [...findings.values()] };
 }
 
-/** Parses a scenario. If the default placement would leave a region without clients, all regions get equal shares instead. */
+/**
+ * Parses a scenario. If the default placement would leave a region without clients, all regions get equal
+ * shares instead.
+ */
 function parseWithClients(fields: Fields, file: string, known: KnownNames): ReturnType<typeof parseScenario> {
   const parsed = parseScenario(fields, file, known);
   if (parsed.scenario?.network.regions === undefined || parsed.problems.length > 0) return parsed;
@@ -94,7 +99,9 @@ function parseWithClients(fields: Fields, file: string, known: KnownNames): Retu
   return parseScenario({ ...fields, workload: merged(defaults, fields["workload"] ?? {}) }, file, known);
 }
 
-/** One point of a sweep: its names, and its changes to the scenario, each with its path in the study's file. */
+/**
+ * One point of a sweep: its names, and its changes to the scenario, each with its path in the study's file.
+ */
 interface Swept {
   readonly parts: Pick<StudyCondition, "sweep" | "point">;
   readonly layers: readonly { readonly path: Path; readonly changes: Fields }[];
@@ -113,15 +120,19 @@ function sweptBy(sweeps: StudyInput["sweeps"]): Swept[] {
   );
 }
 
-/** Applies changes to a scenario. Sections are merged one level deep, so a field such as `workload.mix` is replaced as a whole. */
+/**
+ * Applies changes to a scenario. Sections are merged one level deep, so a field such as `workload.mix` is
+ * replaced as a whole.
+ */
 function changed(scenario: Fields, changes: Fields): Fields {
   const sections = Object.entries(changes).map(([name, part]) => [name, mergedSection(scenario, name, part)]);
   return { ...scenario, ...Object.fromEntries(sections) };
 }
 
 /**
- * Turns `disk: kept` into `disk: lost` where `durability: memory` is explicit, so that a study can compare memory with a journal
- * under the same faults. If memory is only the default, the journal was probably forgotten, and that stays an error.
+ * Turns `disk: kept` into `disk: lost` where `durability: memory` is explicit, so that a study can compare
+ * memory with a journal under the same faults. If memory is only the default, the journal was probably
+ * forgotten, and that stays an error.
  */
 function withoutUnusedDisks(scenario: Fields): Fields {
   const { cluster, faults } = scenario;
@@ -161,8 +172,8 @@ function set(scenario: Fields, part: unknown): Fields {
 }
 
 /**
- * Merges one section. A CPU calibration and assumed CPU costs replace each other, and a configuration changes only the settings
- * it names.
+ * Merges one section. A CPU calibration and assumed CPU costs replace each other, and a configuration changes
+ * only the settings it names.
  */
 function mergedSection(scenario: Fields, name: string, part: unknown): unknown {
   const base = scenario[name];
@@ -201,7 +212,9 @@ function pathInStudy([field, ...rest]: Path, origins: Origins): Path {
   return ["scenario", field, ...rest];
 }
 
-/** Whether a part of the study sets the value at a path, either directly or by replacing one of its parents. */
+/**
+ * Whether a part of the study sets the value at a path, either directly or by replacing one of its parents.
+ */
 function setsPath(part: unknown, [name, ...rest]: Path): boolean {
   if (part === undefined || name === undefined) return part !== undefined;
   if (!isMapping(part)) return true;

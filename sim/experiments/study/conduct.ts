@@ -5,7 +5,9 @@ import type { StudyReport } from "./explore.ts";
 import type { StudyRow } from "./study-row.ts";
 import type { Promised } from "./promised.ts";
 
-/** A candidate's guarantees over a whole study, whether it kept them, and which other invariants it violated. */
+/**
+ * A candidate's guarantees over a whole study, whether it kept them, and which other invariants it violated.
+ */
 export interface Conduct {
   readonly policy: string;
   readonly runCount: number;
@@ -15,8 +17,8 @@ export interface Conduct {
   /** The guaranteed or unconditional invariants that the candidate violated. */
   readonly breaches: readonly Broken[];
   /**
-   * The violated invariants that were not guaranteed in that run: the policy never guarantees them, a probe had ended the
-   * guarantee, or the network lost more messages than the policy tolerates.
+   * The violated invariants that were not guaranteed in that run: the policy never guarantees them, a probe
+   * had ended the guarantee, or the network lost more messages than the policy tolerates.
    */
   readonly others: readonly Broken[];
 }
@@ -74,19 +76,22 @@ export interface Loss {
   /** Whether this candidate gives the guarantee too, but violates it. */
   readonly isBroken: boolean;
   /**
-   * The study's conditions under which this candidate does not give the guarantee. Empty if it gives the guarantee under all of
-   * them.
+   * The study's conditions under which this candidate does not give the guarantee. Empty if it gives the
+   * guarantee under all of them.
    */
   readonly under: readonly string[] | "everywhere";
-  /** The names of the probes (events that the system reports during a run) after which this candidate's guarantee no longer holds. */
+  /**
+   * The names of the probes (events that the system reports during a run) after which this candidate's
+   * guarantee no longer holds.
+   */
   readonly after: readonly string[];
 }
 
 /** The guarantees that users lose if they choose a candidate instead of the others. */
 export function lossesOf({ commitments, rows }: Conduct, others: readonly Conduct[]): Loss[] {
   const losses = new Map<string, Loss>();
-  // Each candidate lists its strongest guarantee first. Sort by position in those lists, so that stronger guarantees are
-  // considered first.
+  // Each candidate lists its strongest guarantee first. Sort by position in those lists, so that stronger
+  // guarantees are considered first.
   const all = others.flatMap((other) => other.commitments.map((theirs, place) => ({ theirs, place })));
   for (const { theirs } of all.sort((a, b) => a.place - b.place)) {
     const { invariant, conditions } = theirs;
@@ -104,7 +109,10 @@ export function lossesOf({ commitments, rows }: Conduct, others: readonly Conduc
   return [...withoutImplied([...losses.values()]), ...toleranceLosses(rows, rivals)];
 }
 
-/** The failures that a rival tolerates under the same condition, but the candidate with the rows `own` does not. */
+/**
+ * The failures that a rival tolerates under the same condition, but the candidate with the rows `own` does
+ * not.
+ */
 function toleranceLosses(own: readonly StudyRow[], rivals: readonly StudyRow[]): Loss[] {
   const lacking = own.flatMap(({ condition, tolerance }) =>
     (["readNodes", "writeNodes", "readZones", "writeZones"] as const).flatMap((field) => {
@@ -121,8 +129,9 @@ function toleranceLosses(own: readonly StudyRow[], rivals: readonly StudyRow[]):
 }
 
 /**
- * Lists every guarantee that a candidate lacks, including implied ones: those that another candidate gives, and its own that can
- * end, that it violated or that its parameters give up. Any other guarantee is included if some run violated it.
+ * Lists every guarantee that a candidate lacks, including implied ones: those that another candidate gives,
+ * and its own that can end, that it violated or that its parameters give up. Any other guarantee is included
+ * if some run violated it.
  */
 export function risksOf({ rows }: StudyReport, conducts: readonly Conduct[], policy: string): Loss[] {
   const own = rows.filter((row) => row.policy === policy);
@@ -142,8 +151,8 @@ export function risksOf({ rows }: StudyReport, conducts: readonly Conduct[], pol
     const isBroken = broken.some((each) => each.invariant === invariant && each.isPromised);
     const isLasting = ours.some(({ until }) => until.length === 0);
     const after = isLasting ? [] : [...new Set(ours.flatMap(({ until }) => until))];
-    // List the conditions under which the guarantee is not given. Add those under which it was given but violated, as happens
-    // when there are more faults than the policy tolerates.
+    // List the conditions under which the guarantee is not given. Add those under which it was given but
+    // violated, as happens when there are more faults than the policy tolerates.
     const under = own
       .filter(
         (row) =>

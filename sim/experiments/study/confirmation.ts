@@ -1,6 +1,6 @@
 /**
- * Re-tests the winner of a study on fresh seeds, because the cheapest of several candidates is often the one with the luckiest
- * seeds.
+ * Re-tests the winner of a study on fresh seeds, because the cheapest of several candidates is often the one
+ * with the luckiest seeds.
  */
 import { meets } from "../../engine/check/measures/bounds.ts";
 import { boundedEstimates, type Confirmation, judgeCandidate } from "./cheapest.ts";
@@ -19,8 +19,8 @@ export function confirmationOf(
   if (judged.eliminatedBy === null)
     return { ...judged, result: seeds < SEEDS_ENOUGH ? "too-few-seeds" : "confirmed" };
   if (judged.eliminatedBy.isCertain) return { ...judged, result: "refuted" };
-  // A single rare outage can widen the confidence interval so much that a bound is neither met nor violated with certainty. Still
-  // reject the winning candidate if its point estimate violates the bound.
+  // A single rare outage can widen the confidence interval so much that a bound is neither met nor violated
+  // with certainty. Still reject the winning candidate if its point estimate violates the bound.
   for (const bound of study.bounds) {
     for (const { condition, estimate } of boundedEstimates(study, bound, rows)) {
       const { value } = withFailures(estimate);

@@ -1,10 +1,16 @@
-/** Finds the data loss that a study's `nodeFailures` cause. Its runs do not contain those failures, so they cannot show it. */
+/**
+ * Finds the data loss that a study's `nodeFailures` cause. Its runs do not contain those failures, so they
+ * cannot show it.
+ */
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import type { Promised } from "./promised.ts";
 import type { ShortRun } from "./short-run.ts";
 import type { Study } from "./study.ts";
 
-/** A loss of all replicas is ignored if it is expected less often than this, because no design can rule it out. */
+/**
+ * A loss of all replicas is ignored if it is expected less often than this, because no design can rule it
+ * out.
+ */
 const LOSSES_PER_YEAR_MAX = 0.1;
 
 /** @param tolerated how many replicas may be down while writes succeed */

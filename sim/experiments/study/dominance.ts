@@ -11,8 +11,8 @@ export interface Dominance {
   readonly better: string;
   readonly worse: string;
   /**
-   * The measures in which the dominating policy is significantly better: the confidence intervals do not overlap, and the
-   * report's table does not show the two as equal.
+   * The measures in which the dominating policy is significantly better: the confidence intervals do not
+   * overlap, and the report's table does not show the two as equal.
    */
   readonly by: readonly string[];
 }
@@ -21,11 +21,11 @@ export interface Dominance {
  * Finds which policies dominate others, condition by condition. A better value must be better beyond its
  * interval. A worse share always prevents dominance, because intervals of rare events such as lost data are
  * wide. Another worse value, such as a latency, prevents it only beyond the other policy's interval. A policy
- * with unfinished runs dominates no other, nor does one that lacks evidence which the other has. A policy that
- * does not support the workload is left out.
+ * with unfinished runs dominates no other, nor does one that lacks evidence which the other has. A policy
+ * that does not support the workload is left out.
  *
- * If one of the two is the baseline, the table shows their paired difference, and the verdict must agree with it:
- * an insignificant difference is no advantage, and a significant disadvantage prevents dominance.
+ * If one of the two is the baseline, the table shows their paired difference, and the verdict must agree with
+ * it: an insignificant difference is no advantage, and a significant disadvantage prevents dominance.
  */
 export function dominancesOf(report: StudyReport): Dominance[] {
   return report.conditions.flatMap((condition) => {
@@ -48,7 +48,9 @@ export function dominancesOf(report: StudyReport): Dominance[] {
 
 type Comparison = "better" | "worse" | "equal";
 
-/** Compares `a` with `b` in one measure by their paired difference. Null if the report has none for this pair. */
+/**
+ * Compares `a` with `b` in one measure by their paired difference. Null if the report has none for this pair.
+ */
 function comparePaired(
   { baseline, measures }: StudyReport,
   a: StudyRow,
@@ -71,8 +73,8 @@ function compare(name: string, a: StudyRow, b: StudyRow, index: number): Compari
   if ((ours.endlessCount ?? 0) > (theirs.endlessCount ?? 0)) return "worse";
   if (theirs.value === null) return "equal";
   if (ours.value === null) return "worse";
-  // An infinite latency means that the quantile falls among failed operations. If both are infinite, compare the success rates,
-  // which may be very different.
+  // An infinite latency means that the quantile falls among failed operations. If both are infinite, compare
+  // the success rates, which may be very different.
   if (ours.value === Infinity)
     return theirs.value === Infinity && successShare(a) >= successShare(b) ? "equal" : "worse";
   if (areWithinError(ours, theirs)) return "equal";

@@ -1,4 +1,7 @@
-/** Detects measures that have not reached a steady state before the first fault. Their figures depend on the length of the run. */
+/**
+ * Detects measures that have not reached a steady state before the first fault. Their figures depend on the
+ * length of the run.
+ */
 import type { TimeCounts } from "../../engine/check/measures/timeline.ts";
 import type { Rate } from "../../engine/contract/traffic.ts";
 import { sumOf } from "../../engine/kernel/collections.ts";
@@ -10,7 +13,10 @@ export interface Drift {
   readonly direction: "rises" | "falls";
 }
 
-/** A quantity that is checked for drift. Its value is the sum of `part` over some intervals, divided by the sum of `whole`. */
+/**
+ * A quantity that is checked for drift. Its value is the sum of `part` over some intervals, divided by the
+ * sum of `whole`.
+ */
 interface Quantity {
   readonly name: string;
   /** Matches the names of the measures that depend on the quantity. */
@@ -72,8 +78,8 @@ export function findDrifts(runs: readonly TimeCounts[], measures: readonly strin
     if (!measures.some((name) => quantity.measures.test(name))) return [];
     const [before, after] = [ratioOf(quantity, early), ratioOf(quantity, late)];
     const larger = Math.max(before.value, after.value);
-    // A cold start makes the early counts vary widely, so estimate their variance from the late half, with the Poisson variance
-    // as a floor.
+    // A cold start makes the early counts vary widely, so estimate their variance from the late half, with
+    // the Poisson variance as a floor.
     const variance = quantity.isCount
       ? Math.max(
           2 * after.variance,

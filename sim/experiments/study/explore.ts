@@ -30,14 +30,20 @@ export interface StudyReport {
   readonly conditions: readonly string[];
   readonly measures: readonly string[];
   readonly sweeps?: readonly Sweep[];
-  /** How often incidents interrupt normal operation in a year. Set only if the study specifies such frequencies. */
+  /**
+   * How often incidents interrupt normal operation in a year. Set only if the study specifies such
+   * frequencies.
+   */
   readonly years?: readonly Year[];
   readonly safeLoad?: SafeLoadOptions;
   /** The result rows, ordered by condition and then by candidate. */
   readonly rows: readonly StudyRow[];
   readonly precision: ReachedPrecision | null;
   readonly search: BoundVerdict | null;
-  /** How to run the winner outside the simulator, for each group of conditions in which it had the same settings. */
+  /**
+   * How to run the winner outside the simulator, for each group of conditions in which it had the same
+   * settings.
+   */
   readonly deployments?: readonly {
     readonly conditions: readonly string[];
     /** The text of the server's `--config` file. Null if the server cannot run the policy. */
@@ -78,8 +84,8 @@ export class NothingToReportError extends Error {
 }
 
 /**
- * Runs a study. With a `precision`, it doubles the number of seeds in each round until that precision is reached. The winner is
- * then run again on fresh seeds.
+ * Runs a study. With a `precision`, it doubles the number of seeds in each round until that precision is
+ * reached. The winner is then run again on fresh seeds.
  *
  * @throws NothingToReportError if it was aborted too early
  */
@@ -129,8 +135,8 @@ function emptyCells({ conditions }: Study, candidates: readonly StudyCandidate[]
 }
 
 /**
- * Runs the seeds `first` to `last` for each cell (one candidate under one condition), and adds the runs to it. If interrupted, it
- * adds only the seeds that all cells have finished.
+ * Runs the seeds `first` to `last` for each cell (one candidate under one condition), and adds the runs to
+ * it. If interrupted, it adds only the seeds that all cells have finished.
  */
 type SeedRunner = (cells: readonly StudyCell[], first: number, last: number) => Promise<StudyCell[]>;
 
@@ -166,7 +172,10 @@ function createSeedRunner(study: Study, { pool, onProgress, signal }: ExploreOpt
   };
 }
 
-/** Finds the winner and re-tests it on fresh seeds. If they refute it, the next cheapest candidate must pass the same test. */
+/**
+ * Finds the winner and re-tests it on fresh seeds. If they refute it, the next cheapest candidate must pass
+ * the same test.
+ */
 async function searchAndConfirm(
   study: Study,
   { rows, costDifference }: ReturnType<typeof tabulate>,
@@ -218,7 +227,8 @@ async function withSafeLoads(
 function seedGroups(first: number, last: number): [number, number][] {
   const groups: [number, number][] = [];
   for (let seed = first; seed <= last;) {
-    // Give each of the first seeds a task of its own, so that a study that is stopped early still has a result.
+    // Give each of the first seeds a task of its own, so that a study that is stopped early still has a
+    // result.
     const end = Math.min(last, seed <= SEEDS_MIN ? seed : seed + SEEDS_PER_TASK - 1);
     groups.push([seed, end]);
     seed = end + 1;
@@ -227,8 +237,9 @@ function seedGroups(first: number, last: number): [number, number][] {
 }
 
 /**
- * Finds the widest confidence interval, relative to its value. A share below 10% counts as 10%, because measuring rare events
- * more precisely would need too many runs. Other values that are zero in all runs are ignored.
+ * Finds the widest confidence interval, relative to its value. A share below 10% counts as 10%, because
+ * measuring rare events more precisely would need too many runs. Other values that are zero in all runs are
+ * ignored.
  */
 function precisionOf(study: Study, rows: readonly StudyRow[], wanted: number): ReachedPrecision {
   let reached = 0;
@@ -239,7 +250,8 @@ function precisionOf(study: Study, rows: readonly StudyRow[], wanted: number): R
       const { unit } = measureByName(study.measures[index] as string) as Measure;
       const least = unit === "share" ? SHARE_MIN : unit === "per thousand" ? SHARE_MIN * 1000 : 0;
       const size = Math.max(Math.abs(value), least);
-      // If failures leave the confidence interval without an upper bound, count its half-width as 100% of the value.
+      // If failures leave the confidence interval without an upper bound, count its half-width as 100% of the
+      // value.
       const half = high === Infinity ? 1 : (high - low) / 2 / (size === 0 ? 1 : size);
       if (half <= reached) continue;
       reached = half;

@@ -54,8 +54,8 @@ function entriesOf({ faults, workload, sweep, point }: StudyCondition): string[]
 }
 
 /**
- * Returns the name of the one setting (faults, workload or sweep point) in which two study conditions differ, or undefined if
- * they do not differ in exactly one.
+ * Returns the name of the one setting (faults, workload or sweep point) in which two study conditions differ,
+ * or undefined if they do not differ in exactly one.
  */
 function onlyDifference(condition: StudyCondition, other: StudyCondition): string | undefined {
   if (condition.cluster !== other.cluster || condition.network !== other.network) return undefined;

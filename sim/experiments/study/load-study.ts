@@ -227,7 +227,10 @@ function checkMeasure(path: Path, name: string, conditions: readonly StudyCondit
   ];
 }
 
-/** Explains why `measure` cannot be measured under any of the study's conditions. Returns null if it can be under at least one. */
+/**
+ * Explains why `measure` cannot be measured under any of the study's conditions. Returns null if it can be
+ * under at least one.
+ */
 function whyNowhere(measure: string, conditions: readonly StudyCondition[]): string | null {
   const whys = [...scenariosOf({ conditions }).values()].map((scenario) =>
     whyUnmeasurable(measure, scenario),

@@ -9,9 +9,15 @@ import type { Measure } from "../../engine/check/measures/measure.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import type { CpuModel, Estimate } from "./statistics.ts";
 
-/** The worst relative error of throughput ratios that was seen with assumed CPU costs: see `docs/decisions/0051-cpu-costs.md`. */
+/**
+ * The worst relative error of throughput ratios that was seen with assumed CPU costs: see
+ * `docs/decisions/0051-cpu-costs.md`.
+ */
 const ASSUMED_ERROR = 2.6;
-/** The error of costs that are borrowed from another policy. The calibrated policies lie within a factor of about 2. */
+/**
+ * The error of costs that are borrowed from another policy. The calibrated policies lie within a factor of
+ * about 2.
+ */
 const BORROWED_ERROR = 1;
 const PROPORTIONAL_TO_CPU = /^(?:throughput|cpu-time|cpu-utilisation|price)$/;
 
@@ -56,7 +62,10 @@ export function withOtherSpeeds(plan: Plan, error: number): Plan[] {
   });
 }
 
-/** The CPU cost model, if a measure is proportional to the costs. So is the latency of clients that never pause. */
+/**
+ * The CPU cost model, if a measure is proportional to the costs. So is the latency of clients that never
+ * pause.
+ */
 export function cpuModelOf({ name, quantile }: Measure, scenario: Scenario, policy: string): CpuModel | null {
   const { cpu, workload } = scenario;
   // Clients that pause or follow a schedule decide the throughput themselves, until a node nears saturation.
@@ -89,7 +98,10 @@ export function areWithinError(a: Estimate, b: Estimate): boolean {
   return Math.max(a.value, b.value) <= Math.min(a.value, b.value) * (1 + error);
 }
 
-/** Widens an interval by the calibration's error. Assumed costs add no error, because they are a premise of the study. */
+/**
+ * Widens an interval by the calibration's error. Assumed costs add no error, because they are a premise of
+ * the study.
+ */
 export function withCalibrationError(estimate: Estimate): Estimate {
   const { low, high, model } = estimate;
   const factor = 1 + (model?.valueError ?? 0);

@@ -1,11 +1,14 @@
-/** Checks worst-case bounds, such as one on the failover gap, in each run separately. A mean would let good runs hide bad ones. */
+/**
+ * Checks worst-case bounds, such as one on the failover gap, in each run separately. A mean would let good
+ * runs hide bad ones.
+ */
 import { type Bound, meets } from "../../engine/check/measures/bounds.ts";
 import { estimate, type Figure, type Measure } from "../../engine/check/measures/measure.ts";
 import { isEndless, type PerRun } from "./statistics.ts";
 
 /**
- * Finds the worst run, and counts the runs that fail each bound. Returns undefined if the measure pools all runs, or no run has a
- * value.
+ * Finds the worst run, and counts the runs that fail each bound. Returns undefined if the measure pools all
+ * runs, or no run has a value.
  *
  * @param figures the figures of consecutive seeds
  */

@@ -11,7 +11,10 @@ export interface RegionSamples {
   readonly writes: Figure;
 }
 
-/** A region's median latencies over all runs. A median is null if there was no such operation, or if most of them failed. */
+/**
+ * A region's median latencies over all runs. A median is null if there was no such operation, or if most of
+ * them failed.
+ */
 export interface RegionLatency {
   readonly region: string;
   readonly readMs: number | null;

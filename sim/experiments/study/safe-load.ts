@@ -1,6 +1,6 @@
 /**
- * Searches for the highest request rate that a policy sustains without faults, and the highest from which it recovers after
- * them. Between the two, the system looks healthy until a fault makes it collapse.
+ * Searches for the highest request rate that a policy sustains without faults, and the highest from which it
+ * recovers after them. Between the two, the system looks healthy until a fault makes it collapse.
  */
 import { z } from "zod";
 import { hasTriggers, withoutTriggers } from "../../engine/check/measures/triggers.ts";
@@ -52,7 +52,10 @@ export interface RateLimit {
 
 export interface SafeLoad {
   readonly sustained: RateLimit;
-  /** The highest rate from which the system recovers, never above `sustained`. Null if the condition has no faults or rate changes. */
+  /**
+   * The highest rate from which the system recovers, never above `sustained`. Null if the condition has no
+   * faults or rate changes.
+   */
   readonly safe: RateLimit | null;
 }
 
@@ -66,15 +69,18 @@ export interface SearchContext {
 }
 
 /**
- * For each pair of a scenario and a policy, searches for the highest request rate from which the system recovers. The results are
- * in the same order, and are undefined for searches that the signal aborted.
+ * For each pair of a scenario and a policy, searches for the highest request rate from which the system
+ * recovers. The results are in the same order, and are undefined for searches that the signal aborted.
  */
 export function searchSafeLoads(
   subjects: readonly Subject[],
   options: SafeLoadOptions,
   { pool, signal, onProgress }: SearchContext,
 ): Promise<(SafeLoad | undefined)[]> {
-  /** Memoizes the search for the sustained rate, which is shared by conditions that differ only in their faults. */
+  /**
+   * Memoizes the search for the sustained rate, which is shared by conditions that differ only in their
+   * faults.
+   */
   const sustainedBySubject = new Map<string, Promise<RateLimit>>();
   let doneCount = 0;
 
@@ -142,7 +148,8 @@ export async function bisectRate(
     const middle = Number(Math.sqrt(low * high).toPrecision(precision < 0.02 ? 5 : 3));
     const isNarrow = high <= low * (1 + precision);
     if (isNarrow && passed !== null && failed !== null) break;
-    // Try the lowest and highest rates last, and only if needed, because a run at the highest rate is the most expensive.
+    // Try the lowest and highest rates last, and only if needed, because a run at the highest rate is the
+    // most expensive.
     const rate: number = isNarrow ? (passed === null ? from : to) : middle;
     const verdict = await tryRate(rate);
     if (verdict === true) passed = rate;
@@ -153,8 +160,8 @@ export async function bisectRate(
 }
 
 /**
- * Lowers a safe rate step by step until it also passes with fresh seeds. This is needed because bisection finds the very highest
- * rate that its own few seeds survive.
+ * Lowers a safe rate step by step until it also passes with fresh seeds. This is needed because bisection
+ * finds the very highest rate that its own few seeds survive.
  */
 export async function confirmRate(
   { from, precision }: Pick<SafeLoadOptions, "from" | "precision">,
@@ -176,8 +183,8 @@ export async function confirmRate(
 }
 
 /**
- * The smallest relative step by which `confirmRate` lowers a rate. Smaller steps would take many runs, and would only tune the
- * result to the particular seeds used for confirmation.
+ * The smallest relative step by which `confirmRate` lowers a rate. Smaller steps would take many runs, and
+ * would only tune the result to the particular seeds used for confirmation.
  */
 const STEP_MIN = 0.05;
 

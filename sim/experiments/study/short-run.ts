@@ -1,6 +1,6 @@
 /**
- * Detects measurements that would be worse if the run were longer. Such a measurement can prove that a required bound is missed,
- * but not that it is met.
+ * Detects measurements that would be worse if the run were longer. Such a measurement can prove that a
+ * required bound is missed, but not that it is met.
  */
 import { measureByName } from "../../engine/check/measures/index.ts";
 import { queriesUntil, windowOf } from "../../engine/check/measures/origin.ts";
@@ -50,8 +50,8 @@ interface Counts {
 /** A count within this many standard deviations of its expected value is attributed to chance. */
 const DEVIATIONS = 3;
 /**
- * A queue counts as growing if it increases by this factor from the middle third of the observed period to the last third. Steady
- * growth from empty gives a factor of 5/3.
+ * A queue counts as growing if it increases by this factor from the middle third of the observed period to
+ * the last third. Steady growth from empty gives a factor of 5/3.
  */
 const GROWTH_MIN = 1.2;
 /** The approximate size of a key and the quotes of its value. */
@@ -101,7 +101,10 @@ function remainingStaleUs({ record }: Outcome): number {
   return oldestUs;
 }
 
-/** Returns why the runs of one candidate and condition ended too early for a measure, or undefined if nothing suggests that. */
+/**
+ * Returns why the runs of one candidate and condition ended too early for a measure, or undefined if nothing
+ * suggests that.
+ */
 export function shortRunOf(
   measure: string,
   scenario: Scenario,
@@ -128,7 +131,10 @@ export function shortRunOf(
   };
 }
 
-/** Detects a working set that exceeds the nodes' memory limit, but has not filled them when the measurement begins. */
+/**
+ * Detects a working set that exceeds the nodes' memory limit, but has not filled them when the measurement
+ * begins.
+ */
 function fillingOf(measure: string, scenario: Scenario, endings: readonly RunTail[]): ShortRun | undefined {
   const { cluster, workload, application, thresholds, configuration: { nodeOptions } = {} } = scenario;
   const { recordsMax = Infinity, bytesMax = Infinity, stubsMax } = { ...nodeOptions?.limits, ...thresholds };
@@ -162,8 +168,8 @@ function isQueueGrowing(origin: NonNullable<Scenario["origin"]>, endings: readon
 }
 
 /**
- * Whether the measurement window ends before the values loaded during the warm-up expire. The measurement would then miss the
- * moment at which they all expire at about the same time.
+ * Whether the measurement window ends before the values loaded during the warm-up expire. The measurement
+ * would then miss the moment at which they all expire at about the same time.
  */
 function hidesExpiry({ application, workload }: Scenario, endings: readonly RunTail[]): boolean {
   const { ttl = 0, warm = false, reads } = application ?? {};
@@ -172,8 +178,8 @@ function hidesExpiry({ application, workload }: Scenario, endings: readonly RunT
 }
 
 /**
- * Detects whether more requests than usual still fail at the end of the runs that simulate an incident. The system may count as
- * recovered even so, but extrapolating those runs to a year would give a wrong figure.
+ * Detects whether more requests than usual still fail at the end of the runs that simulate an incident. The
+ * system may count as recovered even so, but extrapolating those runs to a year would give a wrong figure.
  */
 export function lastingFailuresOf(
   incident: readonly RunTail[],

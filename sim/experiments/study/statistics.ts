@@ -16,23 +16,31 @@ export interface Estimate {
   readonly value: number | null;
   readonly low: number;
   readonly high: number;
-  /** Set for a quantile with so few samples that the true value may be above all of them, and so above `high`. */
+  /**
+   * Set for a quantile with so few samples that the true value may be above all of them, and so above `high`.
+   */
   readonly isOpen?: true;
   /**
-   * For a latency, where failed operations count as infinitely slow: the first of `low`, `value` and `high` that is infinite.
-   * JSON has no infinity, so that field and the later ones hold no number: see `withFailures`.
+   * For a latency, where failed operations count as infinitely slow: the first of `low`, `value` and `high`
+   * that is infinite. JSON has no infinity, so that field and the later ones hold no number: see
+   * `withFailures`.
    */
   readonly failedFrom?: "low" | "value" | "high";
   /**
-   * The number of runs in which the measured interval, such as a recovery, never ended. If set, there is no value, except in
-   * older reports.
+   * The number of runs in which the measured interval, such as a recovery, never ended. If set, there is no
+   * value, except in older reports.
    */
   readonly endlessCount?: number;
   /** The results of single runs, for a measure that has one value per run. Older reports lack this field. */
   readonly perRun?: PerRun;
-  /** The CPU cost model. Set for a throughput or a CPU cost, and for the latency of clients that never pause. */
+  /**
+   * The CPU cost model. Set for a throughput or a CPU cost, and for the latency of clients that never pause.
+   */
   readonly model?: CpuModel;
-  /** Set on a difference between two estimates if it is too small for the CPU model to say which policy is ahead. */
+  /**
+   * Set on a difference between two estimates if it is too small for the CPU model to say which policy is
+   * ahead.
+   */
   readonly isWithinError?: true;
   /** Near saturation: the estimates on a faster and on a slower computer, within the calibration's error. */
   readonly atOtherSpeeds?: readonly Estimate[];
@@ -43,7 +51,10 @@ export interface Estimate {
 }
 
 export interface PerRun {
-  /** The number of runs that produced a value, or in which the measured interval (such as a recovery) never ended. */
+  /**
+   * The number of runs that produced a value, or in which the measured interval (such as a recovery) never
+   * ended.
+   */
   readonly runCount: number;
   /** The run with the worst value. The value is null if the measured interval never ended in that run. */
   readonly worst: { readonly seed: number; readonly value: number | null };
@@ -55,7 +66,10 @@ export interface CpuModel {
   readonly cpu: "calibrated" | "assumed" | "none";
   /** The relative error of the throughput ratio between two policies. */
   readonly error: number;
-  /** For a calibration: the relative error of the absolute value. `source` names the calibration's file and computer. */
+  /**
+   * For a calibration: the relative error of the absolute value. `source` names the calibration's file and
+   * computer.
+   */
   readonly valueError?: number;
   readonly source?: string;
 }
@@ -82,7 +96,10 @@ function withoutInfinity(value: number, { low, high }: Interval): Estimate {
 
 type Interval = Pick<Estimate, "low" | "high">;
 
-/** The number of seeds below which a result is provisional, because fewer runs often miss the rare bad run that decides it. */
+/**
+ * The number of seeds below which a result is provisional, because fewer runs often miss the rare bad run
+ * that decides it.
+ */
 export const SEEDS_ENOUGH = 20;
 export const SEEDS_MAX = 100_000;
 
@@ -109,7 +126,10 @@ export function createSampler(runCount: number): Sampler {
     return weights;
   });
 
-  /** Memoizes resampled values, because those of the baseline are needed for the comparison with every other policy. */
+  /**
+   * Memoizes resampled values, because those of the baseline are needed for the comparison with every other
+   * policy.
+   */
   const known = new WeakMap<readonly Figure[], Map<Measure, readonly (number | null)[]>>();
 
   function resampled(measure: Measure, figures: readonly Figure[]): readonly (number | null)[] {
@@ -124,7 +144,8 @@ export function createSampler(runCount: number): Sampler {
     if (!Number.isFinite(value) || pairs.flat(2).some(isEndless)) return NO_ESTIMATE;
     const differences = resamples.map((_, index) => meanOf((figures) => resampled(measure, figures)[index]));
     const { low, high } = widened(value, differences, runCount);
-    // Failed operations count as infinitely slow, so a confidence limit may not be finite. Report it as NaN (unknown).
+    // Failed operations count as infinitely slow, so a confidence limit may not be finite. Report it as NaN
+    // (unknown).
     return {
       value,
       low: Number.isFinite(low) ? low : Number.NaN,
@@ -147,7 +168,8 @@ export function createSampler(runCount: number): Sampler {
         low: Math.max(possible.low, Math.min(spread.low, rare?.low ?? Infinity)),
         high: Math.min(possible.high, Math.max(spread.high, rare?.high ?? 0)),
       };
-      // A single run with a value gives no estimate of the variation between runs, so leave the interval open.
+      // A single run with a value gives no estimate of the variation between runs, so leave the interval
+      // open.
       const isSingle = evidenceCount === 1 && runCount > 1 && rare === null;
       return {
         ...withoutInfinity(value, isSingle ? { ...interval, low: 0 } : interval),
@@ -166,7 +188,10 @@ export interface Sampler {
   estimate(measure: Measure, figures: readonly Figure[]): Estimate;
   /** The difference to other figures, which must come from the same seeds in the same order. */
   difference(measure: Measure, figures: readonly Figure[], others: readonly Figure[]): Estimate;
-  /** The mean of the differences in several conditions. They share their seeds, so they are resampled together. */
+  /**
+   * The mean of the differences in several conditions. They share their seeds, so they are resampled
+   * together.
+   */
   meanDifference(measure: Measure, pairs: readonly Pair[]): Estimate;
 }
 
@@ -176,13 +201,18 @@ function hasTooFew({ quantile = 0.5 }: Measure, figures: readonly Figure[]): boo
   return count > 0 && count * Math.log(quantile) > Math.log(TAIL);
 }
 
-/** Returns a function that computes the measure for a bootstrap resample, given how often each run was picked. */
+/**
+ * Returns a function that computes the measure for a bootstrap resample, given how often each run was picked.
+ */
 function weigh(measure: Measure, figures: readonly Figure[]): (weights: Uint16Array) => number | null {
   if (figures.some(({ kind }) => kind === "samples")) return weighQuantile(measure.quantile ?? 0.5, figures);
   return (weights) => pooledMean(measure, figures, weights);
 }
 
-/** Like `weigh`, for a quantile. It sorts all samples once, so that each resample only has to count up to the quantile. */
+/**
+ * Like `weigh`, for a quantile. It sorts all samples once, so that each resample only has to count up to the
+ * quantile.
+ */
 function weighQuantile(
   quantile: number,
   figures: readonly Figure[],
@@ -214,7 +244,10 @@ function hasEvidence(figure: Figure): boolean {
   return figure.kind === "ratio" ? figure.whole > 0 : figure.value !== null;
 }
 
-/** The range to which an interval is clamped: the range of the samples for a quantile, or else the natural range of the unit. */
+/**
+ * The range to which an interval is clamped: the range of the samples for a quantile, or else the natural
+ * range of the unit.
+ */
 function possibleRange({ unit }: Measure, figures: readonly Figure[]): Interval {
   const runs = figures.flatMap((figure) => (figure.kind === "samples" ? [figure.values] : []));
   if (runs.length === 0)
@@ -254,7 +287,10 @@ function widened(
 const Z_95 = 1.96;
 const Z_POWER_80 = 0.842;
 
-/** The 97.5% quantile of Student's t distribution. From 5 degrees of freedom on, a series gives it within 0.2%. */
+/**
+ * The 97.5% quantile of Student's t distribution. From 5 degrees of freedom on, a series gives it within
+ * 0.2%.
+ */
 function studentT(degrees: number): number {
   return (
     [12.706, 4.303, 3.182, 2.776][degrees - 1] ??
@@ -262,21 +298,29 @@ function studentT(degrees: number): number {
   );
 }
 
-/** An interval that is still too wide: after `seeds` seeds its half-width is `margin`, and that must fall below `gap`. */
+/**
+ * An interval that is still too wide: after `seeds` seeds its half-width is `margin`, and that must fall
+ * below `gap`.
+ */
 interface Shortfall {
   readonly gap: number;
   readonly margin: number;
   readonly seeds: number;
 }
 
-/** The number of seeds that detects a true difference of `gap` with 80% power. Null if that exceeds the seed limit of a study. */
+/**
+ * The number of seeds that detects a true difference of `gap` with 80% power. Null if that exceeds the seed
+ * limit of a study.
+ */
 export function seedsToSeparate({ gap, margin, seeds }: Shortfall): number | null {
   const ratio = ((Z_95 + Z_POWER_80) * margin) / studentT(seeds - 1) / gap;
   // Add two seeds to correct for the normal approximation.
   return gap > 0 ? roundedSeeds(Math.max(seeds + 1, seeds * ratio * ratio + 2)) : null;
 }
 
-/** Like `seedsToSeparate`, for an event that no run showed. Its upper limit falls as 1/n, not as 1/sqrt(n). */
+/**
+ * Like `seedsToSeparate`, for an event that no run showed. Its upper limit falls as 1/n, not as 1/sqrt(n).
+ */
 export function seedsToShrinkUnseen({ gap, margin, seeds }: Shortfall): number | null {
   return gap > 0 ? roundedSeeds((-Math.log(TAIL) * margin) / unseenOf(seeds) / gap) : null;
 }
@@ -292,9 +336,10 @@ function roundedSeeds(seeds: number): number | null {
 const EVENT_RUNS_MIN = 5;
 
 /**
- * The interval for a rate that is 0 or 1 in all or nearly all runs, or null for other rates. The Clopper-Pearson bound gives the
- * largest fraction of runs that could differ without being seen, and each of those is assumed to be as bad as the worst observed
- * run. If no run differs, operations are treated as independent.
+ * The interval for a rate that is 0 or 1 in all or nearly all runs, or null for other rates. The
+ * Clopper-Pearson bound gives the largest fraction of runs that could differ without being seen, and each of
+ * those is assumed to be as bad as the worst observed run. If no run differs, operations are treated as
+ * independent.
  */
 function ofRareShare({ unit }: Measure, figures: readonly Figure[]): Interval | null {
   if (unit !== "share" && unit !== "per thousand") return null;

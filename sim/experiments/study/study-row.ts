@@ -20,18 +20,24 @@ export interface StudyRow {
   readonly ranAs: RanAs;
   /** The candidate's guarantees, strongest first. */
   readonly promises: readonly Promised[];
-  /** The guarantees that the policy gives by default, but not with these parameters. Left out if there are none. */
+  /**
+   * The guarantees that the policy gives by default, but not with these parameters. Left out if there are
+   * none.
+   */
   readonly forgone?: readonly string[];
   /** The estimate of each measure, in the order of the report's `measures`. */
   readonly estimates: readonly Estimate[];
   /** The difference to the baseline, one for each measure. Zeros for the baseline itself. */
   readonly differences: readonly Estimate[];
   /**
-   * The estimated yearly availability, by measure, for this condition together with its incidents. Set only if the study says how
-   * often the incidents occur.
+   * The estimated yearly availability, by measure, for this condition together with its incidents. Set only
+   * if the study says how often the incidents occur.
    */
   readonly yearly?: Readonly<Record<string, Estimate>>;
-  /** The share of the year in which a node is down, and in which too many are for reads and writes. `yearly` includes it. */
+  /**
+   * The share of the year in which a node is down, and in which too many are for reads and writes. `yearly`
+   * includes it.
+   */
   readonly overlap?: Overlap;
   /** How many failures leave every key available. Missing if the system does not declare it. */
   readonly tolerance?: Tolerance;
@@ -59,7 +65,10 @@ export interface StudyRow {
   readonly overBudgetCount?: number;
   /** The number of runs that lack a fault which the study asks for, by reason. Left out if there are none. */
   readonly droppedFaults?: readonly { readonly reason: string; readonly runCount: number }[];
-  /** The measured quantities that had not reached a steady state before the first fault. Left out if there are none. */
+  /**
+   * The measured quantities that had not reached a steady state before the first fault. Left out if there are
+   * none.
+   */
   readonly drifts?: readonly Drift[];
   readonly curves: Curves;
   /** The curve of t-visibility over t. Set only if the study has such a measure. */
@@ -73,8 +82,8 @@ export interface StudyRow {
   /** The median latencies in each region. Set only if the network has regions. */
   readonly regions?: readonly RegionLatency[];
   /**
-   * The read latencies at {@link LATENCY_QUANTILES}. An entry is null if there was no read, or if the quantile falls among the
-   * failures.
+   * The read latencies at {@link LATENCY_QUANTILES}. An entry is null if there was no read, or if the
+   * quantile falls among the failures.
    */
   readonly readMs: readonly (number | null)[];
   readonly writeMs: readonly (number | null)[];
@@ -97,8 +106,8 @@ export interface BrokenTally {
 }
 
 /**
- * Explains why a policy would fail a campaign with the study's runs, in a phrase to print after the policy's name. Null if it
- * would pass.
+ * Explains why a policy would fail a campaign with the study's runs, in a phrase to print after the policy's
+ * name. Null if it would pass.
  */
 export function failureOf(all: readonly StudyRow[], candidate: string): string | null {
   const rows = all.filter(({ policy }) => policy === candidate);

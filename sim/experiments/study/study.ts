@@ -144,8 +144,8 @@ export interface StudyCondition {
 }
 
 /**
- * Describes a typical year: the study condition for normal operation, without faults or rate changes, and how often each incident
- * condition occurs.
+ * Describes a typical year: the study condition for normal operation, without faults or rate changes, and how
+ * often each incident condition occurs.
  */
 export interface Year {
   readonly normal: string;
@@ -168,7 +168,10 @@ export interface Study {
   readonly seeds: number;
   /** The number of fresh seeds for confirming the winner. Default: as many as the study ran. */
   readonly confirmSeeds?: number | undefined;
-  /** How often incidents interrupt normal operation in a year. Set only if the study specifies such frequencies. */
+  /**
+   * How often incidents interrupt normal operation in a year. Set only if the study specifies such
+   * frequencies.
+   */
   readonly years?: readonly Year[];
   readonly precision: number | null;
   readonly cost: string;

@@ -1,4 +1,7 @@
-/** A sweep varies one thing, such as the load, and plots measures against it. Sweeps are not combined with each other. */
+/**
+ * A sweep varies one thing, such as the load, and plots measures against it. Sweeps are not combined with
+ * each other.
+ */
 import { z } from "zod";
 import { textUpTo } from "../../engine/plan/scenario/bounded-values.ts";
 
@@ -47,8 +50,8 @@ export function measuresOf({ plots }: Pick<Sweep, "plots">): string[] {
 }
 
 /**
- * The points of a sweep. Numeric names are sorted, because an object lists integer keys before fractional ones. Others keep their
- * order.
+ * The points of a sweep. Numeric names are sorted, because an object lists integer keys before fractional
+ * ones. Others keep their order.
  */
 export function pointsOf({ points }: SweepInput): [name: string, changes: SweepInput["scenario"]][] {
   const entries = Object.entries(points);

@@ -36,7 +36,10 @@ export function measuresToTake({ measures }: Study): string[] {
   return [...new Set([...measures, "read-p50", "write-p50", ...forRows])];
 }
 
-/** The runs of one candidate policy under one study condition. All cells of a study use the same consecutive seeds. */
+/**
+ * The runs of one candidate policy under one study condition. All cells of a study use the same consecutive
+ * seeds.
+ */
 export interface StudyCell extends CellResult {
   readonly condition: StudyCondition;
   readonly candidate: StudyCandidate;
@@ -142,7 +145,10 @@ export function tabulate(
   return { rows, costDifference };
 }
 
-/** Candidates are ranked by their mean cost over the conditions, so the means must differ by more than the CPU model's error. */
+/**
+ * Candidates are ranked by their mean cost over the conditions, so the means must differ by more than the CPU
+ * model's error.
+ */
 function areMeansClose(pairs: readonly (readonly [Estimate, Estimate])[]): boolean {
   const total = (side: 0 | 1): number => sumOf(pairs, (pair) => pair[side].value ?? 0);
   return pairs.every(([a, b]) => areWithinError({ ...a, value: total(0) }, { ...b, value: total(1) }));
@@ -181,7 +187,10 @@ function estimatesIn(
   });
 }
 
-/** Leaves out the measurement of each seed that the other cell could not finish, so that both are compared on the same seeds. */
+/**
+ * Leaves out the measurement of each seed that the other cell could not finish, so that both are compared on
+ * the same seeds.
+ */
 function onSameSeeds(figures: readonly Figure[], { runs }: StudyCell): readonly Figure[] {
   if (runs.every(({ error }) => error === null)) return figures;
   return figures.map((figure, run) => (runs[run]?.error === null ? figure : NOTHING));
@@ -220,7 +229,8 @@ function yearlyOf(
     ({ perYear, cell }) => (perYear * sumOf(cell.runs, (run) => run.downSeconds ?? 0)) / cell.runs.length,
   );
   const nodeDownShare = year.nodeDownShare ?? downSeconds / (machines.length - spares.length) / YEAR_SECONDS;
-  // If the incidents give the time for which nodes are down, their runs already show the effect of a single failure.
+  // If the incidents give the time for which nodes are down, their runs already show the effect of a single
+  // failure.
   const least = year.nodeDownShare === undefined ? 1 : 0;
   const lostShare = (tolerated = 0): number =>
     overlapShare(replication, Math.max(least, tolerated), nodeDownShare);

@@ -6,7 +6,10 @@ import { type Estimate, seedsToSeparate, seedsToShrinkUnseen, withFailures } fro
 /** The verdict on a bound. Only a candidate whose bounds are all "met" can be recommended. */
 export type BoundOutcome = "met" | "missed" | "undecided" | "no-evidence";
 
-/** Judges an estimate against a bound. If the runs ended too early, the bound is met only if longer runs would meet it too. */
+/**
+ * Judges an estimate against a bound. If the runs ended too early, the bound is met only if longer runs would
+ * meet it too.
+ */
 export function verdictOf(bound: Bound, estimate: Estimate): BoundOutcome {
   if (estimate.shortRun?.isAboveZero === true && bound.limit === 0) return "missed";
   if (dependsOnSpeed(bound, estimate)) return "undecided";
@@ -24,7 +27,10 @@ export function dependsOnSpeed(bound: Bound, estimate: Estimate): boolean {
   return new Set(all.map((each) => measuredVerdict(bound, each))).size > 1;
 }
 
-/** A bound is met or missed if the whole 95% interval lies on one side of its limit. A worst case must hold in every run. */
+/**
+ * A bound is met or missed if the whole 95% interval lies on one side of its limit. A worst case must hold in
+ * every run.
+ */
 function measuredVerdict(bound: Bound, estimate: Estimate): BoundOutcome {
   if (estimate.endlessCount !== undefined) return "missed";
   const failedCount = estimate.perRun?.failedCounts[bound.text];
@@ -37,7 +43,10 @@ function measuredVerdict(bound: Bound, estimate: Estimate): BoundOutcome {
   return meets(bound, bestOf(bound, value, low, highest)) ? "undecided" : "missed";
 }
 
-/** Whether a bound means "never" or "always". No number of runs proves that, so it counts as met until a run shows an exception. */
+/**
+ * Whether a bound means "never" or "always". No number of runs proves that, so it counts as met until a run
+ * shows an exception.
+ */
 export function allowsNoException({ measure, operator, limit }: Bound): boolean {
   if (limit === 0) return operator === "=" || operator === "<=";
   return limit === 1 && measureByName(measure)?.unit === "share" && (operator === "=" || operator === ">=");
@@ -47,7 +56,8 @@ export function allowsNoException({ measure, operator, limit }: Bound): boolean 
 export function seedsToDecide({ measure, limit }: Bound, estimate: Estimate, seeds: number): number | null {
   const { value, low, high, isOpen, model } = withFailures(estimate);
   if (value === null || isOpen === true || estimate.shortRun !== undefined) return null;
-  // Require the value to clear the limit by the calibration's error as well, because more seeds do not reduce that error.
+  // Require the value to clear the limit by the calibration's error as well, because more seeds do not reduce
+  // that error.
   const factor = 1 + (model?.valueError ?? 0);
   const [gap, margin] =
     value < limit ? [limit / factor - value, high - value] : [value - limit * factor, value - low];

@@ -1,6 +1,7 @@
 /**
- * Computes availability over a year that consists of each incident's runs, as often as it occurs, and normal operation in
- * between. The length of a run does not matter once the system has recovered, because the rest of it is like normal operation.
+ * Computes availability over a year that consists of each incident's runs, as often as it occurs, and normal
+ * operation in between. The length of a run does not matter once the system has recovered, because the rest
+ * of it is like normal operation.
  */
 import { sumOf } from "../../engine/kernel/collections.ts";
 import type { ShortRun } from "./short-run.ts";
@@ -34,9 +35,11 @@ export function overlapShare(replicas: number, tolerated: number, downShare: num
 }
 
 /**
- * Combines the availabilities, weighted by requests. The interval ends are combined in the same way, which errs on the wide side.
+ * Combines the availabilities, weighted by requests. The interval ends are combined in the same way, which
+ * errs on the wide side.
  *
- * @param overlap the share of the year in which too many replicas are down at once, which the runs do not show
+ * @param overlap the share of the year in which too many replicas are down at once, which the runs do not
+ * show
  */
 export function yearlyAvailability(
   normal: YearPart,

@@ -1,13 +1,16 @@
 /**
- * Finds the figures that the partition shape `zone-outage` makes look too good. It only cuts a zone off, so a zone that holds a
- * quorum keeps serving its own clients, although a real outage would take that quorum down.
+ * Finds the figures that the partition shape `zone-outage` makes look too good. It only cuts a zone off, so a
+ * zone that holds a quorum keeps serving its own clients, although a real outage would take that quorum down.
  */
 import { measureByName } from "../../engine/check/measures/index.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import type { ShortRun } from "./short-run.ts";
 import type { Tolerance } from "./study-row.ts";
 
-/** Returns why the runs cannot show that a bound on `measure` holds, if the design does not survive a zone that they cut off. */
+/**
+ * Returns why the runs cannot show that a bound on `measure` holds, if the design does not survive a zone
+ * that they cut off.
+ */
 export function zoneOutageOf(measure: string, scenario: Scenario, nodes: Tolerance): ShortRun | undefined {
   const { zones = {}, spares, replication, durability } = scenario.cluster;
   const { readNodes, writeNodes } = nodes;
@@ -17,7 +20,8 @@ export function zoneOutageOf(measure: string, scenario: Scenario, nodes: Toleran
   const ofRequests = { read: readNodes, write: writeNodes }[kind] ?? Math.min(readNodes, writeNodes);
   // A write in memory is lost together with all the replicas that acknowledged it.
   const tolerated = isLoss ? replication - writeNodes - 1 : ofRequests;
-  // A key has a replica in as many zones as possible. At worst, all its further replicas are in the failed zone.
+  // A key has a replica in as many zones as possible. At worst, all its further replicas are in the failed
+  // zone.
   const sizeOf = (zone: string): number => zones[zone]?.filter((each) => !spares.includes(each)).length ?? 0;
   const replicasMax = 1 + Math.max(0, replication - Object.keys(zones).filter(sizeOf).length);
   const fatal = zonesCutOff(scenario).find((zone) => Math.min(replicasMax, sizeOf(zone)) > tolerated);

@@ -1,4 +1,7 @@
-/** The interface between a backend (a database or a mock service, rather than the user's own program) and one run. */
+/**
+ * The interface between a backend (a database or a mock service, rather than the user's own program) and one
+ * run.
+ */
 import type { BackendContents } from "../../engine/contract/invariant.ts";
 import { loadProgram, type Program } from "../nodejs/program/program.ts";
 import type { Hashed } from "../nodejs/work/hash-watch.ts";
@@ -11,13 +14,22 @@ import { simulatorFile } from "../nodejs/host/paths.ts";
 export interface BackendRun extends TroubleSource {
   /** Returns the run's host name registry. Available once the run has begun. */
   readonly names: () => Names;
-  /** Whether an idle server may skip its background timers. False when replaying a plan saved without the `idle-sleep` rule. */
+  /**
+   * Whether an idle server may skip its background timers. False when replaying a plan saved without the
+   * `idle-sleep` rule.
+   */
   readonly sleepsWhenIdle: boolean;
-  /** Whether an idle server's periodic work may be delayed. False for a plan saved without the `slow-idle-ticks` rule. */
+  /**
+   * Whether an idle server's periodic work may be delayed. False for a plan saved without the
+   * `slow-idle-ticks` rule.
+   */
   readonly hasSlowTicks?: boolean;
   /** Ends the run with an error, for a failure that is no bug of the system under test. */
   readonly abort: (error: Error) => void;
-  /** Called before an `http()` route handles a POST or PATCH. @returns a function to call after the route has finished */
+  /**
+   * Called before an `http()` route handles a POST or PATCH. @returns a function to call after the route has
+   * finished
+   */
   readonly watchRoute?: (machine: string, request: string, state: unknown) => (() => void) | undefined;
 }
 
@@ -45,13 +57,16 @@ export type BackendMachine = ((run: BackendRun) => BackendProgram) & {
   /** Messages for the user about how the backend was loaded. */
   readonly notes?: readonly string[];
   /**
-   * The password hashes that the setup programs computed. They are stored with the setup's data, because those programs do not
-   * run again.
+   * The password hashes that the setup programs computed. They are stored with the setup's data, because
+   * those programs do not run again.
    */
   readonly hashed?: readonly Hashed[] | undefined;
   /** Identifies the backend's initial data, if the machine file alone does not determine that data. */
   readonly id?: string;
-  /** Finishes the initialization, and is awaited before each run. A thread that executes no runs never calls it. */
+  /**
+   * Finishes the initialization, and is awaited before each run. A thread that executes no runs never calls
+   * it.
+   */
   readonly prepare?: () => Promise<void>;
   /** Returns the folder that holds an installed server's initial data files. */
   readonly snapshot?: () => string;
@@ -59,11 +74,16 @@ export type BackendMachine = ((run: BackendRun) => BackendProgram) & {
   readonly startingFrom?: (files: ServerFiles) => BackendMachine;
   /** The reason why the backend cannot run as a real process, if any. */
   readonly realProblem?: string | undefined;
-  /** Returns a message if the server responded differently to the same input in the last two runs, or null. */
+  /**
+   * Returns a message if the server responded differently to the same input in the last two runs, or null.
+   */
   readonly divergence?: () => string | null;
 };
 
-/** Loads one of this package's own server programs for a simulated machine. The names match those in `bundle.js`. */
+/**
+ * Loads one of this package's own server programs for a simulated machine. The names match those in
+ * `bundle.js`.
+ */
 export function loadBackendProgram(
   name: "http-server" | "s3-server" | "smtp-server" | "postgres-server",
 ): Promise<Program> {

@@ -1,4 +1,7 @@
-/** Reads the database copies that `cache-sim record` writes and the `data` option loads: a header line, then statements. */
+/**
+ * Reads the database copies that `cache-sim record` writes and the `data` option loads: a header line, then
+ * statements.
+ */
 import { readFileSync } from "node:fs";
 import { hashOf } from "../../engine/files/disk-cache.ts";
 import { tryJson } from "../../engine/text/try-json.ts";

@@ -1,4 +1,7 @@
-/** The software that each backend needs on the host. Used by `init`, `doctor`, `--container` and machine file errors. */
+/**
+ * The software that each backend needs on the host. Used by `init`, `doctor`, `--container` and machine file
+ * errors.
+ */
 import { existsSync, readdirSync } from "node:fs";
 import { serverProblem, type Software } from "./installed/software.ts";
 
@@ -64,7 +67,10 @@ export const NEEDS = {
   sqlite: { title: "SQLite" },
 } as const satisfies Record<string, Need>;
 
-/** The database servers that a machine can run. Each has a folder in `databases/`, and an entry in each table of its `registry/`. */
+/**
+ * The database servers that a machine can run. Each has a folder in `databases/`, and an entry in each table
+ * of its `registry/`.
+ */
 export type DatabaseKind = Exclude<BackendName, "pglite" | "s3" | "smtp" | "sqlite">;
 
 export type BackendName = keyof typeof NEEDS;

@@ -6,7 +6,10 @@ import { packageAround } from "../nodejs/program/resolve/packages.ts";
 import { BackendError } from "./backend-error.ts";
 import { dirname, hostPath, simulatedPath } from "../nodejs/host/paths.ts";
 
-/** The oldest supported versions. They are not ranges in `peerDependencies`, which would make npm replace a project's older copy. */
+/**
+ * The oldest supported versions. They are not ranges in `peerDependencies`, which would make npm replace a
+ * project's older copy.
+ */
 const OLDEST: Readonly<Record<string, string>> = {
   "@20minutes/s3rver": "4.0.4",
   "@electric-sql/pglite": "0.6.3",
@@ -38,11 +41,15 @@ export function findPackages<const Packages extends readonly string[]>(
   );
 }
 
-/** @param wanted `name` or `name@version` @returns the package's main file, or null if it is missing or too old */
+/**
+ * @param wanted `name` or `name@version` @returns the package's main file, or null if it is missing or too
+ * old
+ */
 export function findPackage(wanted: string, from: string): string | null {
   const oldest = OLDEST[nameOf(wanted)] ?? "0";
   const isUsable = (file: string): boolean => {
-    // Read the version through `projectFiles`, which records the read, so that a package update invalidates saved results.
+    // Read the version through `projectFiles`, which records the read, so that a package update invalidates
+    // saved results.
     const version = packageAround(projectFiles, dirname(file))?.version;
     return typeof version !== "string" || version.localeCompare(oldest, "en", { numeric: true }) >= 0;
   };

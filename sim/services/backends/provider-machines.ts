@@ -1,6 +1,6 @@
 /**
- * The entries of a machine file for third-party providers. `cache-sim/sim` exposes these types, so this file must not import
- * any that need `@types/node`.
+ * The entries of a machine file for third-party providers. `cache-sim/sim` exposes these types, so this file
+ * must not import any that need `@types/node`.
  */
 import type { HttpSettings } from "./http/http-settings.ts";
 import type { ProviderSettings } from "./trouble.ts";
@@ -25,7 +25,10 @@ export interface S3Machine {
 export interface SmtpSettings extends ProviderSettings {
   /** The port to listen on. Default: 25 and 587 with STARTTLS, and 465 with TLS. */
   readonly port?: number;
-  /** The port of an HTTP API, in which `GET /last?to=ADDRESS` waits for mail to that address and returns the latest as JSON. */
+  /**
+   * The port of an HTTP API, in which `GET /last?to=ADDRESS` waits for mail to that address and returns the
+   * latest as JSON.
+   */
   readonly mailboxPort?: number;
 }
 

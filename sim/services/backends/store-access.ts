@@ -20,7 +20,10 @@ export interface ClientHook {
   beforeClient: (() => void) | null;
 }
 
-/** The simulator's own connection to a database. Use it only while handling an event of the database's machine. */
+/**
+ * The simulator's own connection to a database. Use it only while handling an event of the database's
+ * machine.
+ */
 export interface ServerAccess extends ClientHook {
   readonly kind: DatabaseKind;
   /** The database that the machine file names. */
@@ -33,7 +36,8 @@ export interface ServerAccess extends ClientHook {
   /** Returns a counter that increases whenever the server receives or sends anything. */
   trafficCount(): number;
   /**
-   * @param work uses the connection; `isNew` is true if it was just opened. If `work` throws, the connection is closed.
+   * @param work uses the connection; `isNew` is true if it was just opened. If `work` throws, the connection
+   * is closed.
    * @throws UnavailableError
    */
   use<T>(work: (ask: ServerConnection["ask"], isNew: boolean) => T): T;
@@ -54,7 +58,9 @@ export interface S3Object {
 export interface ObjectAccess {
   readonly kind: "s3";
   read(): readonly S3Object[];
-  /** Stores or deletes an object. @param path `BUCKET/KEY` @param object the new object, or null to delete it */
+  /**
+   * Stores or deletes an object. @param path `BUCKET/KEY` @param object the new object, or null to delete it
+   */
   write(path: string, object: Pick<S3Object, "body" | "headers"> | null): void;
 }
 
@@ -88,5 +94,8 @@ export interface WatchedRequest {
   answered(status: number): void;
 }
 
-/** A header that marks responses from the catch-all `*` route of `http()`, which are generic rather than realistic. */
+/**
+ * A header that marks responses from the catch-all `*` route of `http()`, which are generic rather than
+ * realistic.
+ */
 export const OTHER_ROUTE_HEADER = "x-stand-in";

@@ -1,4 +1,7 @@
-/** Injects failures into mock third-party services. Their machines never crash; instead, a fraction of requests fails. */
+/**
+ * Injects failures into mock third-party services. Their machines never crash; instead, a fraction of
+ * requests fails.
+ */
 import { setTimeout as wait } from "node:timers/promises";
 
 /** The fraction of requests (0 to 1) that suffer each kind of failure. The sum must be at most 1. */
@@ -40,7 +43,9 @@ const SLOW_MS = [2000, 20_000] as const;
 export interface TroubleSource {
   /** Whether random failures are still enabled at this point in the run. */
   readonly isTroubled: () => boolean;
-  /** Returns true if an injected fault requires the next request to be rejected, and consumes that rejection. */
+  /**
+   * Returns true if an injected fault requires the next request to be rejected, and consumes that rejection.
+   */
   readonly takeRefusal?: (() => boolean) | undefined;
 }
 

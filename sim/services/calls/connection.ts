@@ -1,6 +1,6 @@
 /**
- * Tracks the calls on one connection. Bytes are decoded when they are written, so requests that never arrive are recorded too.
- * Reads are only counted: a message has arrived once the other side has read its last byte.
+ * Tracks the calls on one connection. Bytes are decoded when they are written, so requests that never arrive
+ * are recorded too. Reads are only counted: a message has arrived once the other side has read its last byte.
  */
 import type { CallFate, CallMoment } from "../../engine/contract/call.ts";
 import type { Secrets } from "../../engine/text/secrets.ts";
@@ -24,14 +24,19 @@ import { prolongPostgres } from "../databases/postgres/decoder.ts";
 /** Called before a request or response is sent. */
 export type CallListener = (call: LiveCall, isAnswer: boolean, message: Outgoing | undefined) => void;
 
-/** Called with the plaintext before bytes are sent. For a WebSocket, it is called with each decoded message. */
+/**
+ * Called with the plaintext before bytes are sent. For a WebSocket, it is called with each decoded message.
+ */
 export type WriteListener = (from: string, to: string, bytes: Buffer, message: Outgoing) => void;
 
 /** The recording state that all connections of a run share. */
 export interface CallLog {
   readonly calls: LiveCall[];
   readonly secrets: Secrets;
-  /** Whether bodies, headers and rows are decoded. They are skipped if calls are decoded only to trigger faults. */
+  /**
+   * Whether bodies, headers and rows are decoded. They are skipped if calls are decoded only to trigger
+   * faults.
+   */
   readonly needsContent: boolean;
   readonly stepNames: StepNames;
   readonly step?: StepListener | undefined;
@@ -73,11 +78,17 @@ export class Connection implements Conversation {
   readonly senders: Partial<Record<Side, Sender>> = {};
   readonly number: number;
   readonly openedUs: number;
-  /** Set once the client can no longer use the connection. `isLost` means that it broke before the client ended it. */
+  /**
+   * Set once the client can no longer use the connection. `isLost` means that it broke before the client
+   * ended it.
+   */
   closed: { readonly atUs: number; readonly isLost: boolean } | null = null;
   private readonly log: CallLog;
   private readonly machines: Readonly<Record<Side, string>>;
-  /** The protocol decoders of both sides. Undefined until the first write, and null if the protocol is unknown. */
+  /**
+   * The protocol decoders of both sides. Undefined until the first write, and null if the protocol is
+   * unknown.
+   */
   private readers: ReturnType<Decoder> | null | undefined;
   private readonly writtenBytes = { client: 0, server: 0 };
   private readonly marks: Record<Side, Mark[]> = { client: [], server: [] };
@@ -119,7 +130,10 @@ export class Connection implements Conversation {
     this.openedUs = this.attempt.sentAt.timeUs;
   }
 
-  /** Removes the successful connection attempt from the log, because only failed attempts are reported as calls. */
+  /**
+   * Removes the successful connection attempt from the log, because only failed attempts are reported as
+   * calls.
+   */
   connected(): void {
     if (this.attempt === null) return;
     this.waiting.delete(this.attempt);
@@ -182,7 +196,10 @@ export class Connection implements Conversation {
     this.decode(side);
   }
 
-  /** Records that `side` has read `totalBytes`. Returns the calls whose messages are now complete, or else the partly read call. */
+  /**
+   * Records that `side` has read `totalBytes`. Returns the calls whose messages are now complete, or else the
+   * partly read call.
+   */
   read(side: Side, totalBytes: number): LiveCall[] {
     const marks = this.marks[otherThan(side)];
     let count = 0;

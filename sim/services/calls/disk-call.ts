@@ -1,4 +1,7 @@
-/** Represents a file or SQLite write as a call from a machine to itself, so that faults can target it like any other call. */
+/**
+ * Represents a file or SQLite write as a call from a machine to itself, so that faults can target it like any
+ * other call.
+ */
 import { dirname, relative } from "node:path/posix";
 import type { DiskWrite } from "../nodejs/net/wiretap.ts";
 import type { ProgramInstance } from "../nodejs/program-instance.ts";

@@ -1,6 +1,12 @@
-/** Detects errors in response bodies, because GraphQL, JSON-RPC and many other APIs report errors with status 200. */
+/**
+ * Detects errors in response bodies, because GraphQL, JSON-RPC and many other APIs report errors with
+ * status 200.
+ */
 
-/** The field names of an error response. A body with other fields may be a resource that contains an error, such as a failed job. */
+/**
+ * The field names of an error response. A body with other fields may be a resource that contains an error,
+ * such as a failed job.
+ */
 const ENVELOPE =
   /^(?:errors?|userErrors|errorCode|errno|errcode|errmsg|message|msg|reason|details|code|status|statusCode|ok|success|data|result|extensions|jsonrpc|__typename|timestamp|path|requestId|traceId)$/;
 

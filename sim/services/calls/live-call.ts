@@ -29,7 +29,10 @@ export interface Origin extends Scope {
 
 export interface Attribution {
   origin: Origin;
-  /** How `origin` was found: from the `stack` that sent the call, or from earlier user code (`context`). Only `certain` is final. */
+  /**
+   * How `origin` was found: from the `stack` that sent the call, or from earlier user code (`context`). Only
+   * `certain` is final.
+   */
   evidence: "context" | "stack" | "certain";
   readonly activity: string;
 }
@@ -47,9 +50,9 @@ export interface LiveCall
 }
 
 /**
- * Returns the lines at which the handler that began this transaction is stuck, if it never responded. A query that waits for a
- * pooled connection is not recorded as a call yet. The lines run from the innermost frame to the function that began the
- * transaction.
+ * Returns the lines at which the handler that began this transaction is stuck, if it never responded. A query
+ * that waits for a pooled connection is not recorded as a call yet. The lines run from the innermost frame to
+ * the function that began the transaction.
  */
 export function waitingLines({ origin: { parent, stack } }: LiveCall): readonly SourceLine[] {
   if (parent === null || parent.answeredAt !== null) return [];
@@ -65,7 +68,10 @@ export function waitingLines({ origin: { parent, stack } }: LiveCall): readonly 
 export const isEdge = ({ request: { action } }: LiveCall): boolean =>
   action?.isControl === true && action.write === undefined;
 
-/** Whether a realistic database error can be injected for this call. Not inside `MULTI`, where Redis would run the rest. */
+/**
+ * Whether a realistic database error can be injected for this call. Not inside `MULTI`, where Redis would run
+ * the rest.
+ */
 export const canFail = (call: LiveCall): boolean =>
   !call.isEncrypted &&
   call.request.isHousekeeping !== true &&
@@ -127,8 +133,8 @@ export function finishCalls(live: readonly LiveCall[], secrets?: Secrets): Call[
 }
 
 /**
- * Returns the operation of the outermost request in the chain, because its origin may have been corrected after this call was
- * made.
+ * Returns the operation of the outermost request in the chain, because its origin may have been corrected
+ * after this call was made.
  */
 export function operationOf(scope: Scope): string | null {
   let root = scope;
@@ -142,8 +148,9 @@ function fateOf({ end, receivedAt, answeredAt }: LiveCall): CallFate {
 }
 
 /**
- * Chooses the source line to show for each call, skipping generic wrappers. A frame counts as a wrapper if it makes more kinds of
- * calls than its caller does. That needs many calls, so a frame also counts if only its caller mentions the table or path.
+ * Chooses the source line to show for each call, skipping generic wrappers. A frame counts as a wrapper if it
+ * makes more kinds of calls than its caller does. That needs many calls, so a frame also counts if only its
+ * caller mentions the table or path.
  */
 function sourcesOf(calls: readonly LiveCall[]): (call: LiveCall) => SourceLine | null {
   const kinds = new Map<string, Set<string>>();

@@ -81,7 +81,10 @@ export class LostWrites {
     });
   }
 
-  /** Returns the lost writes. Call it only after the run, because responses can still correct the origins of calls until then. */
+  /**
+   * Returns the lost writes. Call it only after the run, because responses can still correct the origins of
+   * calls until then.
+   */
   all(): LostWrite[] {
     return this.lost.map(({ origin, at, ...write }) => ({
       ...write,

@@ -1,13 +1,15 @@
 /**
  * Finds a call's origin (its source line and operation) without knowing any client library.
  *
- * Forward tracking: each promise records the user code that was on the stack at its creation, or inherits the origin of the
- * running promise job. This works across `await` and ORMs, but fails if a pool or batch sends one caller's request during
- * another's work.
+ * Forward tracking: each promise records the user code that was on the stack at its creation, or inherits the
+ * origin of the running promise job. This works across `await` and ORMs, but fails if a pool or batch sends
+ * one caller's request during another's work.
  *
- * Backward correction: however a request was queued, its response settles its caller's promise, which corrects the forward guess.
+ * Backward correction: however a request was queued, its response settles its caller's promise, which
+ * corrects the forward guess.
  *
- * This uses V8's promise hooks, because `async_hooks` would add frames to the stack traces that programs print.
+ * This uses V8's promise hooks, because `async_hooks` would add frames to the stack traces that programs
+ * print.
  */
 import { promiseHooks } from "node:v8";
 import { memoized } from "../../engine/kernel/collections.ts";
@@ -23,7 +25,10 @@ const NO_CALLS: readonly LiveCall[] = [];
 const isSameScope = (a: Scope, b: Scope): boolean => a.operation === b.operation && a.parent === b.parent;
 const isSame = (a: Origin, b: Origin): boolean => isSameScope(a, b) && a.stack[0] === b.stack[0];
 
-/** Whether control has merely returned from `inner` to its caller `outer`, as when a handler returns to a middleware's `next()`. */
+/**
+ * Whether control has merely returned from `inner` to its caller `outer`, as when a handler returns to a
+ * middleware's `next()`.
+ */
 const isBackFrom = (inner: Origin, outer: Origin): boolean =>
   isSameScope(inner, outer) && inner.stack.findIndex((line) => line === outer.stack[0]) > 0;
 
@@ -48,7 +53,10 @@ export interface OriginOptions {
   readonly isOperation: (label: string) => boolean;
   readonly hasUserCode: (machine: string) => boolean;
   readonly nextOrder: () => number;
-  /** Called before an origin is looked up, so that sockets can first report the bytes that the program has read. */
+  /**
+   * Called before an origin is looked up, so that sockets can first report the bytes that the program has
+   * read.
+   */
   readonly catchUp: () => void;
 }
 
@@ -65,12 +73,17 @@ export class Origins {
   private event = -1;
   /** The origin of the promise whose job is running. */
   private job: Origin | undefined;
-  /** The current operation and request, outside of promise jobs. `entry` is where the user's code last called a library. */
+  /**
+   * The current operation and request, outside of promise jobs. `entry` is where the user's code last called
+   * a library.
+   */
   private scope: Scope = UNKNOWN;
   private entry = UNKNOWN;
   /** Where the user's code last ran in the current promise job. */
   private latest = UNKNOWN;
-  /** The calls that have just ended. `settled` holds the origins of the promises that have settled since then. */
+  /**
+   * The calls that have just ended. `settled` holds the origins of the promises that have settled since then.
+   */
   private ended: readonly LiveCall[] = [];
   private settled: Origin[] = [];
 
@@ -141,7 +154,8 @@ export class Origins {
     this.correct();
     this.ended = calls;
     const { origin, request } = first;
-    // Keep the origin after a database login, since its query follows. After a query, any waiting caller's may be next.
+    // Keep the origin after a database login, since its query follows. After a query, any waiting caller's
+    // may be next.
     this.enter(origin, request.isHousekeeping === true || origin.stack.length === 0 ? origin : UNKNOWN);
   }
 
@@ -175,7 +189,9 @@ export class Origins {
     context.atUs = this.options.kernel.nowUs;
   }
 
-  /** Switches context when a new kernel event has begun, to the context of the activity that caused the event. */
+  /**
+   * Switches context when a new kernel event has begun, to the context of the activity that caused the event.
+   */
   private update(): void {
     const { kernel, isOperation, catchUp } = this.options;
     if (this.event !== kernel.eventCount) {
@@ -207,13 +223,15 @@ export class Origins {
         ended.length === 1 || distinct.length === 1 ? distinct.toSorted((a, b) => a.order - b.order) : [];
       const found = paired?.[at] ?? distinct.find((origin) => isSame(origin, call.origin)) ?? oldest;
       if (found === undefined || call.evidence === "certain" || found.order > call.sentAt.order) continue;
-      // A broken connection also settles the promises of the request that opened it, which may have finished long ago.
+      // A broken connection also settles the promises of the request that opened it, which may have finished
+      // long ago.
       const isOver = (found.parent?.answeredAt?.order ?? Infinity) < call.sentAt.order;
       if (call.answer === null || call.end?.fate === "reset") {
         if (call.origin.stack.length > 0 || isOver) continue;
       }
       const isWeaker = call.evidence === "stack" && (!found.isInLibrary || isSame(found, call.origin));
-      // A partial response wakes the line that reads the stream, which may not be the line that made the call.
+      // A partial response wakes the line that reads the stream, which may not be the line that made the
+      // call.
       const isReader = call.end === null && call.origin.stack.length > 0 && isSameScope(found, call.origin);
       if (!isWeaker && !isReader) call.origin = found;
       call.evidence = "certain";

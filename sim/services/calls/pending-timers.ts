@@ -1,4 +1,7 @@
-/** Tracks the programs' pending timers, which show whether background work remains and when a scheduled job is due. */
+/**
+ * Tracks the programs' pending timers, which show whether background work remains and when a scheduled job is
+ * due.
+ */
 import { placesByFile } from "../nodejs/program/places.ts";
 import type { ProgramInstance } from "../nodejs/program-instance.ts";
 import { type TappedTimer, type TimerTap, timerTap } from "../nodejs/time/timer-tap.ts";
@@ -25,7 +28,10 @@ interface Started extends Pick<PendingTimer, "startedUs" | "caller"> {
   readonly isOwn: boolean;
 }
 
-/** Stacks are captured only for timers of at least this duration, because short timers are common and capturing is slow. */
+/**
+ * Stacks are captured only for timers of at least this duration, because short timers are common and
+ * capturing is slow.
+ */
 const TRACED_MS_MIN = { always: 31_000, onRequest: 500 };
 const SWEEP_SIZE_MIN = 256;
 const UNTRACED = { caller: "", isOwn: false };

@@ -1,6 +1,6 @@
 /**
- * Maps GraphQL and tRPC calls to plain HTTP semantics. GraphQL uses POST for both reads and writes and returns 200 for most
- * errors, and a tRPC batch returns 207.
+ * Maps GraphQL and tRPC calls to plain HTTP semantics. GraphQL uses POST for both reads and writes and
+ * returns 200 for most errors, and a tRPC batch returns 207.
  */
 import { tryJson } from "../../engine/text/try-json.ts";
 import { isErrorBody } from "./error-body.ts";
@@ -55,7 +55,10 @@ const BY_CODE: Rules = [
   [/database|downstream/i, 500],
 ];
 
-/** Infers a status from the error message. Apollo gives every error that a resolver throws the code `INTERNAL_SERVER_ERROR`. */
+/**
+ * Infers a status from the error message. Apollo gives every error that a resolver throws the code
+ * `INTERNAL_SERVER_ERROR`.
+ */
 const BY_MESSAGE: Rules = [
   // The generic messages with which servers mask internal errors.
   [/unexpected error|internal (?:server )?error|something went wrong/i, 500],
@@ -80,7 +83,8 @@ const BY_MESSAGE: Rules = [
 
 function errorStatus(error: unknown, usual: number, depth: number): number {
   const { message, extensions, path } = fieldsOf(error);
-  // An error in a nested field means that the operation ran and only part of its result failed, so treat it as a server error.
+  // An error in a nested field means that the operation ran and only part of its result failed, so treat it
+  // as a server error.
   if (Array.isArray(path) && path.length > depth) return 500;
   const own = fieldsOf(extensions);
   const stated = [own, own["http"], own["originalError"], own["response"], own["exception"], error]
@@ -99,7 +103,10 @@ const hasValue = (value: unknown): boolean =>
     ? Object.entries(value).some(([name, each]) => name !== "__typename" && hasValue(each))
     : value !== null && value !== undefined;
 
-/** The 4xx status of a rejection that is returned as data, such as an error type in a union or a payload with `userErrors`. */
+/**
+ * The 4xx status of a rejection that is returned as data, such as an error type in a union or a payload with
+ * `userErrors`.
+ */
 function refusalStatus(result: unknown): number | undefined {
   if (Array.isArray(result)) {
     const statuses = result.map(refusalStatus);
@@ -115,8 +122,8 @@ function refusalStatus(result: unknown): number | undefined {
 }
 
 /**
- * Maps a GraphQL response to 4xx for a rejection and 5xx for an internal error. Errors alongside a result do not change the
- * status.
+ * Maps a GraphQL response to 4xx for a rejection and 5xx for an internal error. Errors alongside a result do
+ * not change the status.
  *
  * @param body the parsed JSON
  * @param depth the nesting depth of the field that does the work: 2 for `mutation { notes { add } }`

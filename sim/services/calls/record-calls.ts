@@ -1,4 +1,6 @@
-/** Records the calls that programs make during one run. This folder is loaded only by runs that need calls. */
+/**
+ * Records the calls that programs make during one run. This folder is loaded only by runs that need calls.
+ */
 import { ClientRequest } from "node:http";
 import type { Http2Stream } from "node:http2";
 import type { CallMessage, CallSink, UncaughtError } from "../../engine/contract/call.ts";
@@ -37,15 +39,18 @@ export type WaitListener = (machine: string, activity: string, kind: WaitKind) =
 export interface CallTap {
   readonly all: readonly LiveCall[];
   /**
-   * Adds a listener for requests and responses, and returns a function that removes it. Works only in runs that try races or
-   * faults.
+   * Adds a listener for requests and responses, and returns a function that removes it. Works only in runs
+   * that try races or faults.
    */
   listen(listener: CallListener): () => void;
   /** Sets the only listener for writes to connections. */
   listenToWrites(listener: WriteListener): void;
   /** Adds a listener for waits that involve no connection. Returns a function that removes it. */
   listenToWaits(listener: WaitListener): () => void;
-  /** Adds a listener that runs before each file or SQLite write; `all` omits these calls. Returns a function that removes it. */
+  /**
+   * Adds a listener that runs before each file or SQLite write; `all` omits these calls. Returns a function
+   * that removes it.
+   */
   listenToDisks(listener: CallListener): () => void;
   /** Turns the capture of source lines on or off. It is always on if the recording has a `CallSink`. */
   readonly traceSources: (isOn: boolean) => void;
@@ -74,7 +79,10 @@ function trafficOf({ calls, connections }: Recording): Traffic {
   };
 }
 
-/** Scans the calls for secrets. Each distinct text is scanned only once, because most messages repeat an earlier one. */
+/**
+ * Scans the calls for secrets. Each distinct text is scanned only once, because most messages repeat an
+ * earlier one.
+ */
 function noteSecrets(calls: readonly LiveCall[], secrets: Secrets): void {
   /** The texts already scanned, by header name. Summaries and bodies have the key null. */
   const seen = new Map<string | null, Set<string>>();
@@ -95,7 +103,8 @@ function noteSecrets(calls: readonly LiveCall[], secrets: Secrets): void {
 }
 
 /**
- * @param sink receives the recording. Without it, calls are decoded but the expensive source line lookup is skipped
+ * @param sink receives the recording. Without it, calls are decoded but the expensive source line lookup is
+ * skipped
  * @param step called when each message is written and when it is read
  * @param withoutUserCode machines whose stacks need not be read
  * @param needsContent see `Conversation`; if false, calls have no origins either
@@ -115,7 +124,8 @@ export function recordCalls(
   let order = 0;
   const origins = new Origins({
     kernel,
-    // Operations that race and fault tests create at run time are recognized by their label: the client id and `#`.
+    // Operations that race and fault tests create at run time are recognized by their label: the client id
+    // and `#`.
     isOperation: (label) =>
       operations.has(label) || (clients.size > 0 && clients.has(label.split("#", 1)[0] as string)),
     hasUserCode: (machine) => !withoutUserCode.has(machine),
@@ -140,7 +150,8 @@ export function recordCalls(
     now: () => ({ timeUs: kernel.nowUs, event: (sink?.eventCount() ?? 0) - 1, order: ++order }),
   };
 
-  // Detects new HTTP requests: Node's constructor sets this property. Unlike a wrapper, a setter does not appear in stack traces.
+  // Detects new HTTP requests: Node's constructor sets this property. Unlike a wrapper, a setter does not
+  // appear in stack traces.
   const onRequest = replaceProperty(ClientRequest.prototype, "reusedSocket", {
     set(this: object, value: unknown) {
       Object.defineProperty(this, "reusedSocket", {
@@ -162,7 +173,8 @@ export function recordCalls(
       const socket = hiddenOf<object>(opened.session, "socket");
       const others = (recording.streams.get(socket) ?? []).filter(({ destroyed }) => !destroyed);
       recording.streams.set(socket, [...others, opened]);
-      // Treat the origin as certain only if it comes from a stack, since a library may open many callers' streams at once.
+      // Treat the origin as certain only if it comes from a stack, since a library may open many callers'
+      // streams at once.
       const found = origins.here();
       recording.requests.set(opened, found.evidence === "stack" ? { ...found, evidence: "certain" } : found);
     }

@@ -10,7 +10,8 @@ type Place = Omit<SourceLine, "function">;
 const COMMENT = "//# sourceMappingURL=";
 
 /**
- * Creates a position mapper for `file`. It returns positions unchanged if the file has no readable source map.
+ * Creates a position mapper for `file`. It returns positions unchanged if the file has no readable source
+ * map.
  *
  * @param reach with `same line`, positions on a line without its own mapping are also returned unchanged
  */

@@ -1,6 +1,6 @@
 /**
- * Names calls so that a fault can target one, and applies faults to messages. Names do not use source lines, which only a
- * recorded run has.
+ * Names calls so that a fault can target one, and applies faults to messages. Names do not use source lines,
+ * which only a recorded run has.
  */
 import { ANSWER } from "../../engine/contract/program-steps.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
@@ -13,7 +13,10 @@ import type { Request } from "../wire/decoder.ts";
 
 const NAME_LENGTH_MAX = 200;
 
-/** Memoizes the redacted names of a run's calls. Names are redacted again only after a new secret has been found. */
+/**
+ * Memoizes the redacted names of a run's calls. Names are redacted again only after a new secret has been
+ * found.
+ */
 export class StepNames {
   private readonly secrets: Secrets;
   private readonly ofRequests = new Map<string, string>();

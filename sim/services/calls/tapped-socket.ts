@@ -1,4 +1,7 @@
-/** Observes one side of a connection from inside its program. With TLS it sees the plaintext, so it needs no keys. */
+/**
+ * Observes one side of a connection from inside its program. With TLS it sees the plaintext, so it needs no
+ * keys.
+ */
 import type { Http2Stream } from "node:http2";
 import type { SocketTap, TappedHandle, TlsStream } from "../nodejs/net/wiretap.ts";
 import { joinChunks } from "../nodejs/net/writing-stream.ts";
@@ -111,7 +114,10 @@ export class TappedSocket implements SocketTap {
     this.recording.decrypting = null;
   }
 
-  /** Detects newly decrypted bytes from the TLS byte count, because TLS may pass plaintext straight to Node's HTTP parser. */
+  /**
+   * Detects newly decrypted bytes from the TLS byte count, because TLS may pass plaintext straight to Node's
+   * HTTP parser.
+   */
   catchUp(): void {
     const count = this.tls?.bytesRead ?? 0;
     if (count <= this.decryptedBytes) return;
@@ -127,7 +133,8 @@ export class TappedSocket implements SocketTap {
     this.catchUp();
     this.ended();
     if (this.side !== "client") return;
-    // With TLS, the server's close notification makes the program close first. That still counts as a lost connection.
+    // With TLS, the server's close notification makes the program close first. That still counts as a lost
+    // connection.
     if (this.handle.owner.readableEnded) this.lost(null);
     else this.connection?.close("abandoned");
   }

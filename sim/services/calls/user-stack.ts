@@ -31,7 +31,10 @@ export function framesAbove(callee: (...args: never[]) => unknown): readonly Fra
 
 const CAUSES_MAX = 4;
 
-/** The innermost line of user code in an error's stack. Follows `cause`, because a library may have wrapped the original error. */
+/**
+ * The innermost line of user code in an error's stack. Follows `cause`, because a library may have wrapped
+ * the original error.
+ */
 export function thrownAt(error: unknown, depth = 0): Pick<SourceLine, "file" | "line"> | null {
   if (!(error instanceof Error) || depth > CAUSES_MAX) return null;
   for (const [file, ...position] of framesIn(String(error.stack))) {
@@ -48,7 +51,10 @@ export class UserStacks {
   private readonly lines = new Map<string, SourceLine>();
   private readonly maps = new Map<string, ReturnType<typeof originalPlaces>>();
 
-  /** Captures the user's frames above `callee`. Returns null unless the user's code is on the synchronous stack. */
+  /**
+   * Captures the user's frames above `callee`. Returns null unless the user's code is on the synchronous
+   * stack.
+   */
   capture(
     callee: (...args: never[]) => unknown,
   ): { readonly stack: SourceLine[]; readonly isInLibrary: boolean } | null {

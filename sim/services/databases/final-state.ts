@@ -1,7 +1,12 @@
-/** Lets invariants query a database after a run. Its clients are gone by then, and what they had not committed is rolled back. */
+/**
+ * Lets invariants query a database after a run. Its clients are gone by then, and what they had not committed
+ * is rolled back.
+ */
 import type { RunRecord } from "../../engine/contract/invariant.ts";
 
-/** A value from a database. It is `any`, like the result of `JSON.parse`, so that invariants need no casts. */
+/**
+ * A value from a database. It is `any`, like the result of `JSON.parse`, so that invariants need no casts.
+ */
 // oxlint-disable-next-line typescript/no-explicit-any
 type Value = any;
 
@@ -17,13 +22,17 @@ function query(run: RunRecord, kinds: readonly string[], machine: string, reques
   );
 }
 
-/** Runs a query on a `postgres()` or `mysql()` machine at the end of the run, and returns the rows. Use it in invariants. */
+/**
+ * Runs a query on a `postgres()` or `mysql()` machine at the end of the run, and returns the rows. Use it in
+ * invariants.
+ */
 export function rowsOf(run: RunRecord, machine: string, sql: string): Record<string, Value>[] {
   return query(run, ["postgres", "mysql"], machine, sql);
 }
 
 /**
- * Returns a `mongodb()` machine's documents at the end of the run, as relaxed Extended JSON. Use it in invariants.
+ * Returns a `mongodb()` machine's documents at the end of the run, as relaxed Extended JSON. Use it in
+ * invariants.
  *
  * @param collection the database and collection name, such as `shop.orders`
  */
@@ -36,7 +45,10 @@ export function documentsOf(
   return query(run, ["mongodb"], machine, { collection, filter });
 }
 
-/** Lets an invariant send a command to a `redis()` machine at the end of the run: `replyOf(run, "redis", "GET", "k")`. */
+/**
+ * Lets an invariant send a command to a `redis()` machine at the end of the run:
+ * `replyOf(run, "redis", "GET", "k")`.
+ */
 export function replyOf(
   run: RunRecord,
   machine: string,

@@ -1,4 +1,7 @@
-/** Logs where programs store or send data during a fault-free run. It only observes, so it does not change the run. */
+/**
+ * Logs where programs store or send data during a fault-free run. It only observes, so it does not change the
+ * run.
+ */
 import { type Entry, type FileTree, Folder, GONE } from "../../engine/world/disks/file-tree.ts";
 import { transactionOutcome } from "../calls/actions.ts";
 import type { LiveCall } from "../calls/live-call.ts";

@@ -1,4 +1,7 @@
-/** Watches all data stores of one run. Each store is read in an event of its own machine, and only if it may have changed. */
+/**
+ * Watches all data stores of one run. Each store is read in an event of its own machine, and only if it may
+ * have changed.
+ */
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { backgroundCause } from "../../engine/kernel/cause.ts";
 import { type Kernel, WORLD_LANE } from "../../engine/kernel/kernel.ts";
@@ -19,7 +22,10 @@ export interface WatchedSystem {
   readonly backends: ReadonlyMap<string, BackendProgram>;
   /** The running programs, keyed by machine name. */
   readonly instances: ReadonlyMap<string, ProgramInstance>;
-  /** Messages pushed to listening clients since the last `take`. They are not stored anywhere, so they need no undo. */
+  /**
+   * Messages pushed to listening clients since the last `take`. They are not stored anywhere, so they need no
+   * undo.
+   */
   readonly pushes?: Effect[];
 }
 
@@ -40,9 +46,15 @@ interface Watched extends NamedStore {
   error: Error | null;
 }
 
-/** How much virtual time to wait for a store that is locked or down. `brief` is enough for a background job's transaction to end. */
+/**
+ * How much virtual time to wait for a store that is locked or down. `brief` is enough for a background job's
+ * transaction to end.
+ */
 const PATIENCE_MS = { brief: 100, long: 100_000 };
-/** How long to wait after killing programs, so that their connections close and mock services finish their requests. */
+/**
+ * How long to wait after killing programs, so that their connections close and mock services finish their
+ * requests.
+ */
 const CLOSING_MS = 1000;
 
 export class EffectWatcher {
@@ -62,7 +74,10 @@ export class EffectWatcher {
     }));
   }
 
-  /** Starts or restarts watching from the current state. Call it between simulation events. @throws Error if a store cannot be read */
+  /**
+   * Starts or restarts watching from the current state. Call it between simulation events. @throws Error if a
+   * store cannot be read
+   */
   async watch(): Promise<SystemEffects> {
     const { stores, system } = this;
     this.hasBegun = true;
@@ -98,7 +113,10 @@ export class EffectWatcher {
     };
   }
 
-  /** Returns a list that is filled with all readable stores' rows before virtual time advances. Call it inside a simulation event. */
+  /**
+   * Returns a list that is filled with all readable stores' rows before virtual time advances. Call it inside
+   * a simulation event.
+   */
   readContents(): readonly Description[] {
     const rows: Description[] = [];
     for (const each of this.stores)
@@ -109,7 +127,10 @@ export class EffectWatcher {
     return rows;
   }
 
-  /** Gives each table its own id range. Call it inside an event. @returns a success check, to call once time has advanced */
+  /**
+   * Gives each table its own id range. Call it inside an event. @returns a success check, to call once time
+   * has advanced
+   */
   scheduleSeparateIds(): () => boolean {
     const claim = createRanges();
     const stores = this.stores.filter(
@@ -124,8 +145,8 @@ export class EffectWatcher {
   }
 
   /**
-   * Prepares to record effects for invariants. Call it before the machines start, so that triggers are installed before any
-   * client takes a lock.
+   * Prepares to record effects for invariants. Call it before the machines start, so that triggers are
+   * installed before any client takes a lock.
    */
   record(): void {
     for (const each of this.stores) {
@@ -135,20 +156,27 @@ export class EffectWatcher {
     }
   }
 
-  /** Starts recording changes at the first client operation. A server that is down then starts before its next client. */
+  /**
+   * Starts recording changes at the first client operation. A server that is down then starts before its next
+   * client.
+   */
   operationBegins(): void {
     if (this.hasBegun) return;
     this.hasBegun = true;
     for (const each of this.stores) this.schedule(each, () => this.beginRecording(each));
   }
 
-  /** Keeps the effects for `effectsOf`. Call it after the backends' `keep`, and before the programs are released. */
+  /**
+   * Keeps the effects for `effectsOf`. Call it after the backends' `keep`, and before the programs are
+   * released.
+   */
   keep(): KeptDatabase {
     const begun = this.stores.filter(({ history }) => history !== null);
     this.system.kernel.inspect(() => {
       for (const each of begun) this.enter(each, () => this.read(each));
     });
-    // Ignore a server that was down whenever we tried to start recording. It has served no client, so it has no effects.
+    // Ignore a server that was down whenever we tried to start recording. It has served no client, so it has
+    // no effects.
     const isUnused = ({ server, history, error }: Watched): boolean =>
       server !== undefined && history === null && isTransient(error);
     const failed = this.stores.find((each) => each.error !== null && !isUnused(each));
@@ -220,7 +248,8 @@ export class EffectWatcher {
       const own = net.filter(({ store }) => this.stores[store] === each);
       each.version = NaN;
       each.store.undo(own);
-      // Queue the undone changes again, so that they cancel out the reverse changes that the store will report.
+      // Queue the undone changes again, so that they cancel out the reverse changes that the store will
+      // report.
       each.unreported = each.unreported.concat(own);
     });
     return touched.every(({ error }) => error === null);
@@ -230,7 +259,8 @@ export class EffectWatcher {
     const { kernel, world, machines, backends } = this.system;
     kernel.schedule(kernel.nowUs, 0, WORLD_LANE, this.nextCause(), () => {
       for (const { name, service, file } of machines) {
-        // Leave MongoDB's clock alone. Once its clock has gone backwards, it never sleeps, and idle time costs far more CPU.
+        // Leave MongoDB's clock alone. Once its clock has gone backwards, it never sleeps, and idle time
+        // costs far more CPU.
         if (backends.get(service)?.store?.kind === "mongodb") continue;
         const { hardware } = world.machine(name);
         hardware.lift(this);

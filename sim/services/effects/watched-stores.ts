@@ -1,4 +1,7 @@
-/** The stores of a system: one for each backend, and the files and SQLite databases of each machine that runs a program. */
+/**
+ * The stores of a system: one for each backend, and the files and SQLite databases of each machine that runs
+ * a program.
+ */
 import type { BuiltWorld } from "../../engine/world/world.ts";
 import type { BackendProgram } from "../backends/backend-machine.ts";
 import type { ClientHook, ServerAccess, StoreAccess } from "../backends/store-access.ts";
@@ -15,7 +18,9 @@ export interface WatchedMachine {
   /** The program's main file, or null for a backend. */
   readonly file: string | null;
   readonly folder: string | null;
-  /** Set only for server programs that ship with the simulator. Their file changes do not count as effects. */
+  /**
+   * Set only for server programs that ship with the simulator. Their file changes do not count as effects.
+   */
   readonly port: number | null;
   readonly settings: { readonly restart?: string };
 }

@@ -67,7 +67,10 @@ export function callStory(run: RecordedRun, violation: Violation): CallStory {
   };
 }
 
-/** Drops the extra reads and writes that a generated workload's final check makes only to see whether the service still works. */
+/**
+ * Drops the extra reads and writes that a generated workload's final check makes only to see whether the
+ * service still works.
+ */
 function withoutProbes(calls: readonly Call[], { operations }: Violation): readonly Call[] {
   if (operations.every(({ id }) => id === FINAL_ID)) return calls;
   const [succeededReads, probes] = [new Set<string>(), new Set<number | null>()];
@@ -81,7 +84,10 @@ function withoutProbes(calls: readonly Call[], { operations }: Violation): reado
   return calls.filter(({ id }) => !probes.has(id));
 }
 
-/** Finds the lost disk write to blame, if any. A strong call pattern takes priority, because many lost writes are harmless. */
+/**
+ * Finds the lost disk write to blame, if any. A strong call pattern takes priority, because many lost writes
+ * are harmless.
+ */
 function lossOf(
   { calls, lostWrites = [] }: RecordedRun,
   { operations, steps }: Violation,
@@ -91,7 +97,8 @@ function lossOf(
   const lost = lostWrites.filter(({ source }) => source !== null);
   if (steps !== undefined || (best !== undefined && best.weight > 0.5)) return undefined;
   if (failureEvent !== undefined) {
-    // Blame the machine's last lost write if it has not responded since, because a torn file can stop a program from working.
+    // Blame the machine's last lost write if it has not responded since, because a torn file can stop a
+    // program from working.
     const last = lost.findLast(
       ({ machine, lostAt }) => machine === failureEvent.machine && lostAt.event < failureEvent.index,
     );
@@ -116,13 +123,17 @@ function lossOf(
   const untilUs =
     operations.length === 0 ? Infinity : Math.max(...operations.map(({ returnUs }) => returnUs));
   const own = lost.findLast(({ operation }) => ids.has(operation));
-  // Fall back to writes lost before these operations began, because a partly written file end corrupts what is appended later.
+  // Fall back to writes lost before these operations began, because a partly written file end corrupts what
+  // is appended later.
   const firstUs = Math.min(...operations.map(({ callUs }) => callUs));
   const earlier = lost.filter(({ lostAt }) => lostAt.timeUs <= untilUs);
   return own ?? earlier.find(({ lostAt }) => lostAt.timeUs >= firstUs) ?? earlier.at(-1);
 }
 
-/** Returns only the calls of the interleaving that failed. The race search repeats the same requests many times within one run. */
+/**
+ * Returns only the calls of the interleaving that failed. The race search repeats the same requests many
+ * times within one run.
+ */
 function callsOfInterleaving(calls: readonly Call[], { operations }: Violation): Call[] {
   const fromUs = Math.min(...operations.map(({ callUs }) => callUs));
   const toUs = Math.max(...operations.map(({ returnUs }) => returnUs));
@@ -132,7 +143,10 @@ function callsOfInterleaving(calls: readonly Call[], { operations }: Violation):
   );
 }
 
-/** Finds the first crash of a machine that had acknowledged one of the writes in `calls`. That crash may have lost the write. */
+/**
+ * Finds the first crash of a machine that had acknowledged one of the writes in `calls`. That crash may have
+ * lost the write.
+ */
 function crashAfter(calls: readonly Call[], events: readonly TraceEvent[]): TraceEvent | undefined {
   const writes = calls.filter(({ access }) => access.writes.length > 0);
   return events.find(
@@ -142,7 +156,10 @@ function crashAfter(calls: readonly Call[], events: readonly TraceEvent[]): Trac
   );
 }
 
-/** Adds the crash to the shown events. If an injected fault started at the same instant, adds that fault instead. */
+/**
+ * Adds the crash to the shown events. If an injected fault started at the same instant, adds that fault
+ * instead.
+ */
 function withCrash(
   shown: TraceEvent[],
   crash: TraceEvent | undefined,
@@ -263,7 +280,8 @@ function eventsAround(
       return false;
     return Math.max(timeUs, Number(endMs ?? 0) * 1000) >= fromUs && isThere(machine);
   });
-  // Whether a listed fault caused the event. A power loss is matched by time, since it crashes every machine at once.
+  // Whether a listed fault caused the event. A power loss is matched by time, since it crashes every machine
+  // at once.
   const isOfFault = ({ cause, timeUs }: TraceEvent): boolean =>
     faults.some(
       (fault) =>
@@ -274,7 +292,8 @@ function eventsAround(
       (event.kind === "machine.crash" && event.machine !== CLIENTS && !isOfFault(event)) ||
       (event.kind === "journal" && (event.data as Data)["type"] === "ended"),
   );
-  // Keep output that mentions an identifier from the violation, or that a program printed while handling one of the calls.
+  // Keep output that mentions an identifier from the violation, or that a program printed while handling one
+  // of the calls.
   const output = during.filter(({ kind, data, machine, timeUs, activity }) => {
     const text = kind === "journal" ? (data as Data)["text"] : undefined;
     if (typeof text !== "string") return false;

@@ -1,4 +1,6 @@
-/** Describes calls and call patterns in sentences, which state only what the recorded bytes and times show. */
+/**
+ * Describes calls and call patterns in sentences, which state only what the recorded bytes and times show.
+ */
 import { isRemote } from "../../campaign/report/calls/call-outcome.ts";
 import { basename } from "../nodejs/host/paths.ts";
 import type { Call, LostWrite, SourceLine } from "../../engine/contract/call.ts";
@@ -7,7 +9,10 @@ import { actorOf, idempotencyKeyOf } from "./patterns.ts";
 
 export const lineText = ({ file, line }: SourceLine): string => `${basename(file)}:${line}`;
 
-/** Prefixes the request summary with the target machine, unless the summary already names the host, as in HTTP. */
+/**
+ * Prefixes the request summary with the target machine, unless the summary already names the host, as in
+ * HTTP.
+ */
 export function requestText({ protocol, kind, to, request }: Call): string {
   return protocol === "http" || protocol === "http2" || kind === "connect"
     ? request.summary

@@ -1,4 +1,7 @@
-/** Converts the calls that led to a violation into plain data, which the terminal, the HTML report and `--json` all display. */
+/**
+ * Converts the calls that led to a violation into plain data, which the terminal, the HTML report and
+ * `--json` all display.
+ */
 import { outcomeText } from "../../campaign/report/calls/call-outcome.ts";
 import type { Call, CallMoment, LostWrite, SourceLine } from "../../engine/contract/call.ts";
 import type { TraceEvent } from "../../engine/kernel/trace-sink.ts";

@@ -1,4 +1,6 @@
-/** Summarizes a violation for the campaign report: a few steps, the suspect source line and an explanation. */
+/**
+ * Summarizes a violation for the campaign report: a few steps, the suspect source line and an explanation.
+ */
 import { hasFailed, isRemote } from "../../campaign/report/calls/call-outcome.ts";
 import type { Call } from "../../engine/contract/call.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
@@ -15,7 +17,10 @@ import type { Pattern } from "../../campaign/explain/story-of-calls.ts";
 /** With the indentation of a report, the steps fit the width of the default output. */
 const STEP_WIDTH = SCREEN.width - 2;
 
-/** Explains a violation. Its cause counts as certain only if an error was thrown, since correct runs show odd patterns too. */
+/**
+ * Explains a violation. Its cause counts as certain only if an error was thrown, since correct runs show odd
+ * patterns too.
+ */
 export function findingStory(replay: Replay, violation: Violation): FindingStory {
   const own = ownStoryOf(violation);
   if (violation.steps !== undefined || violation.source !== undefined) return own;
@@ -40,7 +45,10 @@ export function findingStory(replay: Replay, violation: Violation): FindingStory
   };
 }
 
-/** Picks the source line to blame. For a race this is the read, unless the read is in a helper with several callers. */
+/**
+ * Picks the source line to blame. For a race this is the read, unless the read is in a helper with several
+ * callers.
+ */
 function lineOf({ kind, calls }: Pattern, all: readonly Call[]): Call["source"] {
   const [{ source }, last] = [calls[0] as Call, calls.at(-1) as Call];
   const callers = all.flatMap(({ stack }) => {
@@ -51,7 +59,10 @@ function lineOf({ kind, calls }: Pattern, all: readonly Call[]): Call["source"] 
   return kind === "race" && new Set(callers).size <= 1 ? (source ?? last.source) : (last.source ?? source);
 }
 
-/** Picks the line of the most suspect call. Skips the test clients' requests, because a fix would not change the test's own code. */
+/**
+ * Picks the line of the most suspect call. Skips the test clients' requests, because a fix would not change
+ * the test's own code.
+ */
 function nearestLine(calls: readonly Call[]): Call["source"] {
   const known = calls.filter((call) => call.source !== null && (call.from !== CLIENTS || !isRemote(call)));
   const call =

@@ -3,7 +3,10 @@ import type { Call } from "../../engine/contract/call.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 
-/** Calls that return nothing count as polling only if there are at least this many. Fewer may be part of a program's real work. */
+/**
+ * Calls that return nothing count as polling only if there are at least this many. Fewer may be part of a
+ * program's real work.
+ */
 const POLLS_MIN = 6;
 const NOTHING = /^(?:no rows|(?:UPDATE|DELETE) 0|OK, 0 affected|(?:nil|null|[\s0,"[\]])*)$/;
 

@@ -94,7 +94,10 @@ function messageText({ summary, headers = {}, body = "" }: CallMessage): string 
   return summary.includes(body) ? head : `${head}\n\n${body}`;
 }
 
-/** Explain at most this many violations per invariant. Each takes a pass over all calls, and later ones are mostly alike. */
+/**
+ * Explain at most this many violations per invariant. Each takes a pass over all calls, and later ones are
+ * mostly alike.
+ */
 const STORIES_MAX = 10;
 
 export function pageStory(replay: Replay, violation: Violation, all: readonly Violation[]): PageStory | null {
@@ -138,7 +141,10 @@ export function pageStory(replay: Replay, violation: Violation, all: readonly Vi
 const callsAround = (calls: readonly Call[], { operations }: Violation, chosen: readonly Call[]): Call[] =>
   calls.filter((call) => chosen.includes(call) || operations.some(({ id }) => id === call.operation));
 
-/** Explains an injected fault by the calls that it affected, the client's requests, and any crashes or exits during them. */
+/**
+ * Explains an injected fault by the calls that it affected, the client's requests, and any crashes or exits
+ * during them.
+ */
 function faultStory({ calls, events }: Replay, violation: Violation, chosen: readonly Call[]): CallStory {
   const shown = callsAround(calls, violation, chosen).filter(
     (call) => chosen.includes(call) || (call.from === CLIENTS && call.kind !== "connect"),

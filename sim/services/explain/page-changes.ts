@@ -1,6 +1,6 @@
 /**
- * Describes what each database call changed. Only the race and fault searches record actual rows, because reading them alters a
- * run.
+ * Describes what each database call changed. Only the race and fault searches record actual rows, because
+ * reading them alters a run.
  */
 import type { Call } from "../../engine/contract/call.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
@@ -20,7 +20,10 @@ const VERBS: Readonly<Record<string, string>> = {
 const ROW_COUNT = /^(?:INSERT|UPDATE|DELETE|MERGE|OK,) (\d+)|^(\d+) rows: |"n":(\d+)/;
 const VALUE_LENGTH_MAX = 80;
 
-/** Describes a database write from its statement and response, as in `orders: 1 row inserted, then rolled back`. */
+/**
+ * Describes a database write from its statement and response, as in
+ * `orders: 1 row inserted, then rolled back`.
+ */
 export function describeChanges(calls: readonly Call[]): (call: Call) => string | null {
   const transactions = groupBy(calls, ({ transaction }) => transaction);
   return (call) => {
@@ -41,7 +44,8 @@ function rowCountOf({ protocol, kind, access, action, answer }: Call): number | 
   const isSql = protocol === "postgres" || protocol === "mysql";
   if (answer === null || answer.isError || access.writes.length === 0 || !(isSql || protocol === "mongodb"))
     return null;
-  // Ignore misleading row counts: `WITH` reports the rows of its last SELECT, and a MySQL upsert counts an updated row twice.
+  // Ignore misleading row counts: `WITH` reports the rows of its last SELECT, and a MySQL upsert counts an
+  // updated row twice.
   if (/^with\b/i.test(kind) || (protocol === "mysql" && action?.write === "upsert")) return null;
   const digits = ROW_COUNT.exec(isSql ? answer.summary.replace(/\{.*/s, "") : answer.summary)
     ?.slice(1)
@@ -50,7 +54,10 @@ function rowCountOf({ protocol, kind, access, action, answer }: Call): number | 
   return isSql && answer.summary.startsWith("{") ? 1 : null;
 }
 
-/** Returns a suffix such as ", then rolled back". @param rest the write, followed by the remaining calls of its transaction */
+/**
+ * Returns a suffix such as ", then rolled back". @param rest the write, followed by the remaining calls of
+ * its transaction
+ */
 function endText(rest: readonly Call[]): string {
   const last = rest.at(-1) as Call;
   const outcome = transactionOutcome(last, last.answer);

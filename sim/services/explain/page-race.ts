@@ -1,4 +1,7 @@
-/** Lays out two racing transactions side by side. Outside a transaction, statements are grouped by their machine and operation. */
+/**
+ * Lays out two racing transactions side by side. Outside a transaction, statements are grouped by their
+ * machine and operation.
+ */
 import type { Call } from "../../engine/contract/call.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import type { PageRace } from "../../campaign/report/page/calls/payload.ts";
@@ -54,7 +57,10 @@ function conflictsOf({ to, access: a }: Call, { to: other, access: b }: Call): s
   return [...new Set(names)];
 }
 
-/** Finds the first statement that conflicts with another open transaction, among the transactions involved in the violation. */
+/**
+ * Finds the first statement that conflicts with another open transaction, among the transactions involved in
+ * the violation.
+ */
 function crossingOf(
   calls: readonly Call[],
   shown: readonly Call[],

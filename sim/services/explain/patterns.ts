@@ -1,6 +1,7 @@
 /**
- * Finds the two call patterns behind most service failures: a write that arrives more than once, and a write based on a read that
- * another write has made stale. Both also occur in correct runs, so they are reported as observations and prove nothing.
+ * Finds the two call patterns behind most service failures: a write that arrives more than once, and a write
+ * based on a read that another write has made stale. Both also occur in correct runs, so they are reported as
+ * observations and prove nothing.
  */
 import { hasFailed, isRemote } from "../../campaign/report/calls/call-outcome.ts";
 import type { Call } from "../../engine/contract/call.ts";
@@ -14,7 +15,10 @@ const REPEATS_MAX = 5;
 /** A write is assumed to depend on at most this many earlier calls made for the same request. */
 const LOOK_BACK = 8;
 
-/** Identifies the request that a call was made for. One operation may send several concurrent requests, which can race. */
+/**
+ * Identifies the request that a call was made for. One operation may send several concurrent requests, which
+ * can race.
+ */
 const requestOf = (call: Call): string => `${actorOf(call)} ${call.parent}`;
 
 /**
@@ -60,7 +64,10 @@ class CallIndex {
     this.byTarget = grouped(this.writes, ({ to, access }) => access.writes.map((name) => `${to} ${name}`));
   }
 
-  /** Returns the commit that makes a write visible (undefined if none), or the write itself outside a transaction. */
+  /**
+   * Returns the commit that makes a write visible (undefined if none), or the write itself outside a
+   * transaction.
+   */
   commitOf(call: Call): Call | undefined {
     const last = this.byTransaction.get(call.transaction)?.at(-1);
     if (last === undefined) return call;
@@ -103,7 +110,10 @@ class CallIndex {
   }
 }
 
-/** Whether a call may have changed state. A service can return an error after doing its work, but a database does not. */
+/**
+ * Whether a call may have changed state. A service can return an error after doing its work, but a database
+ * does not.
+ */
 function mayHaveEffect(call: Call): boolean {
   const { receivedAt, answer } = call;
   if (answer === null) return receivedAt !== null;
@@ -124,7 +134,8 @@ function repeats(index: CallIndex, namesIn: (call: Call) => readonly string[]): 
     if (first === undefined || second === undefined) return [];
     const isRetry =
       calls.every(({ operation }) => operation === first.operation) && !index.areConcurrent(first, second);
-    // Test clients send duplicates on purpose, so report only the duplicate calls that the service makes as a result.
+    // Test clients send duplicates on purpose, so report only the duplicate calls that the service makes as a
+    // result.
     if (first.from === CLIENTS && isRemote(first) && !(isRetry && hasFailed(first))) return [];
     if (calls.length > REPEATS_MAX && (first.operation === null || !isRetry)) return [];
     if (first.transaction !== null && first.transaction === second.transaction) return [];
@@ -191,7 +202,8 @@ function racesOf(write: Call, index: CallIndex): Pattern[] {
         read.answer?.status === "nil" && reads.some(({ id, to }) => id > read.id && to !== read.to);
       let weight = isSameTarget ? 0.4 : 0.3;
       if (isLostUpdate && !isDoubleFill) weight = usesResult(write, read) ? 1 : 0.6;
-      // Storing a stale copy loses no data, so score it below a lost update, and lower still if a later write replaces it.
+      // Storing a stale copy loses no data, so score it below a lost update, and lower still if a later write
+      // replaces it.
       else if (isStaleCopy) weight = index.isOverwritten(write) ? 0.6 : 0.8;
       const context = [sameRead, invalidation, index.commitOf(other), index.commitOf(write)].filter(
         (call) => call !== undefined,
@@ -206,7 +218,10 @@ function racesOf(write: Call, index: CallIndex): Pattern[] {
   });
 }
 
-/** Whether a write sets a field that was read, or contains a number that was read, plus or minus 1. True if the read had no fields. */
+/**
+ * Whether a write sets a field that was read, or contains a number that was read, plus or minus 1. True if
+ * the read had no fields.
+ */
 function usesResult({ request }: Call, { answer }: Call): boolean {
   const fields = [...(answer?.body ?? "").matchAll(/"(\w+)":"?(\d*)/g)];
   const words = new Set(request.summary.split(/\bwhere\b/i)[0]?.match(/[\w#]+/g));
@@ -217,7 +232,10 @@ function usesResult({ request }: Call, { answer }: Call): boolean {
   );
 }
 
-/** Whether two statements may touch the same rows. False if they filter on the same column with different values. */
+/**
+ * Whether two statements may touch the same rows. False if they filter on the same column with different
+ * values.
+ */
 function mayOverlap(a: Call, b: Call): boolean {
   const others = conditionsOf(b);
   return [...conditionsOf(a)].every(([column, value]) => (others.get(column) ?? value) === value);

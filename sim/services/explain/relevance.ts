@@ -1,6 +1,7 @@
 /**
- * Scores how relevant calls are to a violation. An invariant is the user's own function, so only its message is available. Calls
- * are ranked by the words and values that they share with that message, and rare ones count more (TF-IDF).
+ * Scores how relevant calls are to a violation. An invariant is the user's own function, so only its message
+ * is available. Calls are ranked by the words and values that they share with that message, and rare ones
+ * count more (TF-IDF).
  */
 import type { Call } from "../../engine/contract/call.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
@@ -8,7 +9,10 @@ import type { Violation } from "../../engine/contract/invariant.ts";
 const STOP_WORDS =
   /^(?:a|an|and|are|as|at|by|do|for|from|get|gets|in|into|is|it|its|no|not|nothing|of|ok|on|or|the|this|to|was|with)$/;
 
-/** Splits text into stemmed terms, so `charged` matches `/charges`. Skips JSON keys and column aliases, which every row has. */
+/**
+ * Splits text into stemmed terms, so `charged` matches `/charges`. Skips JSON keys and column aliases, which
+ * every row has.
+ */
 function termsOf(text: string): Set<string> {
   const words =
     text

@@ -1,4 +1,7 @@
-/** Adds a simulated machine for each address that a program uses, and points the program's environment variables at it. */
+/**
+ * Adds a simulated machine for each address that a program uses, and points the program's environment
+ * variables at it.
+ */
 import { isIP } from "node:net";
 import { type HostPort, plainHost } from "../nodejs/net/addressing.ts";
 import {
@@ -20,7 +23,9 @@ export interface Target extends HostPort {
   readonly kind: Kind | undefined;
 }
 
-/** An address from an environment variable: either a URL, or a host name whose port is in a separate variable. */
+/**
+ * An address from an environment variable: either a URL, or a host name whose port is in a separate variable.
+ */
 interface Address extends Target {
   readonly variable: string;
   readonly url?: {
@@ -31,7 +36,9 @@ interface Address extends Target {
   };
 }
 
-/** Parses URLs more leniently than `URL`, because example env files contain `<password>` and lists of hosts. */
+/**
+ * Parses URLs more leniently than `URL`, because example env files contain `<password>` and lists of hosts.
+ */
 const URL_PARTS = /^([a-z][a-z\d+]*):\/\/([^?]*@)?([^/:?,]+)(?::(\d+))?[^/?]*([^?]*)\??(.*)$/;
 const NOT_SIMULATED = /^(?:ssl|tls|auth|channel_binding|replicaSet)/i;
 
@@ -90,20 +97,25 @@ function backendAt({ backends }: Draft, { host, port, kind }: Target): Backend |
   );
 }
 
-/** Points database and Redis variables at their machines before a boot. Other addresses get a machine once the program connects. */
+/**
+ * Points database and Redis variables at their machines before a boot. Other addresses get a machine once the
+ * program connects.
+ */
 export function connectVariables(draft: Draft): void {
   for (const app of draft.apps) {
     if (isSecret(app, "PORT")) app.env["PORT"] = placeholder("PORT");
     for (const address of addressesOf(app)) {
       const { kind, variable, url } = address;
       if ((url !== undefined && !isServer(kind)) || /TEST|SHADOW/.test(variable)) continue;
-      // Add the server now, because the program may connect to it only in a route that exploration never reaches.
+      // Add the server now, because the program may connect to it only in a route that exploration never
+      // reaches.
       const isMeant = url !== undefined || (isDatabase(kind) && variable in app.env);
       const backend =
         backendAt(draft, address) ??
         (isMeant && kind !== undefined ? addBackend(draft, kind, kind) : undefined);
       if (backend === undefined || !isServer(backend.kind)) continue;
-      // A value that the user supplied is never overwritten, so forward its localhost address to the backend instead.
+      // A value that the user supplied is never overwritten, so forward its localhost address to the backend
+      // instead.
       if (isFixed(app, variable) && address.host === "localhost")
         app.forward[`${address.host}:${address.port || usualPort(backend.kind)}`] ??=
           `${backend.name}:${usualPort(backend.kind)}`;
@@ -112,7 +124,10 @@ export function connectVariables(draft: Draft): void {
   }
 }
 
-/** Routes an address that the program tried to connect to during a boot to a machine, adding the machine if necessary. */
+/**
+ * Routes an address that the program tried to connect to during a boot to a machine, adding the machine if
+ * necessary.
+ */
 export function connectTarget(draft: Draft, app: App, target: Target): void {
   const { host, port, kind = "http" } = target;
   const other = draft.apps.find(({ name, aliases }) => name === host || aliases.includes(host));
@@ -165,7 +180,10 @@ const reveals = (host: string, value: string): boolean =>
   value.toLowerCase().includes(host) ||
   (value.length >= SECRET_LENGTH_MIN && host.includes(value.toLowerCase()));
 
-/** Returns the values of the variables that match `names`. Secret ones are first replaced with placeholders in `app.env`. */
+/**
+ * Returns the values of the variables that match `names`. Secret ones are first replaced with placeholders in
+ * `app.env`.
+ */
 export function publicValues(app: App, names: RegExp): string[] {
   return Object.entries(variablesOf(app))
     .filter(([name, value]) => names.test(name) && value !== "")

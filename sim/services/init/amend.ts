@@ -1,4 +1,7 @@
-/** Corrects the draft configuration using what was observed during a boot. The rules in each table are applied in order. */
+/**
+ * Corrects the draft configuration using what was observed during a boot. The rules in each table are applied
+ * in order.
+ */
 import { existsSync } from "node:fs";
 import type { Call } from "../../engine/contract/call.ts";
 import { isLoopback } from "../nodejs/net/addressing.ts";
@@ -31,7 +34,9 @@ const STAND_IN_ROUTES_MAX = 10;
 const MAILBOX_PORT = 8025;
 const REQUIRE_HOOKS = ["sucrase/register", "@babel/register"];
 
-/** Read-only shell commands, each with a plausible output. The capture group is the command prefix to stub. */
+/**
+ * Read-only shell commands, each with a plausible output. The capture group is the command prefix to stub.
+ */
 const INQUIRIES: readonly (readonly [RegExp, string])[] = [
   [/^([\w-]+ (?:--?version|-v))$/, "1.0.0\n"],
   [/^(git rev-parse --abbrev-ref|git branch|git symbolic-ref)\b/, "main\n"],
@@ -42,7 +47,10 @@ const INQUIRIES: readonly (readonly [RegExp, string])[] = [
   [/^(npm (?:ls|list)) .*--json/, "{}\n"],
 ];
 
-/** Values for fields that a program expected in a stub's response. Other fields, such as `error`, are better left out. */
+/**
+ * Values for fields that a program expected in a stub's response. Other fields, such as `error`, are better
+ * left out.
+ */
 const ANSWER_FIELDS: readonly (readonly [RegExp, unknown])[] = [
   [/^(?:ok|success|valid|active|verified)$/, true],
   [/^(?:access_?)?token$/i, "token"],
@@ -51,7 +59,10 @@ const ANSWER_FIELDS: readonly (readonly [RegExp, unknown])[] = [
   [/^(?:data|list)$|^(?!error|warning|header|detail|is|has)[a-z]\w*[^su]s$/, []],
 ];
 
-/** Environment variables that every container sets. They are added only if the program seems to fail without them. */
+/**
+ * Environment variables that every container sets. They are added only if the program seems to fail without
+ * them.
+ */
 const OF_CONTAINER = { PATH: "/usr/local/bin:/usr/bin:/bin", PWD: ".", USER: "node" };
 
 /** Returns the folders in which the program is likely to keep a database file. */
@@ -66,14 +77,18 @@ function dataFolders(app: App): string[] {
   );
 }
 
-/** Rules that are applied to each program. `envBefore` is the program's `env` as JSON, from before any rule ran. */
+/**
+ * Rules that are applied to each program. `envBefore` is the program's `env` as JSON, from before any rule
+ * ran.
+ */
 const PROGRAM_RULES: readonly Rule<{ app: App; seen: Seen; envBefore: string }>[] = [
   // Replace a launcher script with the program that it starts.
   ({ draft, boot, app, seen }) => {
     const [, path, args = ""] =
       /^\S*node\S* (?:-\S+ )*(.+?\.[cm]?[jt]s)(?: (.*))?$/.exec(seen.commands.at(-1) ?? "") ?? [];
     const program = resolve(app.launch.cwd ?? app.folder, path ?? ".");
-    // Treat the program as a mere launcher only if it has no ports, connections or routes, since servers spawn helpers too.
+    // Treat the program as a mere launcher only if it has no ports, connections or routes, since servers
+    // spawn helpers too.
     const isLauncher =
       seen.listening.size + seen.targets.size + (seen.frameworks?.routes().length ?? 0) === 0;
     if (!isLauncher || !isFile(program) || !/child_process\.\w+ cannot/.test(troubleOf(boot, app))) return;
@@ -108,7 +123,8 @@ const PROGRAM_RULES: readonly Rule<{ app: App; seen: Seen; envBefore: string }>[
     if (!usesUndefined.test(troubleOf(boot, app))) return;
     for (const [name, value] of Object.entries(OF_CONTAINER)) if (seen.unset.has(name)) app.env[name] = value;
   },
-  // Configure a first account if no login works, and the public URL if the program rejects the request's origin.
+  // Configure a first account if no login works, and the public URL if the program rejects the request's
+  // origin.
   ({ draft, boot: { result }, app, seen }) => {
     if (app !== draft.apps[0] || result === undefined) return;
     if (result.login?.problem !== undefined) fillFirstAccount(app, true);
@@ -167,10 +183,12 @@ const PROGRAM_RULES: readonly Rule<{ app: App; seen: Seen; envBefore: string }>[
   },
   // Add a machine for each address that the program connects to.
   ({ draft, app, seen, envBefore }) => {
-    // If an earlier rule changed the variables, the program may connect to different addresses on the next boot.
+    // If an earlier rule changed the variables, the program may connect to different addresses on the next
+    // boot.
     const isSettled = JSON.stringify(app.env) === envBefore;
     for (const target of seen.targets.values()) {
-      // Some clients resolve a host name first, so a 10.0.x.x address that is in no variable belongs to an existing machine.
+      // Some clients resolve a host name first, so a 10.0.x.x address that is in no variable belongs to an
+      // existing machine.
       const isKnown =
         (target.host === "localhost" && seen.listening.has(target.port)) ||
         (target.host.startsWith("10.0.") && !JSON.stringify(variablesOf(app)).includes(target.host));
@@ -291,7 +309,9 @@ export function amend(draft: Draft, boot: Boot<Api>): void {
   keepFixed(draft);
 }
 
-/** Restores the variables and settings that the user supplied, in case an automatic correction overwrote them. */
+/**
+ * Restores the variables and settings that the user supplied, in case an automatic correction overwrote them.
+ */
 function keepFixed({ apps, backends }: Draft): void {
   for (const { env, fixed, computed = [] } of apps) {
     for (const name of computed) delete env[name];

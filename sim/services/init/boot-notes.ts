@@ -23,7 +23,10 @@ export function otherPortsIn({ seen, result }: Boot<Api>): number[] {
   return [...(first?.listening.keys() ?? [])].filter((port) => port !== result?.port);
 }
 
-/** Describes the first missing-table error. Queries outside client requests are ignored: they may only check whether to migrate. */
+/**
+ * Describes the first missing-table error. Queries outside client requests are ignored: they may only check
+ * whether to migrate.
+ */
 export function missingTablesIn({ record }: Boot<Api>): string | undefined {
   const call = record.calls?.find(
     ({ answer, operation }) =>
@@ -33,8 +36,9 @@ export function missingTablesIn({ record }: Boot<Api>): string | undefined {
 }
 
 /**
- * Maps each route to the error that the program logged during its last 5xx response. Routes that never succeeded come first,
- * because the others may have failed only while their required fields were still unknown.
+ * Maps each route to the error that the program logged during its last 5xx response. Routes that never
+ * succeeded come first, because the others may have failed only while their required fields were still
+ * unknown.
  */
 export function loggedErrorsIn({ record, logs }: Boot<Api>): Map<string, string> {
   const requests = (record.calls ?? []).filter(({ from }) => from === CLIENTS);
@@ -85,7 +89,8 @@ export function* notesOn(booted: Boot<Api>): Generator<string> {
     else if (standsFor !== undefined)
       yield `${name} is a stub for ${standsFor}: write the responses that your program needs`;
     if (leftOut !== undefined && !leftOut.includes(NEEDS.pglite.packages[0])) continue;
-    // Warn even if the user's file already had this substitute: an earlier `init` may have run where Redis was unavailable.
+    // Warn even if the user's file already had this substitute: an earlier `init` may have run where Redis
+    // was unavailable.
     if (runsOnCache(backend))
       yield `${name} is cache(), which cannot show ${HIDDEN_BY["cache()"]}. ${howToUse("redis")}`;
     else if (backend.isGiven !== true && runsOnPglite(backend))

@@ -1,4 +1,7 @@
-/** Generates the source code of a machine file. All text from the user's project must be escaped with `quoted` or `comment`. */
+/**
+ * Generates the source code of a machine file. All text from the user's project must be escaped with `quoted`
+ * or `comment`.
+ */
 import { ALL_OR_NONE, NO_DUPLICATE_EFFECTS, NO_RACES, SCALES_OUT } from "../../campaign/trials/trials.ts";
 
 const WIDTH = 110;
@@ -32,7 +35,9 @@ export const entriesOf = (fields: object): string[] =>
 export const block = (items: readonly string[], [open, close] = "{}"): string =>
   `${open}\n${items.map((item) => `${indented(item)},\n`).join("")}${close}`;
 
-/** Formats the items on one line if that leaves space for a key and indentation, and otherwise one per line. */
+/**
+ * Formats the items on one line if that leaves space for a key and indentation, and otherwise one per line.
+ */
 export function list(items: readonly string[], brackets = "{}"): string {
   const line =
     brackets === "{}" && items.length > 0
@@ -52,13 +57,21 @@ export function literal(value: unknown): string {
 }
 
 export interface FileWriter {
-  /** Generates a call to a `cache-sim/node` function and imports that function. Empty `{}` arguments are omitted. */
+  /**
+   * Generates a call to a `cache-sim/node` function and imports that function. Empty `{}` arguments are
+   * omitted.
+   */
   readonly call: (maker: string, ...args: string[]) => string;
-  /** Returns the whole file, given the code of the `defineSystem` fields and of the constants that precede that call. */
+  /**
+   * Returns the whole file, given the code of the `defineSystem` fields and of the constants that precede
+   * that call.
+   */
   readonly textOf: (fields: readonly string[], constants?: string) => string;
 }
 
-/** @param remedy tells the user how to recreate the secrets file in another checkout, other than by copying it */
+/**
+ * @param remedy tells the user how to recreate the secrets file in another checkout, other than by copying it
+ */
 export function createFileWriter(file: string, remedy: string): FileWriter {
   const imports = new Set(["defineSystem"]);
   const checks = literal({

@@ -31,11 +31,16 @@ export interface Discovery {
   /** Why the program did not start. */
   readonly problem: string | undefined;
   readonly isUnloadable?: boolean;
-  /** Unset environment variables that the program read. Those most likely to have caused a failed start come first. */
+  /**
+   * Unset environment variables that the program read. Those most likely to have caused a failed start come
+   * first.
+   */
   readonly unset?: readonly string[];
 }
 
-/** The maximum number of boots. It is high because a program may report only one missing variable per start. */
+/**
+ * The maximum number of boots. It is high because a program may report only one missing variable per start.
+ */
 const BOOTS_MAX = 15;
 const NAMES_MAX = 15;
 
@@ -59,7 +64,10 @@ export async function discover(
   const unreadHomes = addHomes(existing === undefined ? draft.apps : []);
   return withBodyReads(async (reads) => {
     let failed: Discovery | undefined;
-    /** The last result in which the program served requests. It is the fallback if a later correction breaks the program. */
+    /**
+     * The last result in which the program served requests. It is the fallback if a later correction breaks
+     * the program.
+     */
     let served: Discovery | undefined;
     const isWorthExploring = createExploringBudget();
     /** The API found in an earlier boot. It is reused once calling all routes again would take too long. */
@@ -118,7 +126,8 @@ export async function discover(
       if (failed !== undefined) return failed;
       failed = { ...explored(), problem: whyDown(name, booted), unset: unsetIn(booted) };
       if (isFixed(draft.apps[0], "NODE_ENV")) return failed;
-      // Retry with the other NODE_ENV: each mode may need something missing here, such as a global tool or certificate.
+      // Retry with the other NODE_ENV: each mode may need something missing here, such as a global tool or
+      // certificate.
       draft.apps[0].env["NODE_ENV"] =
         variablesOf(draft.apps[0])["NODE_ENV"] === "production" ? "development" : "production";
     }
@@ -126,8 +135,8 @@ export async function discover(
 }
 
 /**
- * Disables newly added HTTP stubs, and returns whether there were any. An update or licence check may tolerate an unreachable
- * host but fail on a made-up response.
+ * Disables newly added HTTP stubs, and returns whether there were any. An update or licence check may
+ * tolerate an unreachable host but fail on a made-up response.
  */
 function dropNewStandIns({ backends }: Draft, served: Draft): boolean {
   const added = backends.filter(
@@ -142,13 +151,19 @@ function dropNewStandIns({ backends }: Draft, served: Draft): boolean {
   return added.length > 0;
 }
 
-/** Strips the route lists of generated stubs before drafts are compared, since such stubs respond to all routes alike. */
+/**
+ * Strips the route lists of generated stubs before drafts are compared, since such stubs respond to all
+ * routes alike.
+ */
 const behaviourOf = (draft: Draft): Draft => ({
   ...draft,
   backends: draft.backends.map((each) => (each.isGiven === true ? each : { ...each, routes: new Set() })),
 });
 
-/** Drops a setup that failed. Otherwise it would stay in the machine file and run before the user's corrected setup. */
+/**
+ * Drops a setup that failed. Otherwise it would stay in the machine file and run before the user's corrected
+ * setup.
+ */
 function failedSetupIn(booted: Boot<Api>): Pick<Draft, "setup" | "setupProblem"> {
   const { working, logs, result } = booted;
   if (working.setup?.schema !== undefined && firstDatabase(working) === undefined)
@@ -167,7 +182,10 @@ function unsetIn({ seen }: Boot<Api>): string[] {
   return sortedBy(names, (name) => [!isLikely(name)]).slice(0, NAMES_MAX);
 }
 
-/** Drops a startup step that failed because it runs an external command, such as `git`. Returns whether it dropped one. */
+/**
+ * Drops a startup step that failed because it runs an external command, such as `git`. Returns whether it
+ * dropped one.
+ */
 function dropUnsimulatedStep({ apps, notes }: Draft, { record, logs }: Boot<Api>): boolean {
   return apps.some((app) => {
     const { lastWords = "" } = record.endings?.findLast(({ machine }) => machine === app.name) ?? {};

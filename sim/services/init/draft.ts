@@ -1,4 +1,7 @@
-/** The draft is `init`'s current model of the user's system. It is built from the project's files and corrected after each boot. */
+/**
+ * The draft is `init`'s current model of the user's system. It is built from the project's files and
+ * corrected after each boot.
+ */
 import { statSync } from "node:fs";
 import { tryOr } from "../../engine/kernel/try-or.ts";
 import { readEnvFile, readUserText } from "../../engine/files/env-file.ts";
@@ -31,13 +34,19 @@ export interface App {
   readonly envFiles: readonly string[];
   /** The variables from `envFiles`, and from any `.env` file that the program may load itself. */
   readonly fromFiles: Readonly<Variables>;
-  /** The variables in `fromFiles` that do not come from an example file. They must never be written to the machine file. */
+  /**
+   * The variables in `fromFiles` that do not come from an example file. They must never be written to the
+   * machine file.
+   */
   readonly secrets: Readonly<Variables>;
   /** The environment variables that the machine file sets. */
   readonly env: Variables;
   /** The variables in `env` that the user supplied, which `init` must not change. */
   fixed?: Readonly<Variables>;
-  /** The names of variables that the user's machine file computes. Their values are in both `fromFiles` and `secrets`. */
+  /**
+   * The names of variables that the user's machine file computes. Their values are in both `fromFiles` and
+   * `secrets`.
+   */
   readonly computed?: readonly string[];
   readonly forward: Record<string, string>;
   expose: boolean;
@@ -51,7 +60,10 @@ export interface App {
   folders?: readonly string[];
   /** The stubbed output of each shell command that the app runs. */
   commands?: Readonly<Variables>;
-  /** Whether the first account is created by an HTTP request, in which case `init` must not create one through variables. */
+  /**
+   * Whether the first account is created by an HTTP request, in which case `init` must not create one through
+   * variables.
+   */
   hasSetupPage?: boolean;
   readonly restart?: "no" | "on-failure" | undefined;
 }
@@ -83,7 +95,10 @@ export interface Backend {
   /** Set if the user's machine file declares this backend as `cache()`. */
   readonly isCache?: true;
   readonly fixed?: Readonly<Backend["settings"]>;
-  /** Alternative ways to create the tables: a path to SQL, or programs to run. The first is used, and dropped if it fails. */
+  /**
+   * Alternative ways to create the tables: a path to SQL, or programs to run. The first is used, and dropped
+   * if it fails.
+   */
   migrations: (string | readonly Launch[])[];
   seeds: readonly Launch[];
   /** The database users that Docker Compose creates. */
@@ -105,7 +120,9 @@ export interface Setup {
   /** The absolute path of an SQL file or folder, which is applied before `steps`. */
   readonly schema?: string | undefined;
   readonly steps: readonly Launch[];
-  /** Whether the user's `--setup` creates the tables. If so, `init` does not try the migrations that it found. */
+  /**
+   * Whether the user's `--setup` creates the tables. If so, `init` does not try the migrations that it found.
+   */
   readonly migrates: boolean;
 }
 
@@ -117,15 +134,24 @@ export interface Draft {
   readonly backends: Backend[];
   /** Messages for the user, one sentence each. */
   readonly notes: Set<string>;
-  /** Questions about possible causes of a failed start. If the program does not start, the user is asked the first one. */
+  /**
+   * Questions about possible causes of a failed start. If the program does not start, the user is asked the
+   * first one.
+   */
   questions?: Question[];
-  /** The user's `--setup`. It runs on the first database server or, if there is none, on the first app's machine. */
+  /**
+   * The user's `--setup`. It runs on the first database server or, if there is none, on the first app's
+   * machine.
+   */
   setup?: Setup | undefined;
   setupProblem?: string;
 }
 
 export const variablesOf = ({ fromFiles, env }: App): Variables => ({ ...fromFiles, ...env });
-/** Returns the variables that are set when the program starts, which excludes a `.env` file that the program loads itself. */
+/**
+ * Returns the variables that are set when the program starts, which excludes a `.env` file that the program
+ * loads itself.
+ */
 export const startVariables = ({ envFiles, env }: App): Variables =>
   Object.assign({}, ...envFiles.map((file) => readEnvFile(file, file)), env) as Variables;
 export const isSecret = ({ secrets, env }: App, name: string): boolean => name in secrets && !(name in env);

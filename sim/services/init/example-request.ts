@@ -1,4 +1,7 @@
-/** Parses a working `curl` command from the user to learn how to sign in, which headers authorize, and which body a route takes. */
+/**
+ * Parses a working `curl` command from the user to learn how to sign in, which headers authorize, and which
+ * body a route takes.
+ */
 import { WorkloadError } from "../workloads/generated-workload.ts";
 import { isObject, jsonOf, leavesOf, mapFields } from "../workloads/openapi/json.ts";
 import { parseCurl } from "../workloads/recorded/formats/curl.ts";
@@ -32,7 +35,10 @@ const SHAPES: Readonly<Record<string, Shape>> = {
   "{{password}}": PASSWORD,
 };
 
-/** Parses the command without sending it. An invalid one throws an `InitError` that does not quote the command. */
+/**
+ * Parses the command without sending it. An invalid one throws an `InitError` that does not quote the
+ * command.
+ */
 export function exampleOf(curl: string, sources: Sources = NO_SOURCES): ExampleRequest {
   const { method, url, headers: all, body: given } = onlyRequest(curl);
   const { pathname, search } = new URL(url);
@@ -76,7 +82,10 @@ function onlyRequest(curl: string): ReturnType<typeof parseCurl>[number] {
   }
 }
 
-/** Converts a value to a body template for `routes()`. A literal is kept only if the project's source code contains it too. */
+/**
+ * Converts a value to a body template for `routes()`. A literal is kept only if the project's source code
+ * contains it too.
+ */
 function shapeLike(value: unknown, path: readonly string[], standIns: StandIns): Shape {
   if (Array.isArray(value)) return value.slice(0, 1).map((item) => shapeLike(item, path, standIns));
   if (isObject(value)) return mapFields(value, (field, name) => shapeLike(field, [...path, name], standIns));

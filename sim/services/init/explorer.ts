@@ -1,4 +1,7 @@
-/** Explores the first program's API in each boot, by replaying a recording or by using hints from the project and the user. */
+/**
+ * Explores the first program's API in each boot, by replaying a recording or by using hints from the project
+ * and the user.
+ */
 import { memoized } from "../../engine/kernel/collections.ts";
 import { isAbsolute } from "../nodejs/host/paths.ts";
 import { mayUseGraphql, textsIn } from "../nodejs/program/sources.ts";
@@ -48,7 +51,10 @@ export async function createExplorer(draft: Draft, inputs: BootInputs, answered:
   for (const path of descriptionFiles(folder).map((each) => pathFrom(draft.root, each)))
     descriptions.push(...tryDescription(path, path, file, draft.notes));
   const sources = new Map<string, ReturnType<typeof readSources>>();
-  /** Memoized by program path, because a launcher script may later be replaced with the program that it starts. */
+  /**
+   * Memoized by program path, because a launcher script may later be replaced with the program that it
+   * starts.
+   */
   const sourcesOf = ({ launch: { program } }: App) =>
     memoized(sources, program, () => readSources(program, healthPath));
 
@@ -93,8 +99,8 @@ export async function createExplorer(draft: Draft, inputs: BootInputs, answered:
     inputs.port === undefined && (existing?.operations === undefined || answered.recording !== undefined);
 
   /**
-   * Returns the function that explores the API in the next boot. Reads the sources now, since a running simulation cannot wait
-   * for files.
+   * Returns the function that explores the API in the next boot. Reads the sources now, since a running
+   * simulation cannot wait for files.
    */
   function forNextBoot(reads: RequestWatch, notes: Set<string>): Visit<Api> {
     const { paths, hasGraphql } = sourcesOf(draft.apps[0]);
@@ -121,7 +127,8 @@ export async function createExplorer(draft: Draft, inputs: BootInputs, answered:
       const { $recorded } = client.declared as { readonly $recorded?: Recording["settings"] };
       const settings = recording === undefined ? $recorded : { source: recording.path };
       if (settings === undefined || load === undefined) return exploreApi(caller, leads);
-      // Probe the API only if a login is needed, since probing could create the accounts that the recording signs up.
+      // Probe the API only if a login is needed, since probing could create the accounts that the recording
+      // signs up.
       const needsLogin = recording?.hasSignIn === false || answered.headers !== undefined;
       const { login } = needsLogin ? await exploreApi(caller, leads) : { login: undefined };
       await waitUntilReady(caller, healthPath);

@@ -1,4 +1,7 @@
-/** Many programs create their first administrator from environment variables. `init` sets those variables so that it can sign in. */
+/**
+ * Many programs create their first administrator from environment variables. `init` sets those variables so
+ * that it can sign in.
+ */
 import { readdirSync, readFileSync } from "node:fs";
 import { readSources } from "../workloads/recorded/script/project-sources.ts";
 import {
@@ -23,7 +26,10 @@ export const OF_OTHERS =
   /(?:^|_)(?:DB|DATABASE|POSTGRES\w*|PG\w*|MYSQL|MARIA\w*|MONGO\w*|REDIS|SMTP|MAIL(?:ER)?|RABBIT\w*|AMQP|S3|MINIO|ELASTIC\w*|LDAP|PROXY)_|^(?:PG|EMAIL_)/;
 const PASSWORD_VARIABLE = /(?:PASS(?:WORD)?|PWD)$/;
 const ACCOUNT_PART = /^(.*?)(?:EMAIL|USER(?:NAME)?|LOGIN|PASS(?:WORD)?)$/;
-/** Matches example env files, Compose files and READMEs, which often mention the account variables in comments. */
+/**
+ * Matches example env files, Compose files and READMEs, which often mention the account variables in
+ * comments.
+ */
 const EXAMPLES = /env.*(?:example|sample|template)|(?:example|sample).*env|compose.*\.ya?ml$|^readme/i;
 
 export const isPassword = (name: string): boolean => /PASS(?:WORD)?$/.test(name);
@@ -48,8 +54,8 @@ const variablesInExamples = (folder: string): string[] =>
     .flatMap((file) => readFileSync(file, "utf8").match(/\b[A-Z][A-Z\d_]+(?=[=:])/g) ?? []);
 
 /**
- * Finds the first account's variables, including its full name, which may be a required column. Source files are scanned because
- * often only a seed script reads these variables, and boots do not observe seed scripts.
+ * Finds the first account's variables, including its full name, which may be a required column. Source files
+ * are scanned because often only a seed script reads these variables, and boots do not observe seed scripts.
  */
 function accountVariables(app: App, hasOwn: boolean): string[] {
   const own = hasOwn ? [...variablesInCode([app.folder]), ...variablesInExamples(app.folder)] : [];
@@ -63,9 +69,10 @@ const isMadeUp = (app: App, name: string): boolean => app.env[name] === accountV
 const isSet = (app: App, name: string): boolean => Boolean(variablesOf(app)[name]) && !isSecret(app, name);
 
 /**
- * Sets the variables that create the first account. This runs before any boot, because a third-party server package creates that
- * account during its slow installation.
- * @param hasOwn whether to scan the project's own code too. It may have defaults, so do that only if an account is missing
+ * Sets the variables that create the first account. This runs before any boot, because a third-party server
+ * package creates that account during its slow installation.
+ * @param hasOwn whether to scan the project's own code too. It may have defaults, so do that only if an
+ * account is missing
  */
 export function fillFirstAccount(app: App, hasOwn: boolean): void {
   const names = app.hasSetupPage === true ? [] : accountVariables(app, hasOwn);
@@ -73,7 +80,10 @@ export function fillFirstAccount(app: App, hasOwn: boolean): void {
   for (const name of names) if (!isSet(app, name) && !isFixed(app, name)) app.env[name] = accountValue(name);
 }
 
-/** Clears the made-up account variables. A recording that creates the first account works only while no account exists. */
+/**
+ * Clears the made-up account variables. A recording that creates the first account works only while no
+ * account exists.
+ */
 export function clearFirstAccount(app: App): void {
   app.hasSetupPage = true;
   for (const name of Object.keys(app.env).filter((each) => FIRST_ACCOUNT.test(each) && isMadeUp(app, each))) {
@@ -82,7 +92,10 @@ export function clearFirstAccount(app: App): void {
   }
 }
 
-/** Returns variables that create the user's chosen account, or none if the project sets them or its code contains that email. */
+/**
+ * Returns variables that create the user's chosen account, or none if the project sets them or its code
+ * contains that email.
+ */
 export function variablesForAccount(app: App, { user, password }: Account): Variables {
   const names = accountVariables(app, true);
   const isTaken = (name: string): boolean => (isSet(app, name) || isFixed(app, name)) && !isMadeUp(app, name);

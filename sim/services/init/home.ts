@@ -1,8 +1,14 @@
-/** Gives programs a home folder, as a container would. Without one, some programs silently skip their configuration. */
+/**
+ * Gives programs a home folder, as a container would. Without one, some programs silently skip their
+ * configuration.
+ */
 import { type App, variablesOf } from "./draft.ts";
 import { HOME } from "./placeholders.ts";
 
-/** Sets `HOME` before the first boot, which saves a boot if a program needs it. Returns the names of the apps that got it. */
+/**
+ * Sets `HOME` before the first boot, which saves a boot if a program needs it. Returns the names of the apps
+ * that got it.
+ */
 export function addHomes(apps: readonly App[]): Set<string> {
   const homeless = apps.filter((app) => variablesOf(app)["HOME"] === undefined);
   for (const app of homeless) {

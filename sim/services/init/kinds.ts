@@ -1,4 +1,6 @@
-/** Recognizes the kind of a backend from a Docker image, URL scheme, client package, port or variable name. */
+/**
+ * Recognizes the kind of a backend from a Docker image, URL scheme, client package, port or variable name.
+ */
 import type { Kind } from "./draft.ts";
 
 interface Signs {
@@ -64,7 +66,10 @@ export const kindAt = (port: number): Kind | undefined =>
 export const usualPort = (kind: Kind): number => SIGNS[kind].ports[0];
 export const isDatabase = (kind: Kind | undefined): boolean =>
   kind === "postgres" || kind === "mysql" || kind === "mongodb";
-/** Whether this is a database or Redis. Unlike external providers (HTTP, SMTP, S3), these have a fixed port and no TLS. */
+/**
+ * Whether this is a database or Redis. Unlike external providers (HTTP, SMTP, S3), these have a fixed port
+ * and no TLS.
+ */
 export const isServer = (kind: Kind | undefined): boolean => isDatabase(kind) || kind === "redis";
 /** Matches an error message saying that the `sqlite3` package is missing or not built. */
 export const UNLOADED_SQLITE3 =

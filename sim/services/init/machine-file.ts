@@ -26,7 +26,10 @@ const SECRET_LENGTH_MIN = 8;
 
 export const LOGIN_TODO = "TODO: name an account that exists.";
 
-/** Whether text observed during a boot, such as a URL path, contains a value from a real (non-example) env file. */
+/**
+ * Whether text observed during a boot, such as a URL path, contains a value from a real (non-example) env
+ * file.
+ */
 function hasSecret({ apps }: Draft, text: string, names = /./): boolean {
   return apps.some((app) =>
     Object.entries(app.secrets).some(
@@ -47,7 +50,10 @@ const isInSecret = ({ apps }: Draft, part: string): boolean =>
 /** Whether the text contains any known secret, including those from files that only the program read. */
 const isGiven = (part: string): boolean => givenSecrets.find(part).length > 0;
 
-/** Returns the machine file's text. With `mayShare`, settings that several programs have in common go into one constant. */
+/**
+ * Returns the machine file's text. With `mayShare`, settings that several programs have in common go into one
+ * constant.
+ */
 export function machineFile(file: string, discovery: Discovery, mayShare = true): string {
   const { draft } = discovery;
   const { call, textOf } = createFileWriter(file, "the same answers to init");
@@ -71,7 +77,8 @@ export function machineFile(file: string, discovery: Discovery, mayShare = true)
     const unlike = (fields: object, common: object = {}): object =>
       filterFields({ ...fields }, (value, name) => !isDeepStrictEqual(value, Reflect.get(common, name)));
     const rest = unlike(own, shared);
-    // Spread the shared `env`, so that variables added to it later, such as the first account, also reach the seed scripts.
+    // Spread the shared `env`, so that variables added to it later, such as the first account, also reach the
+    // seed scripts.
     if (isSetup && "env" in rest && shared.env !== undefined)
       rest.env = new Code(list(["...settings.env", ...entriesOf(unlike(own.env ?? {}, shared.env))]));
     const settings = Object.keys(rest).length === 0 ? "settings" : list(["...settings", ...entriesOf(rest)]);

@@ -1,4 +1,7 @@
-/** Converts a draft system into the arguments of `program()`, `postgres()` and so on, to start it or to write its file. */
+/**
+ * Converts a draft system into the arguments of `program()`, `postgres()` and so on, to start it or to write
+ * its file.
+ */
 import { serverProblem } from "../backends/installed/software.ts";
 import { NEEDS } from "../backends/needs.ts";
 import type { ServiceProgram } from "../machine-file/service-system.ts";
@@ -34,7 +37,10 @@ export function settingsOf(
   };
 }
 
-/** Returns the settings that one start command adds to those of its app. It cannot override the app's addresses or NODE_ENV. */
+/**
+ * Returns the settings that one start command adds to those of its app. It cannot override the app's
+ * addresses or NODE_ENV.
+ */
 function stepOf({ root }: Draft, app: App, launch: Launch): ServiceProgram {
   const { program, args, env, stdin, cwd = app.folder } = launch;
   const isOwn = (name: string): boolean =>
@@ -51,7 +57,10 @@ function stepOf({ root }: Draft, app: App, launch: Launch): ServiceProgram {
   };
 }
 
-/** Returns the arguments of `program()` for an app. Pass `launch` to run a database setup script with the app's settings instead. */
+/**
+ * Returns the arguments of `program()` for an app. Pass `launch` to run a database setup script with the
+ * app's settings instead.
+ */
 export function programOf(draft: Draft, app: App, launch: Launch = app.launch): ServiceProgram {
   const { root } = draft;
   const settings = settingsOf(draft, app);
@@ -90,7 +99,10 @@ export const runsOnPglite = ({ kind, isPglite }: Backend): boolean =>
 export const runsOnCache = ({ kind, isGiven, isCache }: Backend): boolean =>
   isGiven === true ? isCache === true : kind === "redis" && !canRun(kind);
 
-/** Creates a stub's route handler. `fields` is attached to it so that the handler can be written out as source code. */
+/**
+ * Creates a stub's route handler. `fields` is attached to it so that the handler can be written out as source
+ * code.
+ */
 const standInRoute = (fields: Backend["answer"] = {}) =>
   Object.assign(() => ({ id: crypto.randomUUID(), ...fields }), { fields });
 
@@ -100,7 +112,10 @@ export interface BackendCall {
   readonly settings: Readonly<Record<string, unknown>> & { readonly setup?: readonly ServiceProgram[] };
 }
 
-/** Returns the call that creates a backend for a boot. PostgreSQL and Redis use the installed servers where available. */
+/**
+ * Returns the call that creates a backend for a boot. PostgreSQL and Redis use the installed servers where
+ * available.
+ */
 export function backendCall(draft: Draft, backend: Backend): BackendCall {
   const { name, kind, settings, routes, answer } = backend;
   if (kind === "http")
@@ -134,7 +149,10 @@ export function backendCall(draft: Draft, backend: Backend): BackendCall {
   };
 }
 
-/** Returns the call to write to the machine file. It names the real server even if this computer has to use a fallback. */
+/**
+ * Returns the call to write to the machine file. It names the real server even if this computer has to use a
+ * fallback.
+ */
 export function writtenCall(draft: Draft, backend: Backend): BackendCall {
   const call = backendCall(draft, backend);
   if (call.maker === "cache") return { maker: "redis", settings: { fallback: true, ...backend.settings } };

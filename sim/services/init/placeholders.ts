@@ -35,12 +35,17 @@ const BY_NAME: readonly (readonly [RegExp, string])[] = [
   [/REDIS_?USER/, "default"],
 ];
 
-/** Guesses which backend a variable configures. `database` is the result for generic names such as `DB_HOST`. */
+/**
+ * Guesses which backend a variable configures. `database` is the result for generic names such as `DB_HOST`.
+ */
 export function kindOfVariable(name: string, database: Kind | undefined): Kind | undefined {
   return kindBy("variable", name) ?? (/(?:^|_)(?:DB|DATABASE)/.test(name) ? database : undefined);
 }
 
-/** Makes up a value for a variable. Backend addresses start as localhost, and are later pointed at a machine like any other. */
+/**
+ * Makes up a value for a variable. Backend addresses start as localhost, and are later pointed at a machine
+ * like any other.
+ */
 export function placeholder(name: string, database?: Kind): string {
   const kind = kindOfVariable(name, database);
   const host = `${name
@@ -57,6 +62,9 @@ export function placeholder(name: string, database?: Kind): string {
   return BY_NAME.find(([test]) => test.test(name))?.[1] ?? "app";
 }
 
-/** Matches API keys that a program requires from its clients. Keys for external providers contain the provider's name instead. */
+/**
+ * Matches API keys that a program requires from its clients. Keys for external providers contain the
+ * provider's name instead.
+ */
 export const KEY_VARIABLE =
   /^(?:(?:APP|ADMIN|SERVICE|INTERNAL|MASTER|SECRET|STATIC|X)_)?(?:(?:API|AUTH|ACCESS|BEARER|ADMIN|MASTER)_?)(?:KEY|TOKEN|SECRET)S?$/;

@@ -1,4 +1,7 @@
-/** Explores a project, starting from its machine file if it has one, and returns the file's proposed text without writing it. */
+/**
+ * Explores a project, starting from its machine file if it has one, and returns the file's proposed text
+ * without writing it.
+ */
 import { readdirSync } from "node:fs";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import { givenSecrets } from "../../engine/text/secrets.ts";
@@ -58,7 +61,8 @@ export interface Proposal {
 
 /**
  * Boots and explores the project, and returns the proposed machine file.
- * @throws InitError, BlockedError or UnreadableError; SystemFileError or ProgramError if the machine file cannot be read
+ * @throws InitError, BlockedError or UnreadableError; SystemFileError or ProgramError if the machine file
+ * cannot be read
  */
 export async function propose(request: InitRequest): Promise<Proposal> {
   const { root, cache, onBoot } = request;
@@ -125,7 +129,9 @@ export async function propose(request: InitRequest): Promise<Proposal> {
   };
 }
 
-/** Reads the project. If its files do not lead to a program, an existing machine file is enough to continue. */
+/**
+ * Reads the project. If its files do not lead to a program, an existing machine file is enough to continue.
+ */
 function locate({ root, file, entry, answers }: InitRequest): {
   file: string;
   project: Draft | undefined;
@@ -147,7 +153,10 @@ function locate({ root, file, entry, answers }: InitRequest): {
   }
 }
 
-/** Parses the user's `--account`, `--header`, `--curl` and `--from`, so that mistakes are reported before anything boots. */
+/**
+ * Parses the user's `--account`, `--header`, `--curl` and `--from`, so that mistakes are reported before
+ * anything boots.
+ */
 async function answeredIn({ account, header, curl, from }: Answers): Promise<Omit<Answered, "example">> {
   const example = curl === undefined ? undefined : (await import("./example-request.ts")).exampleOf(curl);
   const { signIn } = example ?? {};
@@ -174,7 +183,10 @@ async function answeredIn({ account, header, curl, from }: Answers): Promise<Omi
   };
 }
 
-/** Imports the recording parsers lazily, since only `--from` needs them, and reports their errors as `InitError`. */
+/**
+ * Imports the recording parsers lazily, since only `--from` needs them, and reports their errors as
+ * `InitError`.
+ */
 async function readOrSay<T>(read: (readers: typeof Readers) => Promise<T>): Promise<T> {
   try {
     return await read(await import("../workloads/recorded/read-script.ts"));
@@ -183,7 +195,10 @@ async function readOrSay<T>(read: (readers: typeof Readers) => Promise<T>): Prom
   }
 }
 
-/** Returns the writing routes in the machine file's table, except excluded ones and those that could end the user's session. */
+/**
+ * Returns the writing routes in the machine file's table, except excluded ones and those that could end the
+ * user's session.
+ */
 function callableIn(given: GivenOperations | undefined): Route[] {
   const { table = {}, exclude = [] } = given ?? {};
   const all = routesOfTable(table, tablePathOf(given));
@@ -191,7 +206,10 @@ function callableIn(given: GivenOperations | undefined): Route[] {
   return all.filter((route) => isWriteKind(route.label) && !unwanted.has(route) && !changesAccount(route));
 }
 
-/** Builds the operations to test from a recording and the known routes. An existing file of requests is never overwritten. */
+/**
+ * Builds the operations to test from a recording and the known routes. An existing file of requests is never
+ * overwritten.
+ */
 async function withRecording(
   discovery: Discovery,
   from: string | undefined,

@@ -1,4 +1,7 @@
-/** Checks a machine file by loading it as any command would, which calls each operation several times in a run without faults. */
+/**
+ * Checks a machine file by loading it as any command would, which calls each operation several times in a run
+ * without faults.
+ */
 import { blockedText } from "../../engine/check/untested.ts";
 import type { System } from "../../engine/contract/system.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
@@ -11,11 +14,17 @@ import { runCalm } from "./run-calm.ts";
 
 export interface Proof {
   readonly outcomes: readonly Outcome[];
-  /** The fraction of operations that succeed, from 0 to 1. It is also 0 if the successful ones would test nothing. */
+  /**
+   * The fraction of operations that succeed, from 0 to 1. It is also 0 if the successful ones would test
+   * nothing.
+   */
   readonly share: number;
   readonly lines: readonly string[];
   readonly privateFiles: readonly string[];
-  /** Whether the outcomes come from generated operations, which are the ones that `workingWrites` is checked against. */
+  /**
+   * Whether the outcomes come from generated operations, which are the ones that `workingWrites` is checked
+   * against.
+   */
   readonly isGenerated: boolean;
   /** The loaded system, with which the caller can boot it again. Set only for generated operations. */
   readonly context?: WorkloadContext | undefined;
@@ -33,7 +42,10 @@ export const failedProof = (problem: string): Proof => ({
   problem,
 });
 
-/** Strips the file name and property path from a message, since the user did not write the machine file and would not know them. */
+/**
+ * Strips the file name and property path from a message, since the user did not write the machine file and
+ * would not know them.
+ */
 export const withoutPlace = (file: string, text: string): string =>
   text.replace(`${file}: `, "").replace(/^system\.(?:machines\.|operations: )/, "");
 

@@ -1,4 +1,7 @@
-/** Points a program's public URL at its simulated machine, because it may reject or redirect requests for any other host. */
+/**
+ * Points a program's public URL at its simulated machine, because it may reject or redirect requests for any
+ * other host.
+ */
 import { type App, isFixed, isSecret, variablesOf } from "./draft.ts";
 import type { Api } from "./observe/explore-api.ts";
 import type { Seen } from "./observe/watch-program.ts";
@@ -17,7 +20,8 @@ const namesOrigin = ({ refusals }: Api): boolean =>
 
 function isRefusedForOrigin(api: Api): boolean {
   const { refusals, recorded, login, count } = api;
-  // If recorded requests now mostly fail, suspect the changed URL even if no error says so, since they worked at the old one.
+  // If recorded requests now mostly fail, suspect the changed URL even if no error says so, since they worked
+  // at the old one.
   const isRecordingRefused =
     recorded !== undefined && (login?.problem !== undefined || 2 * refusals.length > count);
   return isRecordingRefused || namesOrigin(api);
@@ -30,13 +34,15 @@ export function fillPublicUrl(app: App, { unset, ofProduct }: Seen, api: Api): v
   const has = (name: string): boolean => packagesOf(app).includes(name);
   const names = [
     ...[...Object.keys(variables), ...read].filter(isPublicUrl),
-    // These packages read a copy of the environment, which we cannot observe. In nconf, `url` overrides that setting.
+    // These packages read a copy of the environment, which we cannot observe. In nconf, `url` overrides that
+    // setting.
     ...(has("nconf") ? ["url"] : []),
     ...(has("@sveltejs/adapter-node") ? ["ORIGIN"] : []),
   ];
   for (const name of names.filter((each) => !isFixed(app, each))) {
     const value = isSecret(app, name) ? "" : (variables[name] ?? "");
-    // An unset variable such as BASE_URL may be a path prefix instead, so set it only if an error mentions the origin.
+    // An unset variable such as BASE_URL may be a path prefix instead, so set it only if an error mentions
+    // the origin.
     if (value === "" && name.includes("BASE") && !namesOrigin(api)) continue;
     const [whole, path = ""] = /^https?:\/\/[^/]*(.*)$|^$/.exec(value) ?? [];
     if (whole !== undefined) app.env[name] = new URL(`http://${app.name}:${api.port}`).origin + path;

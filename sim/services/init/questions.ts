@@ -1,4 +1,7 @@
-/** The questions that `init` asks when it is blocked, and the answers that it accepts, either interactively or as flags. */
+/**
+ * The questions that `init` asks when it is blocked, and the answers that it accepts, either interactively or
+ * as flags.
+ */
 
 export interface Account {
   /** An email address or a user name. */
@@ -38,7 +41,10 @@ export interface Question {
   readonly choices?: readonly string[];
 }
 
-/** Thrown if `init` is blocked before it has anything to write. Once there is a draft, add to `Draft.questions` instead. */
+/**
+ * Thrown if `init` is blocked before it has anything to write. Once there is a draft, add to
+ * `Draft.questions` instead.
+ */
 export class BlockedError extends Error {
   override readonly name = "BlockedError";
   readonly question: Question;

@@ -1,4 +1,7 @@
-/** Keeps the passwords and tokens that the user gave to `init` out of the machine file, which only refers to them by name. */
+/**
+ * Keeps the passwords and tokens that the user gave to `init` out of the machine file, which only refers to
+ * them by name.
+ */
 import { isSetting } from "../../engine/text/secret-names.ts";
 import { mapLeaves } from "../../engine/text/secrets.ts";
 import { filterFields, mapFields } from "../workloads/openapi/json.ts";
@@ -22,7 +25,9 @@ export const secretVariables = ({ env = {}, account }: Answers): Variables =>
 
 interface Known {
   readonly ofRecording: Readonly<Variables> | undefined;
-  /** The environment variables that hold the test account's credentials. `--setup` commands may refer to them. */
+  /**
+   * The environment variables that hold the test account's credentials. `--setup` commands may refer to them.
+   */
   readonly account: Readonly<Variables>;
   /** The secrets stored by earlier runs of `init`. */
   readonly kept: Readonly<Variables>;
@@ -39,7 +44,10 @@ export function withoutSecrets(
     secrets[name] = value;
     return secretReference(name);
   }
-  /** Returns a name that holds no other secret, here or among `stored`. A login body may contain several secrets. */
+  /**
+   * Returns a name that holds no other secret, here or among `stored`. A login body may contain several
+   * secrets.
+   */
   const freeName = (name: string, value: string, stored: Readonly<Variables> = {}): string =>
     (secrets[name] ?? stored[name] ?? value) === value ? name : freeName(`${name}_2`, value, stored);
   const variables = secretVariables(answers);
@@ -57,7 +65,8 @@ export function withoutSecrets(
     );
     if (!isSecret && !known.some(([, value]) => text.includes(value))) return text;
     const [name = "SETUP_SECRET"] = known.find(([, value]) => value === text) ?? [];
-    // Avoid the names of stored secrets, because a setup step from an earlier `init` may still need their values.
+    // Avoid the names of stored secrets, because a setup step from an earlier `init` may still need their
+    // values.
     return refer(freeName(name, text, kept), text);
   }
   draft.setup &&= {

@@ -1,4 +1,7 @@
-/** Converts `--setup` commands into programs that run in the simulator. Messages never quote their arguments, which may be secret. */
+/**
+ * Converts `--setup` commands into programs that run in the simulator. Messages never quote their arguments,
+ * which may be secret.
+ */
 import { isDeepStrictEqual } from "node:util";
 import { givenSecrets } from "../../engine/text/secrets.ts";
 import type { ServiceProgram } from "../machine-file/service-system.ts";
@@ -31,7 +34,10 @@ export function isSecretArgument(args: readonly string[], at: number): boolean {
     : !before.includes("=") && SECRET_OPTION.test(before);
 }
 
-/** Returns `CACHE_SIM_USER` and `CACHE_SIM_PASSWORD`, taken from `--account`, or else the new recording, or else the existing one. */
+/**
+ * Returns `CACHE_SIM_USER` and `CACHE_SIM_PASSWORD`, taken from `--account`, or else the new recording, or
+ * else the existing one.
+ */
 export function accountVariables(
   { account }: Answers,
   ofRecording: object | undefined,

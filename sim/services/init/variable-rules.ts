@@ -1,4 +1,7 @@
-/** Decides when an unset variable gets a made-up value. It may have a default, so there must be evidence that it is needed. */
+/**
+ * Decides when an unset variable gets a made-up value. It may have a default, so there must be evidence that
+ * it is needed.
+ */
 import { stripVTControlCharacters } from "node:util";
 import { type App, isSecret, type Kind, variablesOf } from "./draft.ts";
 import { accountValue, FIRST_ACCOUNT, isOfAccount, isPassword, OF_OTHERS } from "./first-account.ts";
@@ -59,7 +62,10 @@ const OTHER_CAUSE =
   /\bENOENT\b|Cannot find (?:module|package)|bindings file|cannot be simulated|\bECONNREFUSED\b/;
 const ABOUT_LENGTH = /\bhex|\bchar(?:acter)?s\b|\blength\b|\bbytes\b|too short|insecure|must be changed/i;
 
-/** Returns a hex secret of the length that the error demands, or else of 64 characters, like `openssl rand -hex 32`. */
+/**
+ * Returns a hex secret of the length that the error demands, or else of 64 characters, like
+ * `openssl rand -hex 32`.
+ */
 function longSecret(complaint: string): string {
   const [, length = "64"] = /(?:exactly|must be|length of) (\d{2,3}) char/i.exec(complaint) ?? [];
   return "0123456789abcdef".repeat(64).slice(0, Number(length));
@@ -90,7 +96,8 @@ const REASONS_TO_SET: readonly ((signs: Signs) => boolean)[] = [
   // Set the variable if it holds a secret or a mail account and the program failed.
   (signs) =>
     (SECRET_VARIABLE.test(signs.name) || /(?:MAIL|SMTP).*USER/.test(signs.name)) && mayHaveFailedFor(signs),
-  // Set an expiry time that a library reads only if the error mentions it, since it may have a default or need another unit.
+  // Set an expiry time that a library reads only if the error mentions it, since it may have a default or
+  // need another unit.
   (signs) =>
     signs.name.includes("EXPIR") &&
     (!signs.readAt.includes("node_modules") || /expiresIn|\bexpires\b|maxAge/.test(signs.errorText)) &&
@@ -126,7 +133,10 @@ const isBlank = (name: string, value: string | undefined): boolean =>
     /^[<[{].*[>\]}]$|^(?:your|add|insert)[-_ ]/i.test(value) &&
     !value.includes("://"));
 
-/** Variables to set for a third-party server package: port, database and secrets. Its many others could enable integrations. */
+/**
+ * Variables to set for a third-party server package: port, database and secrets. Its many others could enable
+ * integrations.
+ */
 const OF_PRODUCT =
   /^(?:(?:APP|SERVER|HTTP)_)?(?:PORT|SECRET(?:_KEY)?)$|(?:^|_)(?:DB|DATABASE)_|(?:JWT|SESSION|COOKIE|ENCRYPTION)_\w*(?:SECRET|KEY|TOKEN)$/;
 
@@ -170,7 +180,8 @@ export function fillVariables(app: App, seen: Seen, boot: Boot<Api>, isFirst: bo
     ].join("\n"),
   );
   const words = new Set(errorText.match(/\b[A-Z][A-Z\d_]+\b/g));
-  // Find required variables in the error text, because Joi and Ajv validate a copy of the environment that we cannot observe.
+  // Find required variables in the error text, because Joi and Ajv validate a copy of the environment that we
+  // cannot observe.
   const demanded = [
     ...errorText.matchAll(
       /"([A-Z][A-Z\d_]+)\\?" is (?:required|not allowed to be empty)|(?:property '?|environment variables?:? \\?["']?|"path": ?\[\s*")([A-Z][A-Z\d_]+)|\b([A-Z][A-Z\d]*_[A-Z\d_]+)\\?["'`]? (?:[Ee]nv\w* [Vv]ar\w* )?(?:is (?:missing|not (?:set|defined)|required|undefined)|must be (?:set|defined|provided))/g,
@@ -178,11 +189,13 @@ export function fillVariables(app: App, seen: Seen, boot: Boot<Api>, isFirst: bo
   ].map(([, a, b, c]) => a ?? b ?? c ?? "");
   const lacksLogin = isFirst && result?.login?.problem !== undefined && app.hasSetupPage !== true;
   const blank = Object.keys(variables).filter((name) => isBlank(name, variables[name]));
-  // If no login worked, replace the credentials from `.env`, since secret values cannot be written into the generated file.
+  // If no login worked, replace the credentials from `.env`, since secret values cannot be written into the
+  // generated file.
   const hidden = lacksLogin
     ? Object.keys(app.secrets).filter((name) => FIRST_ACCOUNT.test(name) || KEY_VARIABLE.test(name))
     : [];
-  // A strict program rejects example secrets as too short or insecure, so replace those that it complains about.
+  // A strict program rejects example secrets as too short or insecure, so replace those that it complains
+  // about.
   for (const name of isDown ? words : []) {
     const complaint = errorText.split("\n").find((line) => line.includes(name) && ABOUT_LENGTH.test(line));
     if (complaint !== undefined && variables[name] && /SECRET|KEY$|SALT$/.test(name))
@@ -192,11 +205,13 @@ export function fillVariables(app: App, seen: Seen, boot: Boot<Api>, isFirst: bo
     // A value from `.env` does not count as set, because the program may never load that file.
     const isSet = Boolean(variables[name]) && !blank.includes(name) && !isSecret(app, name);
     if (isSet || OF_SYSTEM.test(name)) continue;
-    // Skip `*_FILE` variables (Docker secrets), because a made-up file name would override the plain variable.
+    // Skip `*_FILE` variables (Docker secrets), because a made-up file name would override the plain
+    // variable.
     if (name.endsWith("_FILE") && !words.has(name)) continue;
     const kind = kindOfVariable(name, database);
     const used = [...targets.values()].filter((each) => each.kind === kind);
-    // Skip the variables of unused databases, because a server that supports several picks the first one that is configured.
+    // Skip the variables of unused databases, because a server that supports several picks the first one that
+    // is configured.
     const isAlternative = isDatabase(kind) && kind !== database && !clients.has(kind);
     if (isAlternative && used.length === 0 && !words.has(name)) continue;
     const signs: Signs = {

@@ -1,4 +1,7 @@
-/** Decides whether a machine file works well enough to search for bugs and, if not, which one question to ask the user. */
+/**
+ * Decides whether a machine file works well enough to search for bugs and, if not, which one question to ask
+ * the user.
+ */
 import { shortened } from "../../engine/text/shortened.ts";
 import type { Discovery } from "./discover.ts";
 import type { Proof } from "./prove.ts";
@@ -24,13 +27,19 @@ const WAYS: Readonly<Partial<Record<Cause, Question["ways"]>>> = {
   "no-answer": ["env", "from"],
   "rate-limit": ["env"],
 };
-/** The flags to suggest if a recording's login fails. The fix is usually in the system, so `--setup` and `--env` come first. */
+/**
+ * The flags to suggest if a recording's login fails. The fix is usually in the system, so `--setup` and
+ * `--env` come first.
+ */
 const FOR_RECORDED_LOGIN = ["setup", "env", "account", "from", "header"] as const;
 const ANSWER_LENGTH_MAX = 200;
 /** If a smaller share of the writing operations works, a search would test almost nothing. */
 const WORKING_SHARE_MIN = 1 / 3;
 
-/** Decides whether the machine file works. If a recording could help, the project's Postman collections are suggested first. */
+/**
+ * Decides whether the machine file works. If a recording could help, the project's Postman collections are
+ * suggested first.
+ */
 export function verdictOf(discovery: Discovery, proof: Proof, writes: Writes): Verdict {
   const { status, question } = judge(discovery, proof, writes);
   const { collections: choices = [], api } = discovery;
@@ -82,7 +91,8 @@ function judge(
   const isRefused = proof.outcomes.some(
     ({ refusal }) => refusal !== undefined && [302, 303, 401, 403, 419].includes(refusal.status),
   );
-  // A failed login blocks even if public routes work, since the protected routes are the ones that the user wants tested.
+  // A failed login blocks even if public routes work, since the protected routes are the ones that the user
+  // wants tested.
   if (isRefused && (login?.isRefused === true || (login?.problem !== undefined && proof.share === 0)))
     return blocked({
       problem: `No login works: ${login.problem ?? "the protected routes reject the credentials that the login returns"}`,
@@ -117,7 +127,8 @@ function judge(
     return asking({ problem, ways: ["from", "env"] });
   }
   if (recorded !== undefined) return asking({ problem: refused, ways: before("env") });
-  // If only a few writes work, another command-line flag is unlikely to fix the rest, so suggest recording real requests.
+  // If only a few writes work, another command-line flag is unlikely to fix the rest, so suggest recording
+  // real requests.
   if (isFew && writes.workedCount > 0)
     return asking({
       problem: `Too few writing operations work. A recording would show how to call them. ${refused}`,
@@ -126,7 +137,10 @@ function judge(
   return asking({ problem: refused, ways });
 }
 
-/** Returns the most frequent cause of failure. "Not found" ranks last, since it usually follows from a failed creation request. */
+/**
+ * Returns the most frequent cause of failure. "Not found" ranks last, since it usually follows from a failed
+ * creation request.
+ */
 const rootCause = ({ causes }: Writes): Writes["causes"][number] | undefined =>
   causes.find(({ cause }) => cause !== "excluded" && cause !== "not-found") ??
   causes.find(({ cause }) => cause === "not-found");

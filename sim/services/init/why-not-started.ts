@@ -1,4 +1,7 @@
-/** Builds the question to ask when a program does not start, naming the command or variable that fixes it where that is known. */
+/**
+ * Builds the question to ask when a program does not start, naming the command or variable that fixes it
+ * where that is known.
+ */
 import { ignoredAmong } from "../../engine/files/git-ignore.ts";
 import { MISSING_ADDON } from "../machine-file/last-words.ts";
 import { inputsSoFar, readFiles } from "../nodejs/files/inputs.ts";
@@ -23,7 +26,9 @@ const START = "The program does not start";
 /** Whether a path can be used in a shell command without quotes. */
 const isPlain = (path: string): boolean => /^[\w./@-]+$/.test(path);
 
-/** Detects a missing or unbuilt `sqlite3` package. Sequelize and Knex hide the reason why it fails to load. */
+/**
+ * Detects a missing or unbuilt `sqlite3` package. Sequelize and Knex hide the reason why it fails to load.
+ */
 const sqlite3: Cause = ({ root, apps: [app] }, problem) => {
   if (!UNLOADED_SQLITE3.test(problem)) return undefined;
   const isInstalled = installedFolder(app.folder, "sqlite3") !== undefined;
@@ -60,7 +65,10 @@ export function installQuestion({ backends }: Draft): Question | undefined {
   return undefined;
 }
 
-/** Whether the program looked for the missing file `own`, or listed its folder as config libraries do, without reading the example. */
+/**
+ * Whether the program looked for the missing file `own`, or listed its folder as config libraries do, without
+ * reading the example.
+ */
 function wasMissed(root: string, example: string, own: string): boolean {
   const looks = inputsSoFar();
   const isListed = dirname(own) !== root && looks.has(`list ${dirname(own)}`);
@@ -84,7 +92,10 @@ const uncopiedExamples: Cause = ({ root, apps: [app] }) => {
   };
 };
 
-/** Detects a missing file. It is often a page of an unbuilt front end, in which case an empty file is enough for the API. */
+/**
+ * Detects a missing file. It is often a page of an unbuilt front end, in which case an empty file is enough
+ * for the API.
+ */
 const missingFile: Cause = ({ root, apps: [app] }, problem) => {
   const [, named] = /ENOENT: no such file or directory, \w+ '([^']+)'/.exec(problem) ?? [];
   if (named === undefined) return undefined;
@@ -110,7 +121,9 @@ const unbuilt: Cause = ({ root, apps: [app] }, problem) =>
     ? { problem: START, ways: ["build", "env"], choices: buildCommands(root, app.folder) }
     : undefined;
 
-/** The checks for known causes of a failed start. The first that matches determines what the user is asked. */
+/**
+ * The checks for known causes of a failed start. The first that matches determines what the user is asked.
+ */
 const CAUSES: readonly Cause[] = [
   sqlite3,
   ({ questions = [] }) => questions[0],

@@ -1,4 +1,7 @@
-/** Converts a `ServiceSystem` to an `OwnSystem`, the harness's common form for user-defined systems: operations and invariants. */
+/**
+ * Converts a `ServiceSystem` to an `OwnSystem`, the harness's common form for user-defined systems:
+ * operations and invariants.
+ */
 import type { Operation } from "../../engine/contract/history.ts";
 import type { OwnInvariant, OwnViolation } from "../../engine/contract/invariant-file.ts";
 import type { OwnSystem } from "../../engine/registry/custom/own-system.ts";
@@ -7,7 +10,10 @@ import type { ServiceInvariant, ServiceSystem } from "./service-system.ts";
 
 const SUMMARY_LENGTH_MAX = 200;
 
-/** Converts the services to a generic system definition. Its `start` throws, because the machines are started separately. */
+/**
+ * Converts the services to a generic system definition. Its `start` throws, because the machines are started
+ * separately.
+ */
 export function ownSystemFrom(services: ServiceSystem): OwnSystem {
   const {
     machines,

@@ -1,4 +1,7 @@
-/** Builds a runnable system whose operations are generated from OpenAPI, tests or a recording. Loaded only for such systems. */
+/**
+ * Builds a runnable system whose operations are generated from OpenAPI, tests or a recording. Loaded only for
+ * such systems.
+ */
 import { existsSync } from "node:fs";
 import type { RunRecord } from "../../engine/contract/invariant.ts";
 import { hasRule } from "../../engine/contract/plan.ts";
@@ -28,11 +31,15 @@ import { BaselineRuns } from "./workload-context.ts";
 import type { ProgramSystem } from "./fit-plan.ts";
 
 export interface BindListeners {
-  /** Called with the record of each fault-free run of a generated workload, including what that run tested. */
+  /**
+   * Called with the record of each fault-free run of a generated workload, including what that run tested.
+   */
   readonly onBaseline?: (record: RunRecord) => void;
   readonly onWorkload?: (workload: GeneratedWorkload, context: WorkloadContext) => void;
   readonly isNewCheckout?: boolean;
-  /** Wraps each program during the fault-free runs. If set, those runs also wait for delayed background jobs. */
+  /**
+   * Wraps each program during the fault-free runs. If set, those runs also wait for delayed background jobs.
+   */
   readonly watchJobs?: ((program: Program, hosts: readonly string[]) => Program) | undefined;
 }
 
@@ -129,7 +136,10 @@ async function loadWorkload(
   return loadRecorded($recorded, { ...context, isNewCheckout }, recording);
 }
 
-/** Returns the function with which the client machine performs generated operations. @param own the hand-written operations */
+/**
+ * Returns the function with which the client machine performs generated operations. @param own the
+ * hand-written operations
+ */
 function performerOf(
   workload: GeneratedWorkload,
   own: object,
@@ -146,7 +156,8 @@ function performerOf(
         return (perform ??= workload.trials?.start(clientFor(declared)))?.(call as WorkloadCall);
       if (!Object.hasOwn(workload.operations, call.f)) return undefined;
       const { id, atMs } = call as WorkloadCall;
-      // Only the final check runs in the last phase. Skip it if it was moved earlier, and skip others delayed into it.
+      // Only the final check runs in the last phase. Skip it if it was moved earlier, and skip others delayed
+      // into it.
       const isFinal = id === FINAL_ID;
       if (isFinal !== atMs >= plan.phases.settleMs && call.f !== deployment.audit)
         return Promise.resolve({ skipped: isFinal ? "too early" : "too late" });

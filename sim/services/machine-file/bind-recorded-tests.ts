@@ -1,4 +1,7 @@
-/** Builds a system from a recorded test suite. Each request needs its own database state, so only the searches can send it. */
+/**
+ * Builds a system from a recorded test suite. Each request needs its own database state, so only the searches
+ * can send it.
+ */
 import { z } from "zod";
 import type { Data } from "../../engine/contract/history.ts";
 import { RACES } from "../../campaign/trials/trials.ts";
@@ -34,7 +37,9 @@ const settingsSchema = z.strictObject({
   exclude: z.array(z.string()).default([]),
 });
 
-/** The service's port and startup time. The tests choose these, so we learn them only by starting the program. */
+/**
+ * The service's port and startup time. The tests choose these, so we learn them only by starting the program.
+ */
 interface Found {
   port: number | undefined;
   readyMs: number;

@@ -1,4 +1,7 @@
-/** Loads a machine file and builds a runnable system from its services. Code shared by all user-defined systems is in `own/`. */
+/**
+ * Loads a machine file and builds a runnable system from its services. Code shared by all user-defined
+ * systems is in `own/`.
+ */
 import type { System } from "../../engine/contract/system.ts";
 import { ProgramError } from "../nodejs/program/program-error.ts";
 import { isData } from "../../engine/registry/custom/own-answer.ts";
@@ -24,13 +27,17 @@ import { wallStartOf } from "../nodejs/time/wall-start.ts";
 import { WALL_START_MS } from "../../engine/world/clocks/machine-clock.ts";
 import type { ReplayListener } from "./bind-recorded-tests.ts";
 
-/** Loaded systems are memoized, because loading programs takes as long as hundreds of runs, and commands and tests reuse them. */
+/**
+ * Loaded systems are memoized, because loading programs takes as long as hundreds of runs, and commands and
+ * tests reuse them.
+ */
 const loaded = new Map<string, Promise<System>>();
 
 export const forgetSystems = (): void => loaded.clear();
 
 /**
- * Loads the system defined by a file that imports `cache-sim/node`. The file's path becomes the system's name.
+ * Loads the system defined by a file that imports `cache-sim/node`. The file's path becomes the system's
+ * name.
  *
  * @param isScripted whether a script sends the requests, so that the file needs no operations
  * @param inline a definition to use instead of the file's content
@@ -39,7 +46,8 @@ export const forgetSystems = (): void => loaded.clear();
 export function loadServices(file: string, isScripted = false, inline?: Definition): Promise<System> {
   // The path is the system's name, so two spellings of the same path count as different systems.
   const key = JSON.stringify([file, resolve(file), isScripted, inline?.module]);
-  // Functions, such as invariants, are missing from the JSON key, so a definition that has any cannot be reused.
+  // Functions, such as invariants, are missing from the JSON key, so a definition that has any cannot be
+  // reused.
   const isReusable = inline === undefined || isData(inline.module);
   const known = isReusable ? loaded.get(key) : undefined;
   if (known !== undefined) return known;
@@ -51,7 +59,10 @@ export function loadServices(file: string, isScripted = false, inline?: Definiti
   return system;
 }
 
-/** The last two parameters match the plan rules `recorded-time` and `other-addresses`. @throws SystemFileError, ProgramError */
+/**
+ * The last two parameters match the plan rules `recorded-time` and `other-addresses`. @throws
+ * SystemFileError, ProgramError
+ */
 export async function bindServices(
   file: string,
   listeners: BindListeners & {
@@ -143,7 +154,10 @@ function withWorkload(file: string, services: ServiceSystem, isScripted = false)
   );
 }
 
-/** Runs start at the end of the recording by default, when all recorded data is in the past and the last tokens are still valid. */
+/**
+ * Runs start at the end of the recording by default, when all recorded data is in the past and the last
+ * tokens are still valid.
+ */
 export const startMsOf = (
   { startsAt }: Pick<ServiceSystem, "startsAt">,
   recording?: { readonly recordedMs?: number | undefined },

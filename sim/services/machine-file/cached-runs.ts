@@ -16,7 +16,10 @@ export const systemKey = ({ file, machines, variants, backends, startMs }: Deplo
 
 const keyWith = (deployment: Deployment, key: EntryKey): EntryKey => [...key, systemKey(deployment)];
 
-/** @param key everything that the result depends on, apart from the system and the files read while computing it */
+/**
+ * @param key everything that the result depends on, apart from the system and the files read while computing
+ * it
+ */
 export async function cachedRuns<T>(
   deployment: Deployment,
   key: EntryKey,

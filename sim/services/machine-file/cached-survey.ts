@@ -1,4 +1,6 @@
-/** Runs a survey (the fault-free pass that lists the request pairs to search), or loads its result from disk. */
+/**
+ * Runs a survey (the fault-free pass that lists the request pairs to search), or loads its result from disk.
+ */
 import type { SurveyOptions } from "../trials/trial-catalog.ts";
 import { type EntryKey, hashOf } from "../../engine/files/disk-cache.ts";
 import { variablesKey } from "../nodejs/files/cached-result.ts";
@@ -14,7 +16,10 @@ interface SurveyParts {
   /** The part of `key` that identifies the workload's requests. */
   readonly workloadKey: EntryKey | undefined;
   readonly run: RunSurvey;
-  /** Returns the ids of the code that ran in the service's first start, whose saved state later runs begin from. */
+  /**
+   * Returns the ids of the code that ran in the service's first start, whose saved state later runs begin
+   * from.
+   */
   readonly codeOfFirstStart: () => Promise<readonly string[]>;
 }
 
@@ -48,7 +53,8 @@ export async function surveyed(
   const system = hashOf(JSON.stringify([workloadKey, systemKeys]));
   return found.map((catalog) => ({
     ...catalog,
-    // After a source edit, drop the list of write statements that never ran, because its line numbers may be stale.
+    // After a source edit, drop the list of write statements that never ran, because its line numbers may be
+    // stale.
     ...(tracked.isRenewed === true && { unreached: [] }),
     code: { system, shared, byOperation, isRenewed: tracked.isRenewed },
   }));

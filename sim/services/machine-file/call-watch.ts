@@ -1,4 +1,7 @@
-/** Records the network calls of one run and passes them to the built-in checks. Loaded only by runs that need the calls. */
+/**
+ * Records the network calls of one run and passes them to the built-in checks. Loaded only by runs that need
+ * the calls.
+ */
 import { Observer } from "../calls/checks/observer.ts";
 import { runChecks } from "../calls/checks/run-checks.ts";
 import { finishCalls } from "../calls/live-call.ts";
@@ -33,7 +36,8 @@ const read = new WeakMap<Intent, Map<string, unknown>>();
 
 function readOnce<T>(intent: Intent, key: string, reader: () => T, unreadable: T): T {
   const known = memoized(read, intent, () => new Map<string, unknown>());
-  // Ignore parse errors: the loader accepts more syntax than this parser, and has already reported real errors.
+  // Ignore parse errors: the loader accepts more syntax than this parser, and has already reported real
+  // errors.
   return memoized(known, key, () => tryOr(reader, unreadable)) as T;
 }
 

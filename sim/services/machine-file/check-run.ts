@@ -1,4 +1,7 @@
-/** Adds the built-in checks of programs to the invariants of a run, and hides the programs' secrets in the results. */
+/**
+ * Adds the built-in checks of programs to the invariants of a run, and hides the programs' secrets in the
+ * results.
+ */
 import type { RunCoverage } from "../../engine/contract/code-coverage.ts";
 import type { Host } from "../../engine/contract/host.ts";
 import type { FinalDatabase, RunRecord, Violation } from "../../engine/contract/invariant.ts";
@@ -6,7 +9,10 @@ import type { System } from "../../engine/contract/system.ts";
 import { givenSecrets, knownSecrets, Secrets } from "../../engine/text/secrets.ts";
 import { ignoringErrors } from "../../engine/kernel/try-or.ts";
 
-/** A host that offers extra results once its run has ended. Hosts that run real processes implement none of these methods. */
+/**
+ * A host that offers extra results once its run has ended. Hosts that run real processes implement none of
+ * these methods.
+ */
 export interface CheckingHost extends Host {
   /** The secrets found in the programs' environment variables and network calls. */
   secrets?(): Secrets;
@@ -25,7 +31,8 @@ export const checkRun: NonNullable<System["checkRun"]> = (
 ) => {
   const secrets = host?.secrets?.() ?? new Secrets();
   noteSecrets(secrets, collected);
-  // Redact with this run's secrets only: violations are returned as data, so they must not depend on other runs.
+  // Redact with this run's secrets only: violations are returned as data, so they must not depend on other
+  // runs.
   const hide = (found: Violation): Violation => ({
     ...secrets.hideIn(found),
     invariant: found.invariant,
@@ -43,7 +50,10 @@ export const checkRun: NonNullable<System["checkRun"]> = (
   };
 };
 
-/** Adds the secrets found in the run record to `secrets`, and redacts them from all later output of this thread. */
+/**
+ * Adds the secrets found in the run record to `secrets`, and redacts them from all later output of this
+ * thread.
+ */
 function noteSecrets(secrets: Secrets, { history, facts, logs = [], endings, rejections }: RunRecord): void {
   secrets.base = givenSecrets;
   const exchanged = history.map(({ input, output, error }) => [input, output, error]);

@@ -1,4 +1,7 @@
-/** The simulated machine that sends client requests. It runs the machine file, and calls the `run` function of each operation. */
+/**
+ * The simulated machine that sends client requests. It runs the machine file, and calls the `run` function of
+ * each operation.
+ */
 import { hasRule, type Plan } from "../../engine/contract/plan.ts";
 import type { OperationAnswer, OperationRequest } from "../../engine/contract/workload.ts";
 import type { StartedInstance } from "../nodejs/start-instance.ts";
@@ -24,8 +27,8 @@ const EARLIER_MS = 1;
 const AGAIN_MS = { usual: 50, patient: 400 };
 
 /**
- * Whether clients should retry slowly, which saves CPU time. The final reads of a full plan retry quickly, unless they are still
- * failing after the plan's end time.
+ * Whether clients should retry slowly, which saves CPU time. The final reads of a full plan retry quickly,
+ * unless they are still failing after the plan's end time.
  */
 export function areClientsPatient(plan: Plan, nowMs: number): boolean {
   const { healMs, settleMs, endMs } = plan.phases;

@@ -1,4 +1,7 @@
-/** Counts how often one run executes each location in the user's source files. Loaded only for coverage or a `CodeWatch`. */
+/**
+ * Counts how often one run executes each location in the user's source files. Loaded only for coverage or a
+ * `CodeWatch`.
+ */
 import { originalPlaces } from "../calls/source-maps.ts";
 import {
   type CodePoint,
@@ -26,7 +29,10 @@ const sourcesByModule = new WeakMap<Instrumented, readonly Source[]>();
 
 let watching: CodeWatch | undefined;
 
-/** Strips coverage counters from `Function.prototype.toString`, because programs send function source to workers and databases. */
+/**
+ * Strips coverage counters from `Function.prototype.toString`, because programs send function source to
+ * workers and databases.
+ */
 const plainText = replaceMethod<(this: unknown) => string>(Function.prototype, "toString", (original) => {
   const own: typeof original = new Proxy(original, {
     apply(_, self) {
@@ -80,7 +86,10 @@ export function countCode(machineFile: string, covers: boolean, watch?: CodeWatc
   };
 }
 
-/** Maps a module's counters to its original source files, of which a bundle has several. Compiler-generated code is dropped. */
+/**
+ * Maps a module's counters to its original source files, of which a bundle has several. Compiler-generated
+ * code is dropped.
+ */
 function sourcesOf(compiled: string, module: Instrumented): Source[] {
   const placeOf = originalPlaces(compiled, "same line");
   const placed = module.points.flatMap(([kind, row, offset, name], counter) => {

@@ -1,19 +1,37 @@
-/** Fits the survey (which lists request pairs) into a time budget by skipping operations. The next budgeted run picks those up. */
+/**
+ * Fits the survey (which lists request pairs) into a time budget by skipping operations. The next budgeted
+ * run picks those up.
+ */
 import { UNSURVEYED } from "../../campaign/trials/trials.ts";
 import { type EntryKey, readEntry, writeEntry } from "../../engine/files/disk-cache.ts";
 import { mayRaceWithItself } from "../trials/races/likelihood.ts";
 import { noteOf } from "../workloads/generated-workload.ts";
 import type { Surveyor } from "./surveyor.ts";
 
-/** The share of the time left after setup that is spent probing operations. The rest is needed to list their pairs and search them. */
+/**
+ * The share of the time left after setup that is spent probing operations. The rest is needed to list their
+ * pairs and search them.
+ */
 const SHARE = 0.3;
-/** Stop listing races when only this share of the time budget is left, so that there is time to search the pairs found so far. */
+/**
+ * Stop listing races when only this share of the time budget is left, so that there is time to search the
+ * pairs found so far.
+ */
 const SEARCH_SHARE = 0.25;
-/** The least time to reserve for testing. With a real database, finishing the listing and testing one pair take this long. */
+/**
+ * The least time to reserve for testing. With a real database, finishing the listing and testing one pair
+ * take this long.
+ */
 const SEARCH_MS_MIN = 10_000;
-/** After this fraction of the time budget, the first round of race testing stops probing routes as soon as it has one to test. */
+/**
+ * After this fraction of the time budget, the first round of race testing stops probing routes as soon as it
+ * has one to test.
+ */
 const FIRST_STAGE_SHARE = 0.1;
-/** If the time budget has grown by this factor, saved progress is discarded and all operations are tried again. */
+/**
+ * If the time budget has grown by this factor, saved progress is discarded and all operations are tried
+ * again.
+ */
 const MORE_TIME = 1.5;
 
 interface Progress {
@@ -38,7 +56,8 @@ export function cutShort(surveyor: Surveyor, surveyKey: EntryKey, leftMs: () => 
       ...options,
       isOutOfTime: () => endsEarly || leftMs() < Math.max(SEARCH_SHARE * limitMs, SEARCH_MS_MIN),
       *choose(operations, survey) {
-        // Save half of the time allowance in advance, so that the next command tries fewer operations if this one runs out.
+        // Save half of the time allowance in advance, so that the next command tries fewer operations if this
+        // one runs out.
         writeEntry(key, { done, share: share / 2, limitMs } satisfies Progress);
         const reservedMs = (1 - share) * leftMs();
         for (const [source, f] of operations) {
@@ -54,7 +73,8 @@ export function cutShort(surveyor: Surveyor, surveyKey: EntryKey, leftMs: () => 
         }
       },
     });
-    // Save progress only if the listing finished. Otherwise the halved time share saved earlier lets the next command finish.
+    // Save progress only if the listing finished. Otherwise the halved time share saved earlier lets the next
+    // command finish.
     if (!catalogs.some(({ isCut }) => isCut))
       writeEntry(
         key,
@@ -67,7 +87,8 @@ export function cutShort(surveyor: Surveyor, surveyKey: EntryKey, leftMs: () => 
       ...catalog,
       isCut: true,
       skipped: [...(catalog.skipped ?? []), ...labels.map((request) => ({ request, why: UNSURVEYED }))],
-      // Add no note about unprobed operations in the first round of testing, because the next round probes more of them.
+      // Add no note about unprobed operations in the first round of testing, because the next round probes
+      // more of them.
       notes: [...noteOf(`${UNSURVEYED} (${advice})`, catalog.isFirstStage ? [] : labels), ...catalog.notes],
     }));
   };

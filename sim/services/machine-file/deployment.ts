@@ -28,7 +28,9 @@ export interface Deployment {
   readonly clients: Program;
   /** Whether a fault-free run should wait for background jobs. Called once the run's requests are done. */
   readonly waitsForJobs?: () => boolean;
-  /** @param memory state that lasts for the whole run, even if the client machine restarts after a power loss */
+  /**
+   * @param memory state that lasts for the whole run, even if the client machine restarts after a power loss
+   */
   readonly generated?: (
     clients: StartedInstance,
     plan: Plan,
@@ -44,9 +46,15 @@ export interface Deployment {
   readonly notes?: readonly string[];
   /** Why the system cannot run as real processes, if its workload rules that out. */
   readonly realProblem?: string;
-  /** Overrides for the `Intent` fields (what the system is meant to test) that only a generated workload can supply. */
+  /**
+   * Overrides for the `Intent` fields (what the system is meant to test) that only a generated workload can
+   * supply.
+   */
   readonly generatedIntent?: Partial<Intent>;
-  /** If set, a program that keeps retrying a command that `cache()` rejects does not abort the run. Its connection is paused. */
+  /**
+   * If set, a program that keeps retrying a command that `cache()` rejects does not abort the run. Its
+   * connection is paused.
+   */
   readonly onRefusalLoop?: (problem: string) => void;
   /** Called when a run begins, for callers that read the data stores directly. */
   readonly onBegin?: (system: WatchedSystem) => void;
@@ -56,7 +64,10 @@ export interface Deployment {
   readonly startMs: number;
   /** Loads this system without the recording's start time, for plans that lack the rule `recorded-time`. */
   readonly withoutRecordedTime?: (() => Promise<System>) | undefined;
-  /** Loads this system with one fixed client address, for plans that lack the rule `other-addresses`. Unset in that system. */
+  /**
+   * Loads this system with one fixed client address, for plans that lack the rule `other-addresses`. Unset in
+   * that system.
+   */
   readonly withOneAddress?: (() => Promise<System>) | undefined;
   readonly recordsCalls: boolean;
   readonly recordsEffects?: boolean;

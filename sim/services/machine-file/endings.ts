@@ -1,9 +1,15 @@
-/** Records which programs exited on their own, and their last output, which usually explains why they could not start. */
+/**
+ * Records which programs exited on their own, and their last output, which usually explains why they could
+ * not start.
+ */
 import type { ProgramEnding } from "../../engine/contract/invariant.ts";
 import type { Ending } from "../nodejs/process/ending.ts";
 import { lastWordsOf, type Printed } from "./last-words.ts";
 
-/** How many recent writes to stdout and stderr are kept. A program may print a few more lines after its error while it shuts down. */
+/**
+ * How many recent writes to stdout and stderr are kept. A program may print a few more lines after its error
+ * while it shuts down.
+ */
 const WRITES_KEPT = 20;
 
 export interface Endings {

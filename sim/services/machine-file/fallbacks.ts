@@ -1,4 +1,6 @@
-/** Chooses what runs in place of a server with `fallback: true`, on a computer that cannot run that server. */
+/**
+ * Chooses what runs in place of a server with `fallback: true`, on a computer that cannot run that server.
+ */
 import { BackendError } from "../backends/backend-error.ts";
 import { readCopies } from "../backends/copies.ts";
 import type { RedisSettings } from "../databases/redis/machine.ts";
@@ -38,7 +40,10 @@ export function findMissingServers(
   return missing;
 }
 
-/** Replaces missing servers with their fallbacks. A server without one is left in, so that loading it reports the problem. */
+/**
+ * Replaces missing servers with their fallbacks. A server without one is left in, so that loading it reports
+ * the problem.
+ */
 export function withFallbacks(services: ServiceSystem, missing: readonly MissingServer[]): ServiceSystem {
   const replaced = missing.flatMap(({ name, fallback }) =>
     fallback ? [[name, fallback.machine] as const] : [],
@@ -80,7 +85,8 @@ function cacheFor(file: string, settings: RedisSettings): Fallback | undefined {
     const env = {
       PHYXIUS_HOST: "0.0.0.0",
       ...(password === undefined ? { PHYXIUS_PROTECTED_MODE: "no" } : { PHYXIUS_PASSWORD: password }),
-      // Enable the journal unless persistence is off, so that this substitute for Redis keeps the writes that Redis would keep.
+      // Enable the journal unless persistence is off, so that this substitute for Redis keeps the writes that
+      // Redis would keep.
       ...(settings.persistence !== "none" && { PHYXIUS_JOURNAL: "journal" }),
     };
     return {

@@ -1,4 +1,7 @@
-/** Lets runs skip a slow first start (such as migrations) by beginning from its saved state. See `measure-first-start.ts`. */
+/**
+ * Lets runs skip a slow first start (such as migrations) by beginning from its saved state. See
+ * `measure-first-start.ts`.
+ */
 import { hasRule, type Plan } from "../../engine/contract/plan.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
 import { disturbsStartup, type ProgramSystem } from "./fit-plan.ts";
@@ -37,7 +40,8 @@ export function withFirstStart(system: ProgramSystem, parts: SystemParts): Progr
     ).catch((error: unknown) => {
       if (error instanceof AbortedError) throw error;
       errors.set(subject, error instanceof Error ? error.message : String(error));
-      // The error may be temporary, such as a full disk, so stop later commands from reusing results that depend on it.
+      // The error may be temporary, such as a full disk, so stop later commands from reusing results that
+      // depend on it.
       noteUnknownInput();
       return { found: null, code: undefined };
     });

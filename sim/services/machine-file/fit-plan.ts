@@ -1,11 +1,17 @@
-/** Adapts a plan and a system to each other: an old plan gets the system's old behavior, and a slow startup delays the plan. */
+/**
+ * Adapts a plan and a system to each other: an old plan gets the system's old behavior, and a slow startup
+ * delays the plan.
+ */
 import { hasRule, type Plan } from "../../engine/contract/plan.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
 import { type Fault, faultKind } from "../../engine/world/faults/index.ts";
 import { wholeMicros } from "../../engine/world/quantities/quantity-text.ts";
 import type { FitPlan, System } from "../../engine/contract/system.ts";
 
-/** Describes a service's first start, such as one that migrates a database, which runs can skip by using its saved state. */
+/**
+ * Describes a service's first start, such as one that migrates a database, which runs can skip by using its
+ * saved state.
+ */
 export interface FirstStart {
   /** How many fewer database calls a later start makes than the first. */
   readonly savedCalls: number;
@@ -16,19 +22,37 @@ export interface FirstStart {
 }
 
 export interface ProgramSystem extends System {
-  /** Measures how long a fault-free first start takes, for plans with the rule `await-startup`. May run a simulation to find out. */
+  /**
+   * Measures how long a fault-free first start takes, for plans with the rule `await-startup`. May run a
+   * simulation to find out.
+   */
   readonly startupMs?: ((subject: string, isAborted?: () => boolean) => Promise<number>) | undefined;
-  /** Whether the machine file names a leader's announcement, or the replicas follow one of them in the run of `startupMs`. */
+  /**
+   * Whether the machine file names a leader's announcement, or the replicas follow one of them in the run of
+   * `startupMs`.
+   */
   readonly hasLeader?: (subject: string) => Promise<boolean>;
-  /** Whether `hasLeader` depends on the traffic, because there are replicas and the machine file does not set `leader`. */
+  /**
+   * Whether `hasLeader` depends on the traffic, because there are replicas and the machine file does not set
+   * `leader`.
+   */
   readonly infersLeader?: boolean;
-  /** Measures the first start by simulation, for plans with the rule `after-first-start`. Null if it cannot be skipped. */
+  /**
+   * Measures the first start by simulation, for plans with the rule `after-first-start`. Null if it cannot be
+   * skipped.
+   */
   firstStart?(subject: string, isAborted?: () => boolean, tracksCode?: boolean): Promise<FirstStart | null>;
   /** Why `firstStart` returned null, if that was an error. */
   firstStartError?(subject: string): string | undefined;
-  /** Loads the system for plans that lack the rule `recorded-time`. Set only if this system takes its start time from a recording. */
+  /**
+   * Loads the system for plans that lack the rule `recorded-time`. Set only if this system takes its start
+   * time from a recording.
+   */
   readonly withoutRecordedTime?: (() => Promise<System>) | undefined;
-  /** Loads the system for plans that lack the rule `other-addresses`. Set only if the fault-free run hit a rate limit. */
+  /**
+   * Loads the system for plans that lack the rule `other-addresses`. Set only if the fault-free run hit a
+   * rate limit.
+   */
   readonly withOneAddress?: (() => Promise<System>) | undefined;
 }
 
@@ -55,7 +79,10 @@ export const fitPlan: FitPlan = async (given, options) => {
 
 /** A startup shorter than this uses up little of a run, so the plan is not delayed for it. */
 const SLOW_START_MS = 2000;
-/** A safety factor for the startup time, which was measured on a steady network. A scenario's network may be slower. */
+/**
+ * A safety factor for the startup time, which was measured on a steady network. A scenario's network may be
+ * slower.
+ */
 const MARGIN = 2;
 /** One in this many seeds also injects faults during startup. */
 export const DISTURBED_EVERY = 4;
@@ -63,8 +90,8 @@ export const DISTURBED_EVERY = 4;
 export const disturbsStartup = ({ seed }: Pick<Plan, "seed">): boolean => seed % DISTURBED_EVERY === 0;
 
 /**
- * Delays the plan's clients and faults until the system is ready, and adds one startup to the recovery time, since a restart may
- * take as long. The returned plan has fixed times and no `await-startup` rule.
+ * Delays the plan's clients and faults until the system is ready, and adds one startup to the recovery time,
+ * since a restart may take as long. The returned plan has fixed times and no `await-startup` rule.
  *
  * @param startupMs how long the first start takes without faults
  */
@@ -95,7 +122,10 @@ function afterStartup(plan: Plan, startupMs: number): Plan {
   };
 }
 
-/** Copies the plan's faults into a random window of the startup, except clock faults, whose errors would add up too far, and terms. */
+/**
+ * Copies the plan's faults into a random window of the startup, except clock faults, whose errors would add
+ * up too far, and terms.
+ */
 function duringStartup({ seed, faults, phases: { healMs } }: Plan, startupMs: number): Fault[] {
   if (healMs === 0) return [];
   const stretch = createDraw(seed).int("startup", 0, Math.ceil(startupMs / healMs) - 1);

@@ -1,4 +1,7 @@
-/** Collects the secrets in programs' environment variables and in the files that they read, so that output can redact them. */
+/**
+ * Collects the secrets in programs' environment variables and in the files that they read, so that output can
+ * redact them.
+ */
 import { statSync } from "node:fs";
 import { parse } from "yaml";
 import { readEnvFile, readUserText } from "../../engine/files/env-file.ts";
@@ -27,7 +30,9 @@ const ofFiles = new Map<string, readonly Named[]>();
 
 export const forgetFileSecrets = (): void => ofFiles.clear();
 
-/** Collects secrets from the files read since the last call. It may spawn git, so do not call it during a run. */
+/**
+ * Collects secrets from the files read since the last call. It may spawn git, so do not call it during a run.
+ */
 export function noteFileSecrets(): void {
   if (readFiles.size === ofFiles.size) return;
   const fresh = [...readFiles].filter((path) => !ofFiles.has(path));
@@ -44,7 +49,8 @@ export function noteFileSecrets(): void {
 }
 
 /**
- * Collects a system's secrets, and names them so that plans can refer to them. Call it before printing anything about the system.
+ * Collects a system's secrets, and names them so that plans can refer to them. Call it before printing
+ * anything about the system.
  *
  * @param file the machine file
  */

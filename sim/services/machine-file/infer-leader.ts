@@ -1,10 +1,12 @@
 /**
- * Infers the leader from who sends requests to whom, without reading the messages. The writes that follow each other closely
- * between two replicas form an exchange, and the replica that opens the exchange is the requester. There are two rules:
+ * Infers the leader from who sends requests to whom, without reading the messages. The writes that follow
+ * each other closely between two replicas form an exchange, and the replica that opens the exchange is the
+ * requester. There are two rules:
  *
  * 1. A replica leads if it alone keeps opening exchanges, and the others respond.
- * 2. The first leader shows how large a vote request and a heartbeat are. A candidate has won when its vote request is followed by
- *    one that is large enough for a heartbeat. So a later leader is recognized before anybody has received its first message.
+ * 2. The first leader shows how large a vote request and a heartbeat are. A candidate has won when its vote
+ *    request is followed by one that is large enough for a heartbeat. So a later leader is recognized before
+ *    anybody has received its first message.
  */
 
 interface Exchange {
@@ -13,7 +15,10 @@ interface Exchange {
   readonly first: Request;
   latestUs: number;
   hasResponse: boolean;
-  /** How many requests still await a response. If none does, a later write of the responder is a request of its own. */
+  /**
+   * How many requests still await a response. If none does, a later write of the responder is a request of
+   * its own.
+   */
   pendingCount: number;
 }
 
@@ -22,15 +27,27 @@ interface Request {
   readonly atUs: number;
   size: number;
   writeCount: number;
-  /** The time of the previous request on this link, if that was a vote request. Smaller ones are skipped: they may be responses. */
+  /**
+   * The time of the previous request on this link, if that was a vote request. Smaller ones are skipped: they
+   * may be responses.
+   */
   readonly voteUs: number;
-  /** Whether the message went to the leader soon after one from the leader. It then counts as no vote request, whatever its size. */
+  /**
+   * Whether the message went to the leader soon after one from the leader. It then counts as no vote request,
+   * whatever its size.
+   */
   readonly mayBeResponse: boolean;
 }
 
-/** A longer pause ends an exchange. It exceeds a round trip with a disk sync, and is shorter than the interval of heartbeats. */
+/**
+ * A longer pause ends an exchange. It exceeds a round trip with a disk sync, and is shorter than the interval
+ * of heartbeats.
+ */
 const PAUSE_US = 20_000;
-/** How soon after its vote request a winner sends the next request. With a slow disk it takes longer, and only rule 1 applies. */
+/**
+ * How soon after its vote request a winner sends the next request. With a slow disk it takes longer, and only
+ * rule 1 applies.
+ */
 const VICTORY_US = 40_000;
 /** How long a follower may take to respond when requests are queued. */
 const RESPONSE_US = 60_000;
@@ -102,7 +119,8 @@ export class LeaderInference {
     if (this.leader === undefined) {
       // Before any fault, all other replicas must follow.
       if (new Set(this.streak.map(({ responder }) => responder)).size < this.replicas.length - 1) return;
-      // A rival candidate may have ended the streak after the vote request. The first request of the run then shows its size.
+      // A rival candidate may have ended the streak after the vote request. The first request of the run then
+      // shows its size.
       const opening = (this.streak[0] as Exchange).first;
       const { size: vote, writeCount } = opening.size === first.size ? (this.firstRequest ?? first) : opening;
       this.sizes = { vote, heartbeat: first.size, margin: Math.abs(vote - first.size) / 2, writeCount };

@@ -11,7 +11,10 @@ function furtherInstances(machines: readonly ServiceMachine[]): ServiceMachine[]
   return [...groupBy(programs, ({ service }) => service).values()].flatMap((group) => group.slice(1));
 }
 
-/** Creates a second instance of the first service. Returns undefined if some program already has several instances. */
+/**
+ * Creates a second instance of the first service. Returns undefined if some program already has several
+ * instances.
+ */
 export function addedInstanceOf(machines: readonly ServiceMachine[]): ServiceMachine | undefined {
   const [first] = machines;
   if (first === undefined || furtherInstances(machines).length > 0) return undefined;
@@ -20,7 +23,10 @@ export function addedInstanceOf(machines: readonly ServiceMachine[]): ServiceMac
   return { ...first, name: `${first.service}-${number}` };
 }
 
-/** Makes each service name resolve to the service's active machines, unless one of those machines has that exact name. */
+/**
+ * Makes each service name resolve to the service's active machines, unless one of those machines has that
+ * exact name.
+ */
 export function nameServices(world: BuiltWorld, machines: readonly ServiceMachine[]): void {
   for (const [service, group] of groupBy(machines, (machine) => machine.service)) {
     const names = group.map(({ name }) => name).filter((name) => world.isInUse(name));

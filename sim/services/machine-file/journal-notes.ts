@@ -1,4 +1,7 @@
-/** Turns programs' output, reports and exits into run journal entries, readable sentences, and step names that faults can target. */
+/**
+ * Turns programs' output, reports and exits into run journal entries, readable sentences, and step names that
+ * faults can target.
+ */
 import { inspect, stripVTControlCharacters } from "node:util";
 import type { Assertion, Fact, LogLine } from "../../engine/contract/program-reports.ts";
 import type { SystemEvent } from "../../engine/contract/system.ts";
@@ -16,7 +19,8 @@ export function note(machine: MachineEnv, type: string, data: object, survived?:
 /** Records a program's exit in the run journal. Returns the text of the uncaught error, if there was one. */
 export function noteEnd(env: MachineEnv, { code, signal, error }: Ending): string | undefined {
   const thrown = error === undefined ? undefined : fromHere(errorText(error));
-  // Crashing is the safe response to a failed fsync, since a retry may succeed without the data. Do not report it as an error.
+  // Crashing is the safe response to a failed fsync, since a retry may succeed without the data. Do not
+  // report it as an error.
   const { code: problem, syscall } = Object(error) as NodeJS.ErrnoException;
   const isFailStop = problem === "EIO" && syscall === "fsync" && env.disk.files.isStrict;
   note(
@@ -28,7 +32,10 @@ export function noteEnd(env: MachineEnv, { code, signal, error }: Ending): strin
   return thrown;
 }
 
-/** Formats an error as its message and the first stack frame in the user's code. Node and simulator frames would not help. */
+/**
+ * Formats an error as its message and the first stack frame in the user's code. Node and simulator frames
+ * would not help.
+ */
 function errorText(error: unknown): string {
   if (typeof error !== "object" || error === null) return String(error);
   if (!(error instanceof Error)) return inspect(error, { breakLength: Infinity });

@@ -1,4 +1,7 @@
-/** Finds the reason for a program's exit in its output. The last line is often only a stack frame or a closing brace. */
+/**
+ * Finds the reason for a program's exit in its output. The last line is often only a stack frame or a closing
+ * brace.
+ */
 import { stripVTControlCharacters } from "node:util";
 import { tryJson } from "../../engine/text/try-json.ts";
 
@@ -20,7 +23,10 @@ const NAMES_ERROR = /(?:Error|Exception)\b|\b(?:error|fatal)\b|\bERR/;
 /** The numeric log level that pino and bunyan use for errors. */
 const ERROR_LEVEL = 50;
 
-/** Returns the latest error near the end of the output, or else the latest write to stderr, or else the last line. */
+/**
+ * Returns the latest error near the end of the output, or else the latest write to stderr, or else the last
+ * line.
+ */
 export function lastWordsOf(writes: readonly Printed[]): string {
   const lastUs = writes.at(-1)?.atUs ?? 0;
   const recent = writes

@@ -87,7 +87,10 @@ export async function loadBackends(
   return backends;
 }
 
-/** Loads a program with its startup steps and folders. @param file the machine file @throws ProgramError, SystemFileError */
+/**
+ * Loads a program with its startup steps and folders. @param file the machine file @throws ProgramError,
+ * SystemFileError
+ */
 async function loadMachineProgram(
   file: string,
   main: string,

@@ -1,6 +1,6 @@
 /**
- * Starts a system on empty databases, saves what it stored, and starts it again from that state. If the second start works and
- * makes far fewer database calls, runs can begin from the saved state.
+ * Starts a system on empty databases, saves what it stored, and starts it again from that state. If the
+ * second start works and makes far fewer database calls, runs can begin from the saved state.
  */
 import type { Host } from "../../engine/contract/host.ts";
 import type { System } from "../../engine/contract/system.ts";
@@ -19,14 +19,23 @@ import { calledMachines } from "./deployment.ts";
 import { runWithoutFaults, type SystemParts } from "./without-faults.ts";
 import type { FirstStart } from "./fit-plan.ts";
 
-/** Skip the first start only if that saves at least this many database calls. Otherwise it is cheap enough for every run to test. */
+/**
+ * Skip the first start only if that saves at least this many database calls. Otherwise it is cheap enough for
+ * every run to test.
+ */
 const SAVED_CALLS_MIN = 100;
-/** Startup is over once the service is listening and, for `ms`, has made no new kind of call and at most `callsMax` calls. */
+/**
+ * Startup is over once the service is listening and, for `ms`, has made no new kind of call and at most
+ * `callsMax` calls.
+ */
 const QUIET = { ms: 3000, callsMax: 30 };
 /** Give up if the service is still not quiet this long after its last new kind of call. */
 const PATIENCE_MS = 30_000;
 const STEP_MS = 100;
-/** The first start's clocks are set back this far, so that its data predates every run and its leases have expired. */
+/**
+ * The first start's clocks are set back this far, so that its data predates every run and its leases have
+ * expired.
+ */
 const EARLIER_MS = 2 * STARTUP_MS;
 /** No run or `setup` uses these seeds. Otherwise a service could generate the same random ids again. */
 const SEEDS = { first: 2 ** 32 + 1, second: 2 ** 32 + 2 };
@@ -108,7 +117,10 @@ function withBeginning<S extends System>(system: S, begin: (world: BuiltWorld) =
   };
 }
 
-/** Measures one startup. Returns null if the service never goes idle. @param state receives the stored data if startup is slow */
+/**
+ * Measures one startup. Returns null if the service never goes idle. @param state receives the stored data if
+ * startup is slow
+ */
 async function watchStart(
   { services, deployment, assemble }: SystemParts,
   { variant, readyMs, isAborted }: Conditions,

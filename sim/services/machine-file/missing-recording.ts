@@ -1,4 +1,7 @@
-/** Explains a missing recording. A machine file written by `record` refers to git-ignored files, which a new checkout lacks. */
+/**
+ * Explains a missing recording. A machine file written by `record` refers to git-ignored files, which a new
+ * checkout lacks.
+ */
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, hostPath, resolve } from "../nodejs/host/paths.ts";
 

@@ -1,4 +1,7 @@
-/** Adds to a system the ability to list the request pairs that the race, partial-failure and scale-out searches try. */
+/**
+ * Adds to a system the ability to list the request pairs that the race, partial-failure and scale-out
+ * searches try.
+ */
 import { unreachedWrites } from "../../engine/contract/code-coverage.ts";
 import {
   PARTIAL_FAILURES,
@@ -70,7 +73,8 @@ export function withPairFinder(
     const lacksPairs = latest !== undefined && !options?.onlyFirstPairs && isFirstStage(latest.found);
     if (latest === undefined || lacksPairs || (listsRaces && !latest.listsRaces)) {
       const keyOf = (withRaces: boolean): EntryKey => ["survey", name, withRaces, generated?.key];
-      // Reuse a saved list that includes races even if they are not needed, since it also has the fault injection points.
+      // Reuse a saved list that includes races even if they are not needed, since it also has the fault
+      // injection points.
       const withRaces = listsRaces || hasCachedRuns(deployment, keyOf(true));
       const found = await surveyed(
         {

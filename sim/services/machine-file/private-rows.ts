@@ -1,4 +1,7 @@
-/** Keeps rows from a system's database copies out of all output. This file decides which text is already public and may be shown. */
+/**
+ * Keeps rows from a system's database copies out of all output. This file decides which text is already
+ * public and may be shown.
+ */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { packageFile } from "../../engine/files/package-files.ts";
 import { withoutPool } from "../../engine/files/without-pool.ts";
@@ -12,7 +15,10 @@ import { filesIn, readSources } from "../workloads/recorded/script/project-sourc
 import type { ServiceMachine } from "./service-machines.ts";
 import type { ServiceSystem } from "./service-system.ts";
 
-/** Sets up pseudonyms for the rows, which are indexed on first use. It may spawn git, so do not call it during a run. */
+/**
+ * Sets up pseudonyms for the rows, which are indexed on first use. It may spawn git, so do not call it during
+ * a run.
+ */
 export function notePrivateRows(
   file: string,
   { operations }: ServiceSystem,
@@ -23,7 +29,8 @@ export function notePrivateRows(
   const root = dirname(path);
   const folders = [...new Set([root, ...machines.flatMap(({ folder }) => folder ?? [])])];
   const sources = readSources({ folders });
-  // A YAML request file counts as public, since it is meant to be committed. A raw recording, such as a HAR file, contains rows.
+  // A YAML request file counts as public, since it is meant to be committed. A raw recording, such as a HAR
+  // file, contains rows.
   const { source } = fieldsOf(operations["$recorded"]);
   const files =
     typeof source === "string" && /\.ya?ml$/.test(source) ? [path, resolve(root, source)] : [path];
@@ -50,7 +57,10 @@ export function notePrivateRows(
 const COMMENT = /^[ \t]*(?:\/\/|\/?\*|# ).*/gm;
 let own: Vocabulary | undefined;
 
-/** Returns cache-sim's own words. They are never replaced, even if a row contains "error", since that would damage its messages. */
+/**
+ * Returns cache-sim's own words. They are never replaced, even if a row contains "error", since that would
+ * damage its messages.
+ */
 function ownVocabulary(): Vocabulary {
   own ??= vocabularyOf(
     ["dist/bundle/", "dist/bundle/chunks/", "scenarios/"]

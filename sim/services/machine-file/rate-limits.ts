@@ -1,11 +1,17 @@
-/** Keeps generated requests from being blocked by rate limits. Real traffic has many clients, but ours comes from one machine. */
+/**
+ * Keeps generated requests from being blocked by rate limits. Real traffic has many clients, but ours comes
+ * from one machine.
+ */
 import { globalObjectOf } from "../nodejs/global-object.ts";
 import type { Client } from "../workloads/generated-workload.ts";
 
 const TOO_MANY_REQUESTS = 429;
 /** The global key under which undici keeps the connection pool that `fetch` uses. */
 const POOL = Symbol.for("undici.globalDispatcher.1");
-/** A request may need several attempts, because concurrent requests can exhaust a new address's rate limit immediately. */
+/**
+ * A request may need several attempts, because concurrent requests can exhaust a new address's rate limit
+ * immediately.
+ */
 const ATTEMPTS_MAX = 3;
 /** The limit on the total time that one fault-free run waits for rate limits. */
 const WAIT_MS_MAX = 20 * 60_000;
@@ -45,7 +51,10 @@ export function withOtherAddresses(client: Client, onLimit?: () => void): Client
   };
 }
 
-/** Wraps a client for fault-free runs: after a 429, it waits for the `Retry-After` time and resends the request once. */
+/**
+ * Wraps a client for fault-free runs: after a 429, it waits for the `Retry-After` time and resends the
+ * request once.
+ */
 export function withPatience(client: Client): Client {
   let waitedMs = 0;
   return {

@@ -1,7 +1,10 @@
 import type { HttpSettings } from "../backends/http/http-settings.ts";
 import type { RecordedProvider } from "../backends/http/recorded-provider.ts";
 
-/** Loads an HTTP provider's recorded responses, if it has any. @param file the machine file's absolute path @throws BackendError */
+/**
+ * Loads an HTTP provider's recorded responses, if it has any. @param file the machine file's absolute
+ * path @throws BackendError
+ */
 export async function loadProvider(
   file: string,
   host: string,

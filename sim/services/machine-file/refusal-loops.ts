@@ -1,13 +1,17 @@
 /**
- * Detects a program that keeps retrying a command that `cache()` does not support. Job queue workers do this without pausing,
- * which wastes minutes of CPU time. The detector only reads traffic, so it does not affect other runs.
+ * Detects a program that keeps retrying a command that `cache()` does not support. Job queue workers do this
+ * without pausing, which wastes minutes of CPU time. The detector only reads traffic, so it does not affect
+ * other runs.
  */
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import type { Socket } from "../../engine/world/sockets/port.ts";
 import { howToUse } from "../backends/needs.ts";
 import type { WriteListener } from "../nodejs/program-instance.ts";
 
-/** The size of a leaky bucket of rejected commands, drained by time and by client requests. A full bucket means a retry loop. */
+/**
+ * The size of a leaky bucket of rejected commands, drained by time and by client requests. A full bucket
+ * means a retry loop.
+ */
 const REFUSALS_MAX = 250;
 const ALLOWED_PER_SECOND = 5;
 const ALLOWED_PER_REQUEST = 20;

@@ -1,6 +1,6 @@
 /**
- * A plan must replay exactly, so its secrets cannot simply be redacted. The plan file names each secret instead, as in `[hidden
- * api.ADMIN_TOKEN]`, and the run substitutes the value.
+ * A plan must replay exactly, so its secrets cannot simply be redacted. The plan file names each secret
+ * instead, as in `[hidden api.ADMIN_TOKEN]`, and the run substitutes the value.
  */
 import type { Plan } from "../../engine/contract/plan.ts";
 import { mapLeaves } from "../../engine/text/secrets.ts";
@@ -17,7 +17,10 @@ export function withReferences(plan: Plan): Plan {
   return mapTexts(plan, referring);
 }
 
-/** Replaces each `[hidden NAME]` in the plan with the secret's value. @throws RangeError if the system has no such secret */
+/**
+ * Replaces each `[hidden NAME]` in the plan with the secret's value. @throws RangeError if the system has no
+ * such secret
+ */
 export function withReferencesResolved(plan: Plan, system: string): Plan {
   const named = namedSecrets.get(system);
   if (named === undefined || !JSON.stringify(plan).includes("[hidden ")) return plan;
@@ -32,7 +35,10 @@ export function withReferencesResolved(plan: Plan, system: string): Plan {
   );
 }
 
-/** Applies `change` to the strings in operations and faults, the only plan fields that can hold program data. Skips numbers. */
+/**
+ * Applies `change` to the strings in operations and faults, the only plan fields that can hold program data.
+ * Skips numbers.
+ */
 function mapTexts(plan: Plan, change: (text: string) => string): Plan {
   const { operations, faults } = plan;
   return {

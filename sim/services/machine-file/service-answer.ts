@@ -6,7 +6,10 @@ import type { OperationAnswer } from "../../engine/contract/workload.ts";
 const SERVER_ERROR = 500;
 const ERROR_LENGTH_MAX = 200;
 
-/** The parts of a `Response` that we use. `instanceof` would not work, since each simulated process has its own `Response` class. */
+/**
+ * The parts of a `Response` that we use. `instanceof` would not work, since each simulated process has its
+ * own `Response` class.
+ */
 interface Answered {
   readonly status: number;
   readonly headers: { get(name: string): string | null };

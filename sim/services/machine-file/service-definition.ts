@@ -1,6 +1,6 @@
 /**
- * Loads a machine file. The file may import npm clients and connect them at load time, so it is never run directly. It runs on an
- * isolated simulated machine instead.
+ * Loads a machine file. The file may import npm clients and connect them at load time, so it is never run
+ * directly. It runs on an isolated simulated machine instead.
  */
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { packageFile } from "../../engine/files/package-files.ts";
@@ -21,7 +21,10 @@ export interface Definition {
   readonly program: Program;
 }
 
-/** The simulated time allowed for loading. It is enough for top-level awaits that do not depend on another machine. */
+/**
+ * The simulated time allowed for loading. It is enough for top-level awaits that do not depend on another
+ * machine.
+ */
 const LOADING_US = 60_000_000;
 
 /** @throws SystemFileError when the file cannot be run */

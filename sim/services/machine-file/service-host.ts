@@ -1,4 +1,6 @@
-/** Hosts one run of a system of services: starts the service and client programs, and restarts any that exit. */
+/**
+ * Hosts one run of a system of services: starts the service and client programs, and restarts any that exit.
+ */
 import type { CallSink } from "../../engine/contract/call.ts";
 import type { Extras } from "../../engine/contract/host.ts";
 import { hasRule, type Plan } from "../../engine/contract/plan.ts";
@@ -41,7 +43,10 @@ import { type ProcessOptions, ServiceProcesses } from "./service-processes.ts";
 
 export interface ServiceHost
   extends CheckingHost, DrivingHost, Pick<ServiceProcesses, "roleOf" | "listenToOutput" | "signal"> {
-  /** Starts watching side effects, such as database writes. Call it between simulation events, once the system is up. */
+  /**
+   * Starts watching side effects, such as database writes. Call it between simulation events, once the system
+   * is up.
+   */
   readonly watchEffects: () => Promise<SystemEffects>;
   /** Returns the client process, or undefined while the client machine is down. */
   readonly clientInstance: () => StartedInstance | undefined;
@@ -62,7 +67,10 @@ export interface ServiceExtras extends Extras, ProcessOptions {
   readonly tapsMessages?: boolean;
 }
 
-/** The state of one run besides its processes: the clients, and whatever observes the calls, the code and the stored data. */
+/**
+ * The state of one run besides its processes: the clients, and whatever observes the calls, the code and the
+ * stored data.
+ */
 class HostedRun {
   readonly processes: ServiceProcesses;
   readonly secrets: Secrets;
@@ -89,7 +97,8 @@ class HostedRun {
     this.plan = plan;
     this.extras = extras;
     this.codeWatch = codeWatch.begin?.(plan);
-    // Redaction changes step names, so until the run ends, the set of secrets must not depend on files or on other runs.
+    // Redaction changes step names, so until the run ends, the set of secrets must not depend on files or on
+    // other runs.
     this.secrets = new Secrets(
       [variants[variantOf(deployment, plan.policy)]?.env, machines.map(({ settings }) => settings.env)],
       [...plan.cluster.machines, ...plan.operations.map(({ id }) => id)],

@@ -34,7 +34,8 @@ export interface ServiceMachine {
 }
 
 /**
- * Lists the machines, named as in Docker Compose: a single instance takes the service's name, and several are numbered.
+ * Lists the machines, named as in Docker Compose: a single instance takes the service's name, and several are
+ * numbered.
  *
  * @param file the machine file
  * @throws SystemFileError if a program cannot be found
@@ -117,7 +118,10 @@ export function addressingOf({ forward, expose }: ServiceMachine["settings"]): A
   return forward === undefined && expose !== true ? undefined : createAddressing(forward, expose);
 }
 
-/** Returns the environment variables that give a program its host name and the names of its service's other machines. */
+/**
+ * Returns the environment variables that give a program its host name and the names of its service's other
+ * machines.
+ */
 export function identityOf(name: string, machines: readonly ServiceMachine[]): Environment {
   const own = machines.find((machine) => machine.name === name);
   const peers = machines.flatMap((other) =>
@@ -144,7 +148,9 @@ function isPath(program: string): boolean {
   return program.startsWith(".") || isAbsolute(program);
 }
 
-/** @param cwd the first folder searched for a command, since each package in a workspace has its own commands */
+/**
+ * @param cwd the first folder searched for a command, since each package in a workspace has its own commands
+ */
 function fileOf(program: string, from: string, cwd: string): string | null {
   if (isPath(program)) {
     const path = resolve(dirname(from), program);
@@ -169,7 +175,10 @@ function installedCommand(command: string, folder: string): string | null {
   return parent === folder ? null : installedCommand(command, parent);
 }
 
-/** Finds a command through the packages' `bin` fields, because pnpm puts shell scripts in `.bin` instead of symlinks. */
+/**
+ * Finds a command through the packages' `bin` fields, because pnpm puts shell scripts in `.bin` instead of
+ * symlinks.
+ */
 function declaredCommand(command: string, packages: string): string | null {
   return firstOf(readdirSync(packages), (name) =>
     (name.startsWith("@") ? declaredCommand : commandOf)(command, join(packages, name)),

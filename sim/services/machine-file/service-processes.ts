@@ -28,7 +28,9 @@ import type { BuiltWorld } from "../../engine/world/world.ts";
 type OutputListener = (text: string, machine: string, stream: string) => void;
 
 export interface ProcessOptions {
-  /** Whether third-party providers currently fail at random. By default they do until the plan's faults end. */
+  /**
+   * Whether third-party providers currently fail at random. By default they do until the plan's faults end.
+   */
   readonly isTroubled?: () => boolean;
   /** How much longer a restart of a program takes than its first start. Default: 0. */
   readonly restartUs?: number;

@@ -1,4 +1,6 @@
-/** Runs services as real processes on this computer, each with the network of the machine that it represents. */
+/**
+ * Runs services as real processes on this computer, each with the network of the machine that it represents.
+ */
 import { existsSync } from "node:fs";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
@@ -75,7 +77,8 @@ export function createServicePrograms(
         ],
         env: {
           ...textsOf(variables),
-          // Pass NODE_OPTIONS this way so that the loader applies them only after the process's network has been set up.
+          // Pass NODE_OPTIONS this way so that the loader applies them only after the process's network has
+          // been set up.
           CACHE_SIM_LOADING: JSON.stringify({
             settings: loadSettingsOf(file, settings),
             env: { NODE_OPTIONS },

@@ -15,7 +15,9 @@ const MACHINES_MAX = 100;
 /** Plans allow names of up to 64 characters, and a service's machines need space for a numeric suffix. */
 const HOST_LENGTH_MAX = 60;
 
-/** The last label of a host name must start with a letter, so that it cannot be mistaken for an IP address. */
+/**
+ * The last label of a host name must start with a letter, so that it cannot be mistaken for an IP address.
+ */
 const HOST_NAME = /^(?:[a-z0-9][a-z0-9-]*\.)*[a-z][a-z0-9-]*$/;
 const hostName = z
   .string()
@@ -293,7 +295,8 @@ export function servicesOf(file: string, module: object): ServiceSystem {
   }
   const checked = systemSchema.safeParse(module.system);
   if (checked.success) {
-    // Unknown fields are allowed, but reject likely typos of these names, which would silently weaken the checks.
+    // Unknown fields are allowed, but reject likely typos of these names, which would silently weaken the
+    // checks.
     const missing = [
       "checks",
       "clockDriftPpm",

@@ -1,4 +1,7 @@
-/** The types of a machine file, in which a user describes their services: machines, client operations and invariants. */
+/**
+ * The types of a machine file, in which a user describes their services: machines, client operations and
+ * invariants.
+ */
 import type { Model } from "../../engine/check/models/model.ts";
 import type { Call } from "../../engine/contract/call.ts";
 import type { Data } from "../../engine/contract/history.ts";
@@ -36,53 +39,72 @@ export interface NamedMachine {
 
 /** A program that a machine runs, with its settings. */
 export interface ServiceProgram {
-  /** A file path relative to the machine file, such as `./src/server.ts`, or a package's command, as `npx` would run it. */
+  /**
+   * A file path relative to the machine file, such as `./src/server.ts`, or a package's command, as `npx`
+   * would run it.
+   */
   readonly program: string;
   /** How many machines run the program. The service's name resolves to all of them. Default: 1. */
   readonly count?: number;
   readonly args?: readonly string[];
   readonly env?: Environment;
-  /** Env files such as `.env.example`, relative to the machine file. Later files override earlier ones, and `env` overrides all. */
+  /**
+   * Env files such as `.env.example`, relative to the machine file. Later files override earlier ones, and
+   * `env` overrides all.
+   */
   readonly envFile?: string | readonly string[];
-  /** Redirects hard-coded addresses: `{ "localhost:5432": "db:5432" }`. A key may also be the path of a Unix socket. */
+  /**
+   * Redirects hard-coded addresses: `{ "localhost:5432": "db:5432" }`. A key may also be the path of a Unix
+   * socket.
+   */
   readonly forward?: Readonly<Record<string, string>>;
   /** Lets other machines reach a program that listens only on localhost, as a reverse proxy would. */
   readonly expose?: boolean;
   /** The working directory, relative to the machine file. Default: the program's folder. */
   readonly cwd?: string;
   /**
-   * Packages to load instead of others, even when a dependency imports them: `{ bcrypt: "bcryptjs" }`. Paths are relative to the
-   * machine file.
+   * Packages to load instead of others, even when a dependency imports them: `{ bcrypt: "bcryptjs" }`. Paths
+   * are relative to the machine file.
    */
   readonly replace?: Readonly<Record<string, string>>;
   /**
-   * Programs that run in order before each start, as in `npm run migrate && npm start`. They inherit `env`, `cwd`, `forward` and
-   * `replace`, and may set their own `args`, `env`, `envFile` and `cwd`. If one fails, the start fails.
+   * Programs that run in order before each start, as in `npm run migrate && npm start`. They inherit `env`,
+   * `cwd`, `forward` and `replace`, and may set their own `args`, `env`, `envFile` and `cwd`. If one fails,
+   * the start fails.
    */
   readonly before?: readonly ServiceProgram[];
   /**
-   * Like `before`, but these programs run once per disk, like an installer. The files that they write survive a crash. To create
-   * tables and rows, use the database's own `setup` instead.
+   * Like `before`, but these programs run once per disk, like an installer. The files that they write survive
+   * a crash. To create tables and rows, use the database's own `setup` instead.
    */
   readonly setup?: readonly ServiceProgram[];
-  /** The lines that the program reads from `process.stdin`, such as a password. Allowed only in `before` and `setup`. */
+  /**
+   * The lines that the program reads from `process.stdin`, such as a password. Allowed only in `before` and
+   * `setup`.
+   */
   readonly stdin?: readonly string[];
-  /** Folders that exist on the machine from the start, such as a volume's mount point. Relative to the machine file. */
+  /**
+   * Folders that exist on the machine from the start, such as a volume's mount point. Relative to the machine
+   * file.
+   */
   readonly folders?: readonly string[];
   /**
-   * A JSON file, written by `cache-sim record`, that overrides the initial content of files on the machine: `{ "./data/app.db":
-   * "app.db", "./uploads/a.png": null }`. Keys are relative to the machine file, and values to the JSON file. Null means that the
-   * file does not exist.
+   * A JSON file, written by `cache-sim record`, that overrides the initial content of files on the machine:
+   * `{ "./data/app.db": "app.db", "./uploads/a.png": null }`. Keys are relative to the machine file, and
+   * values to the JSON file. Null means that the file does not exist.
    */
   readonly files?: string;
   /**
-   * Canned output for commands run with `child_process`, keyed by their first words: `{ "git rev-parse": "1a2b3c" }`. These
-   * commands succeed and do nothing else.
+   * Canned output for commands run with `child_process`, keyed by their first words:
+   * `{ "git rev-parse": "1a2b3c" }`. These commands succeed and do nothing else.
    */
   readonly commands?: Readonly<Record<string, string>>;
   /** Whether the program is restarted after it exits. Default: `always`. */
   readonly restart?: Restart;
-  /** Runs the program as a real process, for tools that cannot run in the simulator. Allowed only in a database's `setup`. */
+  /**
+   * Runs the program as a real process, for tools that cannot run in the simulator. Allowed only in a
+   * database's `setup`.
+   */
   readonly real?: boolean;
 }
 
@@ -98,7 +120,10 @@ export type Restart = "always" | "on-failure" | "no";
 /** The argument of an operation's `run` function. */
 export interface ServiceCall<Input = Data> {
   readonly input: Input;
-  /** The host to send the request to, which is a machine of the first service. Other machines are reachable by name. */
+  /**
+   * The host to send the request to, which is a machine of the first service. Other machines are reachable by
+   * name.
+   */
   readonly machine: string;
   /** The key that the operation acts on, chosen from the scenario's keys if `isKeyed` is set. */
   readonly key: string;
@@ -112,20 +137,24 @@ export interface ServiceOperation<Input = Data> {
   /** How often clients choose this operation, relative to the others. 0 means never. Default: 1. */
   readonly weight?: number;
   /**
-   * Generates the operation's JSON input, which is null by default. Use only `draw` for randomness, with a distinct label per
-   * draw.
+   * Generates the operation's JSON input, which is null by default. Use only `draw` for randomness, with a
+   * distinct label per draw.
    *
    * @param operation the operation's id, such as `c1#7`, which is unique in the run
    */
   readonly input?: (draw: Draw, operation: string) => Input;
   /**
-   * Performs the operation on the client machine, with `fetch` or any npm client. Returns its output: JSON data, or a `Response`,
-   * whose status and body are recorded. If it throws or the status is 5xx, the outcome is unknown.
+   * Performs the operation on the client machine, with `fetch` or any npm client. Returns its output: JSON
+   * data, or a `Response`, whose status and body are recorded. If it throws or the status is 5xx, the outcome
+   * is unknown.
    */
   readonly run: (call: ServiceCall<Known<Input>>) => unknown;
 }
 
-/** Treats an `unknown` input type as `any`, since the compiler infers the type only if the `draw` parameter is annotated. */
+/**
+ * Treats an `unknown` input type as `any`, since the compiler infers the type only if the `draw` parameter is
+ * annotated.
+ */
 // oxlint-disable-next-line typescript/no-explicit-any
 type Known<Input> = unknown extends Input ? any : Input;
 
@@ -138,12 +167,15 @@ export type ServiceInvariant = (run: ServiceRun) => string | readonly (string | 
 export interface ServiceSystem<Inputs extends object = Readonly<Record<string, Data>>> {
   /** A one-line description, shown in listings. */
   readonly summary?: string;
-  /** The services, keyed by the host name that other machines use to reach them. Clients send requests to the first. */
+  /**
+   * The services, keyed by the host name that other machines use to reach them. Clients send requests to the
+   * first.
+   */
   readonly machines: Readonly<Record<string, Machine>>;
   readonly operations: { readonly [F in keyof Inputs]: ServiceOperation<Inputs[F]> };
   /**
-   * The name of an operation without input that is sent to each machine of the first service after recovery, at the end of the
-   * run. It must be read-only, because clients retry it.
+   * The name of an operation without input that is sent to each machine of the first service after recovery,
+   * at the end of the run. It must be read-only, because clients retry it.
    */
   readonly audit?: string;
   /** Conditions that must hold in every run, keyed by a descriptive name. */
@@ -159,39 +191,56 @@ export interface ServiceSystem<Inputs extends object = Readonly<Record<string, D
   /** Whether each operation acts on one of the scenario's keys. Default: true if there is a model. */
   readonly isKeyed?: boolean;
   /**
-   * A liveness check. When the faults end, only the instances that the service `needs` are healed, and the others stay faulty. A
-   * client of each healed instance then retries `operations` in order until each succeeds. By default only `audit` must succeed.
+   * A liveness check. When the faults end, only the instances that the service `needs` are healed, and the
+   * others stay faulty. A client of each healed instance then retries `operations` in order until each
+   * succeeds. By default only `audit` must succeed.
    */
   readonly progress?: { readonly needs: "one" | "majority" | "all"; readonly operations: readonly string[] };
-  /** A part of the line or the fact with which a replica announces its election, or false for no leader. Default: inferred. */
+  /**
+   * A part of the line or the fact with which a replica announces its election, or false for no leader.
+   * Default: inferred.
+   */
   readonly leader?: { readonly log?: string; readonly fact?: string } | false;
   /**
-   * With `disk-loss`, one machine at a time may restart with an empty disk. Database servers never do. By default, synced data
-   * survives every crash.
+   * With `disk-loss`, one machine at a time may restart with an empty disk. Database servers never do. By
+   * default, synced data survives every crash.
    */
   readonly survives?: readonly "disk-loss"[];
   /**
-   * How much faster or slower one clock may run than the others in the built-in scenarios, in parts per million. 0 disables
-   * drift. Default: 50,000, which is 5 %.
+   * How much faster or slower one clock may run than the others in the built-in scenarios, in parts per
+   * million. 0 disables drift. Default: 50,000, which is 5 %.
    */
   readonly clockDriftPpm?: number;
   /**
-   * The wall-clock time at which each run begins: a string such as `"2026-12-31T09:30:00Z"`, a `Date`, or milliseconds since
+   * The wall-clock time at which each run begins: a string such as `"2026-12-31T09:30:00Z"`, a `Date`, or
+   * milliseconds since
    * 1970. Default: 2026-01-01, or the end of the `recorded()` recording if that is later.
    */
   readonly startsAt?: string | number | Date | undefined;
-  /** Whether clients wait while no machine of the first service is up. Otherwise their operations are rejected. Default: true. */
+  /**
+   * Whether clients wait while no machine of the first service is up. Otherwise their operations are
+   * rejected. Default: true.
+   */
   readonly clientsWait?: boolean;
-  /** Set this if no write is meant to succeed. Otherwise a campaign (a batch of runs) fails if all client writes fail. */
+  /**
+   * Set this if no write is meant to succeed. Otherwise a campaign (a batch of runs) fails if all client
+   * writes fail.
+   */
   readonly isReadOnly?: boolean;
   /**
-   * The number of generated write operations that succeed without faults, as counted by `init`. If fewer succeed, no run starts.
-   * By default there is no minimum.
+   * The number of generated write operations that succeed without faults, as counted by `init`. If fewer
+   * succeed, no run starts. By default there is no minimum.
    */
   readonly workingWrites?: number;
-  /** The number of writes that the searches can try, as counted by `init` or `record`. With fewer, no search starts. Default: 0. */
+  /**
+   * The number of writes that the searches can try, as counted by `init` or `record`. With fewer, no search
+   * starts. Default: 0.
+   */
   readonly searchedWrites?: number;
-  /** Turns built-in checks into failures or disables them, as in `{ "no-leaks": "fail" }`. By default they only warn. */
+  /**
+   * Turns built-in checks into failures or disables them, as in `{ "no-leaks": "fail" }`. By default they
+   * only warn.
+   */
   readonly checks?: CheckLevels;
   /** Settings and accepted findings for the race search. */
   readonly races?: RaceSettings;

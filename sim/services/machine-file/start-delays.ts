@@ -1,12 +1,16 @@
 import { hasRule, type Plan } from "../../engine/contract/plan.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
 
-/** The delay between the starts of two programs. The minimum ensures that `Date.now()` differs, even if the clocks drift. */
+/**
+ * The delay between the starts of two programs. The minimum ensures that `Date.now()` differs, even if the
+ * clocks drift.
+ */
 const GAP_US = { min: 2000, max: 6000 };
 
 /**
- * Draws how long each program takes to start, in microseconds. Real processes practically never start in the same millisecond,
- * and an election that prefers the oldest process relies on that. The first program starts at once.
+ * Draws how long each program takes to start, in microseconds. Real processes practically never start in the
+ * same millisecond, and an election that prefers the oldest process relies on that. The first program starts
+ * at once.
  */
 export function drawStartDelays(plan: Plan, programs: readonly string[]): ReadonlyMap<string, number> {
   const delays = new Map<string, number>();

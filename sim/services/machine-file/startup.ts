@@ -1,4 +1,7 @@
-/** Measures the startup time of a system with hand-written operations, by calling them. Only they know its ports and protocols. */
+/**
+ * Measures the startup time of a system with hand-written operations, by calling them. Only they know its
+ * ports and protocols.
+ */
 import { createDraw } from "../../engine/kernel/draw.ts";
 import { AbortedError, RunawayError } from "../../engine/kernel/kernel.ts";
 import { noteUnknownInput } from "../nodejs/files/inputs.ts";
@@ -17,7 +20,10 @@ const PAUSE_MS = 1000;
 const TIMEOUT_MS = 5000;
 /** Limits the cost of measuring a system that stays busy and never responds. */
 const EVENTS_MAX = 200_000;
-/** How long replicas get to elect a leader and exchange a few heartbeats, after their first response to a client. */
+/**
+ * How long replicas get to elect a leader and exchange a few heartbeats, after their first response to a
+ * client.
+ */
 const LEADER_WAIT_MS = 5000;
 const STILL_STARTING = /\bECONNREFUSED\b|\b50[23]\b/;
 
@@ -59,7 +65,10 @@ export function createStartupTimer(
   };
 }
 
-/** Retries all operations, since a health check may pass long before the rest. Gives up on any that fail long after others work. */
+/**
+ * Retries all operations, since a health check may pass long before the rest. Gives up on any that fail long
+ * after others work.
+ */
 async function callUntilAnswered(
   client: Client,
   { audit }: ServiceSystem,

@@ -1,4 +1,6 @@
-/** Builds the interface (`Site`) through which the searches control and observe a running system of services. */
+/**
+ * Builds the interface (`Site`) through which the searches control and observe a running system of services.
+ */
 import { programTroubles } from "../../engine/check/invariants/program-troubles.ts";
 import { hasRule, type Plan } from "../../engine/contract/plan.ts";
 import { withPendingTimers } from "../calls/pending-timers.ts";

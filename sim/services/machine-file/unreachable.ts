@@ -1,4 +1,7 @@
-/** Reports the hosts and ports that a run's programs failed to reach. Usually a setting is wrong or a machine is missing. */
+/**
+ * Reports the hosts and ports that a run's programs failed to reach. Usually a setting is wrong or a machine
+ * is missing.
+ */
 import type { Unreachable } from "../../engine/contract/invariant.ts";
 import type { DeadEnd, DeadEnds } from "../../engine/world/sockets/dead-ends.ts";
 import type { ListenAddress } from "../../engine/world/sockets/port.ts";

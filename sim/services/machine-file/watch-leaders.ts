@@ -1,4 +1,6 @@
-/** Tells `term` faults which machine of the first service leads, and when those machines exchange messages. */
+/**
+ * Tells `term` faults which machine of the first service leads, and when those machines exchange messages.
+ */
 import { CLIENTS, REPLICA_MESSAGE } from "../../engine/contract/program-steps.ts";
 import { SILENT_NODE } from "../../engine/contract/system-node.ts";
 import { withoutPool } from "../../engine/files/without-pool.ts";
@@ -12,7 +14,10 @@ import { decodePacket } from "../nodejs/datagrams/packet.ts";
 import { calledMachines, type Deployment } from "./deployment.ts";
 import { LeaderInference } from "./infer-leader.ts";
 
-/** Binary messages have no words, so their size tells them apart. Larger ones are all of one kind, because their data varies. */
+/**
+ * Binary messages have no words, so their size tells them apart. Larger ones are all of one kind, because
+ * their data varies.
+ */
 const BINARY_BYTES_MAX = 64;
 
 function kindOf(bytes: Buffer): string {

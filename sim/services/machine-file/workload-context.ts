@@ -1,4 +1,7 @@
-/** Lets a generated workload run the system without faults, and records what those runs reveal about the system. */
+/**
+ * Lets a generated workload run the system without faults, and records what those runs reveal about the
+ * system.
+ */
 import { programTroubles } from "../../engine/check/invariants/program-troubles.ts";
 import type { RunRecord } from "../../engine/contract/invariant.ts";
 import type { EntryKey } from "../../engine/files/disk-cache.ts";
@@ -18,7 +21,10 @@ const TIMEOUT_MS = 5000;
 
 type OnBaseline = ((record: RunRecord) => void) | undefined;
 
-/** Describes a crash in the fault-free run. It is reported here, since later tests may never resend the request that caused it. */
+/**
+ * Describes a crash in the fault-free run. It is reported here, since later tests may never resend the
+ * request that caused it.
+ */
 const crashesIn = ({ endings = [] }: RunRecord, called: string, readyMs: number): string[] =>
   endings
     .filter(({ machine, atUs }) => machine === called && atUs > readyMs * 1000)
@@ -122,7 +128,10 @@ export class BaselineRuns {
     throw new WorkloadError(problem + programTroubles(record, { callUs: 0, returnUs: Infinity }));
   }
 
-  /** Runs `work` without faults. If the service returns 503 while it starts, measures when it is ready and runs `work` again. */
+  /**
+   * Runs `work` without faults. If the service returns 503 while it starts, measures when it is ready and
+   * runs `work` again.
+   */
   private async withoutFaults<T>(
     name: string,
     work: (client: Client) => Promise<T>,

@@ -3,8 +3,8 @@ import { changedModule } from "./changed-module.ts";
 import { type ProgramInstance, runningInstance } from "./program-instance.ts";
 
 /**
- * `node:async_hooks` for a simulated program. Hooks and `AsyncLocalStorage` objects are disabled when the program ends, because
- * Node would keep them, and each one slows down every later promise.
+ * `node:async_hooks` for a simulated program. Hooks and `AsyncLocalStorage` objects are disabled when the
+ * program ends, because Node would keep them, and each one slows down every later promise.
  */
 export function createAsyncHooks(instance: ProgramInstance): typeof asyncHooks {
   class OwnAsyncLocalStorage<Store> extends AsyncLocalStorage<Store> {

@@ -52,7 +52,10 @@ export interface BuiltInParts {
 
 const realRequire = createRequire(import.meta.url);
 
-/** Modules that programs get unchanged: they only compute, or `shared-runtime.ts` patches the classes behind them. */
+/**
+ * Modules that programs get unchanged: they only compute, or `shared-runtime.ts` patches the classes behind
+ * them.
+ */
 const SAME: ReadonlySet<string> = new Set(
   `assert assert/strict buffer events net punycode
   querystring readline stream stream/consumers stream/promises stream/web string_decoder tty zlib
@@ -69,7 +72,10 @@ const INSTEAD: Readonly<Record<string, string>> = {
   domain: "catch errors where they happen, and keep what belongs to a request in an AsyncLocalStorage",
 };
 
-/** A stub for `node:domain`. Loading the real module would permanently change every `EventEmitter` in the process. */
+/**
+ * A stub for `node:domain`. Loading the real module would permanently change every `EventEmitter` in the
+ * process.
+ */
 const DOMAIN = {
   Domain: class Domain extends EventEmitter {},
   create() {},
@@ -178,7 +184,9 @@ export function createBuiltIns(instance: ProgramInstance, parts: BuiltInParts): 
   return load;
 }
 
-/** Stubs `node:inspector`. Sentry creates a `Session` on load, but connects it only to report local variables. */
+/**
+ * Stubs `node:inspector`. Sentry creates a `Session` on load, but connects it only to report local variables.
+ */
 function createInspector(name: string): object {
   class Session extends EventEmitter {
     disconnect(): void {}
@@ -210,7 +218,10 @@ function createPath(): object {
   return posix;
 }
 
-/** Copies a module so that its unsupported functions throw when called. Constants and classes can still be read. */
+/**
+ * Copies a module so that its unsupported functions throw when called. Constants and classes can still be
+ * read.
+ */
 function refusedOnUse(name: string, module: object): object {
   const forbidden = FORBIDDEN_MODULES[name] ?? /^/;
   const parts = Object.entries(module).flatMap(([property, value]: [string, unknown]) => {

@@ -1,13 +1,19 @@
 import { memoized } from "../../engine/kernel/collections.ts";
 import { likeOriginals } from "./like-original.ts";
 
-/** A module's properties, split into plain values that object spread can copy and others that need `defineProperty`. */
+/**
+ * A module's properties, split into plain values that object spread can copy and others that need
+ * `defineProperty`.
+ */
 interface Template {
   readonly values: object;
   readonly others: Readonly<Record<PropertyKey, PropertyDescriptor>>;
 }
 
-/** Each module's properties are analyzed only once, because that is slow and each program copies about twenty modules. */
+/**
+ * Each module's properties are analyzed only once, because that is slow and each program copies about twenty
+ * modules.
+ */
 const templates = new WeakMap<object, Template>();
 
 function templateOf(module: object): Template {
@@ -22,8 +28,8 @@ function templateOf(module: object): Template {
 }
 
 /**
- * Copies a built-in module and overrides the members in `parts`. Every member is an own property of the copy, because named
- * imports only find own properties.
+ * Copies a built-in module and overrides the members in `parts`. Every member is an own property of the copy,
+ * because named imports only find own properties.
  */
 export function changedModule<T extends object>(module: T, parts: Readonly<Record<string, unknown>>): T {
   const { values, others } = memoized(templates, module, () => templateOf(module));

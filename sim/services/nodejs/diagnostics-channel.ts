@@ -1,6 +1,6 @@
 /**
- * `node:diagnostics_channel` with private channels for each program. Messages from Node's own channels are forwarded only to the
- * program that caused them.
+ * `node:diagnostics_channel` with private channels for each program. Messages from Node's own channels are
+ * forwarded only to the program that caused them.
  */
 import channels, { type Channel } from "node:diagnostics_channel";
 import { memoized } from "../../engine/kernel/collections.ts";

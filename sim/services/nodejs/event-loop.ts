@@ -1,6 +1,6 @@
 /**
- * Detects when a program has finished reacting to an event: its ticks and promise jobs have run, and so has everything that
- * Node's own code deferred to the next turn of the real event loop.
+ * Detects when a program has finished reacting to an event: its ticks and promise jobs have run, and so has
+ * everything that Node's own code deferred to the next turn of the real event loop.
  */
 import type { Quiescence } from "../../engine/kernel/quiescence.ts";
 import { afterWork, isWorkPending } from "./work/real-work.ts";

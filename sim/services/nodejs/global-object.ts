@@ -1,6 +1,7 @@
 /**
- * Creates `globalThis` for a simulated program. It has Node's globals, but none that the simulator or a test runner added.
- * Properties that the program adds also work as bare names, as in `global.log = ...; log("hello")`.
+ * Creates `globalThis` for a simulated program. It has Node's globals, but none that the simulator or a test
+ * runner added. Properties that the program adds also work as bare names, as in
+ * `global.log = ...; log("hello")`.
  */
 import { runInNewContext } from "node:vm";
 import { nodeSources } from "./internals.ts";
@@ -53,7 +54,10 @@ const objects = new WeakMap<ProgramInstance, GlobalObject>();
 
 export const globalObjectOf = (instance: ProgramInstance): object | undefined => objects.get(instance);
 
-/** Returns an accessor for the real `globalThis` that forwards one global variable to the running program's global object. */
+/**
+ * Returns an accessor for the real `globalThis` that forwards one global variable to the running program's
+ * global object.
+ */
 function forwarding(name: string): PropertyDescriptor {
   const running = (): GlobalObject | undefined => objects.get(runningInstance() as ProgramInstance);
   return {
@@ -64,8 +68,8 @@ function forwarding(name: string): PropertyDescriptor {
 }
 
 /**
- * Web classes such as `Response` take milliseconds to create, so they are looked up on use instead of being passed to every
- * module.
+ * Web classes such as `Response` take milliseconds to create, so they are looked up on use instead of being
+ * passed to every module.
  */
 export const webClassReplacements: readonly Replacement[] = WEB_CLASSES.map((name) =>
   replaceProperty(real, name, forwarding(name)),
@@ -92,7 +96,8 @@ export function createGlobalObject(
   return new Proxy(object, {
     defineProperty(_, name, property) {
       if (!Reflect.defineProperty(object, name, property)) return false;
-      // Do not forward Vitest's globals. The outer Vitest reads them from real timers, which can fire while a program is running.
+      // Do not forward Vitest's globals. The outer Vitest reads them from real timers, which can fire while a
+      // program is running.
       if (typeof name === "symbol" || name.startsWith("__vitest")) return true;
       if (SCOPED_NAMES.includes(name)) replaced();
       // Like any patch of a shared object, this property is visible only while this program is running.

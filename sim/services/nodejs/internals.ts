@@ -1,9 +1,9 @@
 /**
- * Gives access to Node's internals. `net.Socket` and `net.Server` reach the operating system through native handles, so with a
- * substitute handle they run unchanged on simulated connections.
+ * Gives access to Node's internals. `net.Socket` and `net.Server` reach the operating system through native
+ * handles, so with a substitute handle they run unchanged on simulated connections.
  *
- * `JSStream` is Node's handle for streams that are implemented in JavaScript. Node's HTTP parser and TLS read from it directly,
- * as they do from a real connection.
+ * `JSStream` is Node's handle for streams that are implemented in JavaScript. Node's HTTP parser and TLS read
+ * from it directly, as they do from a real connection.
  */
 import { createRequire } from "node:module";
 import net from "node:net";
@@ -52,8 +52,8 @@ function runAllTicks(): void {
     try {
       return hidden._tickCallback();
     } catch (error) {
-      // A tick that throws leaves its async context on the stack, which makes Node abort. Node's handler for uncaught errors
-      // clears that stack, and then calls our `uncaughtException` listener.
+      // A tick that throws leaves its async context on the stack, which makes Node abort. Node's handler for
+      // uncaught errors clears that stack, and then calls our `uncaughtException` listener.
       hidden._fatalException(error);
     }
   }
@@ -134,7 +134,10 @@ export const { _normalizeArgs: normalizeArguments } = net as unknown as {
 };
 const [NORMALIZED] = Object.getOwnPropertySymbols(normalizeArguments([]));
 
-/** Whether the value is a result of `normalizeArguments`, which is how Node passes `connect` arguments internally. */
+/**
+ * Whether the value is a result of `normalizeArguments`, which is how Node passes `connect` arguments
+ * internally.
+ */
 export function isNormalized(given: unknown): given is NormalizedArguments {
   return Array.isArray(given) && NORMALIZED !== undefined && Object.hasOwn(given, NORMALIZED);
 }

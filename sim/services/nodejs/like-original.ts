@@ -1,6 +1,7 @@
 /**
- * Makes the simulator's replacements for functions of Node.js look like the originals. Libraries depend on details that an arrow
- * function lacks: they choose a calling convention by `length`, write `new Buffer.allocUnsafe(8)`, or use `os.hostname` as a string.
+ * Makes the simulator's replacements for functions of Node.js look like the originals. Libraries depend on
+ * details that an arrow function lacks: they choose a calling convention by `length`, write
+ * `new Buffer.allocUnsafe(8)`, or use `os.hostname` as a string.
  */
 import { promisify } from "node:util";
 import { memoized } from "../../engine/kernel/collections.ts";
@@ -8,7 +9,10 @@ import { succeeds } from "../../engine/kernel/try-or.ts";
 
 type Callable = (this: unknown, ...args: unknown[]) => unknown;
 
-/** A replacement that is exported in several places, such as `setTimeout`, must be the same function in all of them. */
+/**
+ * A replacement that is exported in several places, such as `setTimeout`, must be the same function in all of
+ * them.
+ */
 const facades = new WeakMap<Callable, { readonly original: Callable; readonly facade: Callable }>();
 const constructors = new WeakMap<Callable, boolean>();
 
@@ -25,7 +29,10 @@ export function likeOriginals<T extends object>(own: T, original: object, keys =
   return own;
 }
 
-/** Returns a function that behaves like `given`, but matches the original's name, length and support for `new`. */
+/**
+ * Returns a function that behaves like `given`, but matches the original's name, length and support for
+ * `new`.
+ */
 export function likeOriginal<T>(given: T, real: unknown): T {
   if (typeof given !== "function" || typeof real !== "function" || given === real) return given;
   const [own, original] = [given as Callable, real as Callable];
@@ -58,8 +65,8 @@ function createFacade(own: Callable, original: Callable, acceptsNew: boolean): C
     Object.defineProperty(target, key, property);
   }
   if (Symbol.toPrimitive in original) Reflect.set(target, Symbol.toPrimitive, () => own());
-  // Call the replacement through built-in functions only. A JavaScript wrapper would add a frame to each stack trace, and so push
-  // a line of the program out of the ten frames that V8 keeps.
+  // Call the replacement through built-in functions only. A JavaScript wrapper would add a frame to each
+  // stack trace, and so push a line of the program out of the ten frames that V8 keeps.
   const apply = Function.prototype.call.bind(Function.prototype.apply.bind(own));
   const facade = new Proxy(target, { apply });
   // If `util.promisify` returns the original function unchanged, make it do the same for the replacement.

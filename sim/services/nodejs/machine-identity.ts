@@ -1,4 +1,6 @@
-/** The values by which libraries tell one machine from another. They stay the same when the machine restarts. */
+/**
+ * The values by which libraries tell one machine from another. They stay the same when the machine restarts.
+ */
 import type { Draw } from "../../engine/kernel/draw.ts";
 
 export interface MachineIdentity {
@@ -9,7 +11,9 @@ export interface MachineIdentity {
   readonly files: ReadonlyMap<string, string>;
 }
 
-/** The identity that all machines share when replaying a plan that was saved before each machine had its own. */
+/**
+ * The identity that all machines share when replaying a plan that was saved before each machine had its own.
+ */
 export const SHARED_IDENTITY: MachineIdentity = { mac: "02:00:00:00:00:01", uptimeMs: 0, files: new Map() };
 
 const UPTIME_MS = { min: 60_000, max: 86_400_000 };

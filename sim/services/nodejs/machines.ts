@@ -1,4 +1,7 @@
-/** A minimal simulation in which each machine runs one Node program. It has no clients, no checks and no automatic faults. */
+/**
+ * A minimal simulation in which each machine runs one Node program. It has no clients, no checks and no
+ * automatic faults.
+ */
 import { createSeededChooser } from "../../engine/kernel/choices.ts";
 import { createKernel, type Kernel } from "../../engine/kernel/kernel.ts";
 import type { NetworkOptions } from "../../engine/world/network/network.ts";

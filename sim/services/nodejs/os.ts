@@ -55,7 +55,8 @@ export function createOs(instance: ProgramInstance, uptimeMs: () => number): typ
     },
     getPriority: () => priority,
     setPriority(...given: readonly [pid: number, priority?: number]) {
-      // For invalid arguments, let Node throw its usual error. The pid `NOBODY` ensures that no real process is changed.
+      // For invalid arguments, let Node throw its usual error. The pid `NOBODY` ensures that no real process
+      // is changed.
       const wanted = given.length === 1 ? given[0] : given[1];
       const isUsual =
         typeof given[0] === "number" && Number.isInteger(wanted) && Math.abs(Number(wanted)) <= PRIORITY_MAX;

@@ -1,8 +1,10 @@
 /**
- * A `ProgramInstance` is one execution of a Node.js program on a simulated machine, from its start to its exit or crash.
+ * A `ProgramInstance` is one execution of a Node.js program on a simulated machine, from its start to its
+ * exit or crash.
  *
- * All instances share Node's built-in code, which must know which instance it is working for. Everything between two simulated
- * events is caused by the first one, so it is enough to track which instance received the latest event.
+ * All instances share Node's built-in code, which must know which instance it is working for. Everything
+ * between two simulated events is caused by the first one, so it is enough to track which instance received
+ * the latest event.
  */
 import { AsyncResource } from "node:async_hooks";
 import type fs from "node:fs";
@@ -51,7 +53,10 @@ export interface ProgramInstance {
   readonly folders: readonly string[];
   readonly commands?: ((line: string) => string | undefined) | undefined;
   readonly onWrite?: WriteListener | undefined;
-  /** Whether idle polling may be skipped. False when replaying a plan that was saved before the `idle-sleep` rule existed. */
+  /**
+   * Whether idle polling may be skipped. False when replaying a plan that was saved before the `idle-sleep`
+   * rule existed.
+   */
   readonly sleepsWhenIdle: boolean;
   /** The current working folder, against which relative paths are resolved. */
   folder: string;
@@ -124,8 +129,8 @@ export function setRunningInstance(instance: ProgramInstance | null): void {
 }
 
 /**
- * Calls `closed` after the pending immediates, because Node runs close callbacks at the end of an event loop turn. Keeps the
- * program alive until then.
+ * Calls `closed` after the pending immediates, because Node runs close callbacks at the end of an event loop
+ * turn. Keeps the program alive until then.
  */
 export function emitClosed(instance: ProgramInstance, closed: () => void): void {
   instance.hold(1);

@@ -1,6 +1,6 @@
 /**
- * Installs the patches that make Node's shared built-in code work for simulated programs during a run. An uncaught error is
- * attributed to the program that ran last.
+ * Installs the patches that make Node's shared built-in code work for simulated programs during a run. An
+ * uncaught error is attributed to the program that ran last.
  */
 import { createQuiescence } from "../../engine/kernel/quiescence.ts";
 import type { Tripwire } from "../../engine/kernel/tripwire.ts";
@@ -62,14 +62,17 @@ function failed(report: (instance: StartedInstance) => void, error: unknown): vo
   report(instance);
 }
 
-/** Installs and removes the patches to Node for a run. It reports no real I/O, because simulated programs cannot do any. */
+/**
+ * Installs and removes the patches to Node for a run. It reports no real I/O, because simulated programs
+ * cannot do any.
+ */
 export function createSharedRuntime(): Tripwire {
   let others: readonly (readonly [event: string, others: readonly Listener[]])[] | null = null;
   const isolation = new Isolation();
   const quiescence = createQuiescence();
   /**
-   * The number of patch installations and removals when the run last paused, or null if outside code may have run since. If it is
-   * unchanged on resuming, the slow scan of all shared objects is skipped.
+   * The number of patch installations and removals when the run last paused, or null if outside code may have
+   * run since. If it is unchanged on resuming, the slow scan of all shared objects is skipped.
    */
   let countAtPause: number | null = null;
   return {

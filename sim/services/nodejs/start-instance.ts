@@ -41,7 +41,9 @@ export interface StartOptions {
 }
 
 export interface StartedInstance extends ProgramInstance {
-  /** Frees the instance's resources. Must be called for every instance after it ends, or when the run is over. */
+  /**
+   * Frees the instance's resources. Must be called for every instance after it ends, or when the run is over.
+   */
   release(): void;
   /** Delivers signals and errors to the program from outside. */
   readonly end: EndOfProgram;

@@ -1,6 +1,7 @@
 /**
- * Node runs ticks and promise jobs after most callbacks from C++. A simulated connection can make several such callbacks in a
- * single event, for example one per body chunk, so this module runs the ticks between them.
+ * Node runs ticks and promise jobs after most callbacks from C++. A simulated connection can make several
+ * such callbacks in a single event, for example one per body chunk, so this module runs the ticks between
+ * them.
  */
 import { TLSSocket } from "node:tls";
 import { HttpParser, runTicks } from "./internals.ts";
@@ -17,7 +18,10 @@ const withTicks = (call: Call, isDirect: (owner: unknown) => boolean = () => tru
   };
 
 interface Parser {
-  /** True if the parser reads directly from the native handle, without JavaScript in between. Client parsers do not. */
+  /**
+   * True if the parser reads directly from the native handle, without JavaScript in between. Client parsers
+   * do not.
+   */
   readonly _consumed?: boolean;
   [callbackId: number]: Call;
 }
@@ -38,7 +42,8 @@ export const tickReplacements: readonly Replacement[] = [
     } as Call;
   }),
 
-  // TLS calls `onread` once for each record that it decrypts, so run the `process.nextTick` queue after each call.
+  // TLS calls `onread` once for each record that it decrypts, so run the `process.nextTick` queue after each
+  // call.
   replaceMethod(TLSSocket.prototype, "_init", (original: Call): Call => {
     return function init(this: { readonly _handle: { onread: Call } }, ...args) {
       Reflect.apply(original, this, args);

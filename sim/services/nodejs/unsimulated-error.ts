@@ -14,8 +14,8 @@ export class UnsimulatedError extends Error {
 }
 
 /**
- * Creates a stub for an unsupported function or class. Calling it ends the program even if the error is caught, because
- * continuing would test behavior that never occurs in production.
+ * Creates a stub for an unsupported function or class. Calling it ends the program even if the error is
+ * caught, because continuing would test behavior that never occurs in production.
  */
 export function refusal(what: string, original: object = function refused() {}, hint?: string): object {
   const refuse = (name: string): never => {

@@ -20,7 +20,9 @@ const REASONS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   zlib: { ZipFile: USE_FS, zipFiles: USE_FS },
 };
 
-/** Returns throwing stubs, but only for functions that `module` has, because programs use feature detection. */
+/**
+ * Returns throwing stubs, but only for functions that `module` has, because programs use feature detection.
+ */
 export function refusedFunctions(name: string, module: object): Record<string, object> {
   const present = Object.entries(REASONS[name] ?? {}).filter(([member]) => member in module);
   return Object.fromEntries(
@@ -28,7 +30,10 @@ export function refusedFunctions(name: string, module: object): Record<string, o
   );
 }
 
-/** Creates a stub with the properties of the original. Static methods, such as `ZipFile.open`, are refused too. */
+/**
+ * Creates a stub with the properties of the original. Static methods, such as `ZipFile.open`, are refused
+ * too.
+ */
 function stubOf(what: string, original: unknown, hint: string): object {
   const properties = Object.getOwnPropertyDescriptors(original);
   for (const [key, property] of Object.entries(properties))

@@ -41,14 +41,14 @@ export async function serveBackend(
 }
 
 /**
- * Starts an installed database server, and resolves once clients can connect. It shares this process's network and clock, so it
- * is paused and killed with this process.
+ * Starts an installed database server, and resolves once clients can connect. It shares this process's
+ * network and clock, so it is paused and killed with this process.
  *
  * @param snapshot the folder with the server's initial data; undefined if simulations use PGlite
  */
 async function serveInstalled(server: InstalledServer, snapshot: string | undefined): Promise<void> {
-  // Keep the data outside the machine's disk folder, so that disk faults do not affect it. The server's OS user needs access to
-  // it.
+  // Keep the data outside the machine's disk folder, so that disk faults do not affect it. The server's OS
+  // user needs access to it.
   const machine = dirname(process.cwd());
   for (const each of [dirname(machine), machine]) chmodSync(each, 0o711);
   const data = join(machine, "server");

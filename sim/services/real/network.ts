@@ -1,6 +1,7 @@
 /**
- * Gives a real process the network view of one machine: other machines' names resolve to them, and its own host name and ports do
- * not clash with theirs. It patches `net`, `dns` and `os`, so that clients and frameworks work unchanged.
+ * Gives a real process the network view of one machine: other machines' names resolve to them, and its own
+ * host name and ports do not clash with theirs. It patches `net`, `dns` and `os`, so that clients and
+ * frameworks work unchanged.
  */
 import { subscribe } from "node:diagnostics_channel";
 import dns from "node:dns";
@@ -61,7 +62,8 @@ export async function joinNetwork(address: string): Promise<ProgramLink> {
   replaceListen(ports, link);
   replaceLookup(request);
   trustSimulatedAuthority();
-  // Give each machine its own host name, because programs that identify themselves by it would otherwise collide.
+  // Give each machine its own host name, because programs that identify themselves by it would otherwise
+  // collide.
   const { HOSTNAME: name } = process.env;
   if (name !== undefined) Object.assign(os, { hostname: () => name });
   syncBuiltinESMExports();
@@ -73,7 +75,8 @@ function replaceConnect(
   request: (fields: Record<string, unknown>) => Promise<SimulatorResponse>,
 ): void {
   const { connect } = net.Socket.prototype as unknown as { connect: (...args: unknown[]) => Socket };
-  // Track whether there are child processes or worker threads, because they may listen on ports that `ports` does not list.
+  // Track whether there are child processes or worker threads, because they may listen on ports that `ports`
+  // does not list.
   let hasChildren = false;
   for (const channel of ["child_process", "worker_threads"]) subscribe(channel, () => (hasChildren = true));
   function connectInside(this: Socket, ...args: unknown[]): Socket {
@@ -82,7 +85,8 @@ function replaceConnect(
     const host = options.host ?? "localhost";
     if (isPath(options)) return connect.call(this, options, callback);
     if (isLoopback(host) && !ports.has(port) && !hasChildren) {
-      // Reject unknown local ports, which might belong to a real service such as the developer's own database.
+      // Reject unknown local ports, which might belong to a real service such as the developer's own
+      // database.
       const error = Object.assign(systemError("ECONNREFUSED", "connect", `${host}:${port}`), {
         address: host,
         port,
@@ -115,7 +119,10 @@ function replaceConnect(
   Object.assign(net.Socket.prototype, { connect: connectInside });
 }
 
-/** Normalizes the argument forms of `connect` and `listen`, including the single array that `net.connect` passes. */
+/**
+ * Normalizes the argument forms of `connect` and `listen`, including the single array that `net.connect`
+ * passes.
+ */
 function connectionOptions(args: readonly unknown[]): [options: Options, callback: Callback | undefined] {
   const list = Array.isArray(args[0]) ? (args[0] as unknown[]) : args;
   const [first, second] = list;
@@ -192,7 +199,10 @@ function replaceLookup(request: (fields: Record<string, unknown>) => Promise<Sim
   });
 }
 
-/** Adds the simulator's root CA to the default trusted CAs, so that programs accept the certificates of fake HTTPS backends. */
+/**
+ * Adds the simulator's root CA to the default trusted CAs, so that programs accept the certificates of fake
+ * HTTPS backends.
+ */
 function trustSimulatedAuthority(): void {
   const { createSecureContext } = tls;
   Object.assign(tls, {

@@ -1,6 +1,6 @@
 /**
- * Blocks UDP and DNS queries from leaving this computer, so that a program under test cannot reach a real service by accident.
- * The simulator forwards only connections.
+ * Blocks UDP and DNS queries from leaving this computer, so that a program under test cannot reach a real
+ * service by accident. The simulator forwards only connections.
  */
 import dgram, { type SocketOptions } from "node:dgram";
 import dns from "node:dns";
@@ -31,7 +31,10 @@ export function closeOtherWaysOut(find: (host: string) => Promise<readonly strin
   }
 }
 
-/** Restricts UDP to loopback by replacing `lookup`, which a socket calls for every address that it binds or sends to. */
+/**
+ * Restricts UDP to loopback by replacing `lookup`, which a socket calls for every address that it binds or
+ * sends to.
+ */
 function keepDatagrams(): void {
   const { createSocket } = dgram;
   const lookup = (host: string, _family: unknown, callback: Callback): void => {

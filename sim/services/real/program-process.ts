@@ -1,6 +1,7 @@
 /**
- * Runs a user's program as a real process. The first argument is its file, and the rest are passed to it. Environment variables
- * give the simulator's address. The client program also performs the workload's operations.
+ * Runs a user's program as a real process. The first argument is its file, and the rest are passed to it.
+ * Environment variables give the simulator's address. The client program also performs the workload's
+ * operations.
  */
 import { createRequire } from "node:module";
 import process from "node:process";
@@ -18,13 +19,18 @@ import { serveBackend } from "./backend.ts";
 import { serveClients } from "./serve-clients.ts";
 
 const GIVEN = ["cache-sim/node", "cache-sim/system"];
-/** After this time a program counts as started even if its modules are still running, as with a top-level worker loop. */
+/**
+ * After this time a program counts as started even if its modules are still running, as with a top-level
+ * worker loop.
+ */
 const STARTING_MS_MAX = 1000;
 
 const [, , file = "", ...args] = process.argv;
 const address = process.env["CACHE_SIM_LINK"] ?? "";
 const isOfClients = process.env["CACHE_SIM_CLIENTS"] === "1";
-/** The backend's name, if this process is a backend. In that case `file` is the file that defines the system. */
+/**
+ * The backend's name, if this process is a backend. In that case `file` is the file that defines the system.
+ */
 const backend = process.env["CACHE_SIM_BACKEND"];
 const { settings, env } = JSON.parse(process.env["CACHE_SIM_LOADING"] ?? "{}") as {
   readonly settings?: LoadSettings;
@@ -43,7 +49,8 @@ const reporter = new Reporter((note) => link.send({ kind: "note", note, waits: f
 Object.defineProperty(globalThis, SINK_KEY, { value: reporter });
 const modules = createModules({
   scope: createRealScope(),
-  // A real process writes to the real disk, so treat any file that is not an installed package as possibly changed.
+  // A real process writes to the real disk, so treat any file that is not an installed package as possibly
+  // changed.
   files: { ...projectFiles, isChanged: (path) => !isInstalled(path) },
   builtIn: createRequire(file),
   evaluating() {},

@@ -7,7 +7,10 @@ import type { ProgramLink } from "./network.ts";
 /** The delay before the final read of the system's state (the audit) is retried after a failure. */
 const AGAIN_MS = 50;
 
-/** Performs the client operations that the simulator requests, by calling the functions in `system.operations`. */
+/**
+ * Performs the client operations that the simulator requests, by calling the functions in
+ * `system.operations`.
+ */
 export function serveClients(link: ProgramLink, system: ServiceSystem): void {
   link.onPerform = ({ id, request, machine }) => {
     void perform(system, request, machine).then((answer) => link.send({ kind: "answer", id, answer }));

@@ -1,4 +1,7 @@
-/** Merges new entries from a recording into a request or provider file that was edited by hand or made on another computer. */
+/**
+ * Merges new entries from a recording into a request or provider file that was edited by hand or made on
+ * another computer.
+ */
 import { type Document, isMap, isSeq, parseDocument, type YAMLMap } from "yaml";
 import { WorkloadError } from "../workloads/generated-workload.ts";
 import { fieldsOf } from "../workloads/openapi/json.ts";
@@ -14,14 +17,20 @@ import {
 
 export interface YamlVersions {
   readonly own: string;
-  /** The text that `record` generated last time. Entries that it has and the file lacks were removed on purpose. */
+  /**
+   * The text that `record` generated last time. Entries that it has and the file lacks were removed on
+   * purpose.
+   */
   readonly last: string | undefined;
   readonly next: string;
 }
 
 export interface Added {
   readonly text: string;
-  /** For each added entry, maps the key of its recorded values in the new recording to their key in the merged file. */
+  /**
+   * For each added entry, maps the key of its recorded values in the new recording to their key in the merged
+   * file.
+   */
   readonly added: ReadonlyMap<string, string>;
 }
 
@@ -57,7 +66,10 @@ export function withMoreCalls({ own, last = "", next }: YamlVersions): Added {
   };
 }
 
-/** Identifies a request's route, regardless of the account. For JSON-RPC, this includes the method in the body. */
+/**
+ * Identifies a request's route, regardless of the account. For JSON-RPC, this includes the method in the
+ * body.
+ */
 function routeOf(step: RecordedStep): string {
   const { jsonrpc, method } = fieldsOf(step.body);
   return JSON.stringify([

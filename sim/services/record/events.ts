@@ -1,4 +1,7 @@
-/** The events that the preload script in each recorded process sends to `cache-sim record`, as JSON lines in one file per thread. */
+/**
+ * The events that the preload script in each recorded process sends to `cache-sim record`, as JSON lines in
+ * one file per thread.
+ */
 import type { RecordedCall } from "./providers/watch-calls.ts";
 import type { Peer } from "../databases/live/peer.ts";
 
@@ -32,7 +35,10 @@ export interface TestName {
   readonly titles: readonly string[];
 }
 
-/** An event in the handling of one request during a recorded test run. Its `id` starts with the process and thread id. */
+/**
+ * An event in the handling of one request during a recorded test run. Its `id` starts with the process and
+ * thread id.
+ */
 export type TestEvent = { readonly type: "test" } & (
   | {
       readonly step: "begin";
@@ -46,7 +52,10 @@ export type TestEvent = { readonly type: "test" } & (
       readonly test: TestName | undefined;
       readonly atMs: number;
       readonly clockMs: number;
-      /** The environment variables, if they changed since the last request. Null means the same value as in the user's shell. */
+      /**
+       * The environment variables, if they changed since the last request. Null means the same value as in
+       * the user's shell.
+       */
       readonly variables: Readonly<Record<string, string | null>> | undefined;
     }
   /** Names a database that the request may use. The thread then blocks until the recorder has read it. */
@@ -64,7 +73,10 @@ export type TestEvent = { readonly type: "test" } & (
       readonly kind: "postgres" | "sqlite" | "files";
       readonly rows: readonly (readonly [string, string[] | null])[] | string;
     }
-  /** The request has finished. `parameters` holds the path segments that the router matched as route parameters. */
+  /**
+   * The request has finished. `parameters` holds the path segments that the router matched as route
+   * parameters.
+   */
   | {
       readonly step: "end";
       readonly id: string;
@@ -96,7 +108,10 @@ export type Event =
   | { readonly type: "start"; readonly ppid: number; readonly atMs: number }
   | { readonly type: "launch"; readonly launch: Launch }
   | { readonly type: "exit"; readonly atMs: number }
-  /** An environment variable. `value` is omitted if it matches the user's shell, so that unrelated secrets never reach the disk. */
+  /**
+   * An environment variable. `value` is omitted if it matches the user's shell, so that unrelated secrets
+   * never reach the disk.
+   */
   | { readonly type: "variable"; readonly name: string; readonly value?: string }
   | { readonly type: "listen"; readonly port: number }
   | { readonly type: "peer"; readonly peer: Peer }
@@ -104,12 +119,17 @@ export type Event =
       readonly type: "served";
       readonly port: number;
       readonly exchange: RecordedCall;
-      /** Set if the response came before the end of the request body. A later event with the same id has the whole body. */
+      /**
+       * Set if the response came before the end of the request body. A later event with the same id has the
+       * whole body.
+       */
       readonly early?: { readonly id: string; readonly isComplete: boolean } | undefined;
     }
   | { readonly type: "call"; readonly call: RecordedCall }
   | { readonly type: "code"; readonly path: string }
-  /** A file access. `isLate` is true if it may be part of handling requests, rather than of startup or exit. */
+  /**
+   * A file access. `isLate` is true if it may be part of handling requests, rather than of startup or exit.
+   */
   | { readonly type: "file"; readonly path: string; readonly use: FileUse; readonly isLate: boolean }
   | { readonly type: "command"; readonly line: string; readonly output: string }
   /** The thread blocks until a file with this name appears in the `SESSION.waits` folder. */

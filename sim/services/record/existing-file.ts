@@ -1,4 +1,7 @@
-/** Reads an existing machine file's recording settings and entry point by parsing the file, without running it. */
+/**
+ * Reads an existing machine file's recording settings and entry point by parsing the file, without running
+ * it.
+ */
 import { quoted } from "../init/code-text.ts";
 import { isFile, textAt } from "../init/draft.ts";
 import { rewrite } from "../init/existing/rewrite.ts";

@@ -1,4 +1,7 @@
-/** Saves a copy of a file, unless one already exists. Both the preload script and `record` call this, without a lock. */
+/**
+ * Saves a copy of a file, unless one already exists. Both the preload script and `record` call this, without
+ * a lock.
+ */
 // oxlint-disable-next-line no-restricted-imports -- A copy must keep its secrets, and is no output.
 import fs from "node:fs";
 import { join } from "node:path";
@@ -9,14 +12,21 @@ import { shortHash } from "../../engine/files/short-hash.ts";
 const { chmodSync, copyFileSync, readdirSync, renameSync, statSync, writeFileSync } = fs;
 
 export const FILE_BYTES_MAX = 256_000_000;
-/** Suffixes of a copy's companion files: one holds the original path, and the other marks that the file did not exist. */
+/**
+ * Suffixes of a copy's companion files: one holds the original path, and the other marks that the file did
+ * not exist.
+ */
 export const [PATH_ENDING, ABSENT_ENDING] = [".path", ".absent"];
 
-/** A hash that shows whether two processes have the same value for a variable, but is too short to reveal the value. */
+/**
+ * A hash that shows whether two processes have the same value for a variable, but is too short to reveal the
+ * value.
+ */
 export const markOf = (name: string, value: string): string => shortHash(`${name}=${value}`, 6);
 
 /**
- * Copies a file into the session folder. If neither a copy nor an `.absent` marker results, it was too large or unreadable.
+ * Copies a file into the session folder. If neither a copy nor an `.absent` marker results, it was too large
+ * or unreadable.
  *
  * @param withContents if `path` is a folder, copies each file in it
  */

@@ -1,4 +1,7 @@
-/** Adds stubs for third-party APIs that only delayed jobs call. A recording ends before those calls, but a replay can wait. */
+/**
+ * Adds stubs for third-party APIs that only delayed jobs call. A recording ends before those calls, but a
+ * replay can wait.
+ */
 import { readUserText } from "../../engine/files/env-file.ts";
 import { rewrite } from "../init/existing/rewrite.ts";
 import { type Seen, watchProgram } from "../init/observe/watch-program.ts";

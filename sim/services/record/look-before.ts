@@ -1,7 +1,7 @@
 /**
- * Wraps a method, if it exists, so that `look` runs before each call. Errors from `look` are ignored. An inherited method is
- * looked up on each call, since frameworks patch prototypes later. An own method keeps its name and properties, such as
- * `promisify.custom`.
+ * Wraps a method, if it exists, so that `look` runs before each call. Errors from `look` are ignored. An
+ * inherited method is looked up on each call, since frameworks patch prototypes later. An own method keeps
+ * its name and properties, such as `promisify.custom`.
  */
 export function lookBefore<Self>(
   owner: object,

@@ -1,4 +1,7 @@
-/** Generates a recording's system definition. Its `forward` option keeps recorded addresses working, so no config is parsed. */
+/**
+ * Generates a recording's system definition. Its `forward` option keeps recorded addresses working, so no
+ * config is parsed.
+ */
 import { groupBy } from "../../engine/kernel/collections.ts";
 import { isRandom } from "../../engine/text/secret-names.ts";
 import { NEEDS } from "../backends/needs.ts";
@@ -81,7 +84,8 @@ function backendsOf(
       same.map(({ peer, file }) => ({ peer, file: `${folderOf(inputs.file)}/${file}` })),
     );
     const ports = new Map(machine.addresses.map((address) => [address, machine.port]));
-    // Disable MongoDB's TTL expiry: its clock is not reset for each restored state, so it would delete earlier tests' fixtures.
+    // Disable MongoDB's TTL expiry: its clock is not reset for each restored state, so it would delete
+    // earlier tests' fixtures.
     const config = tests && machine.call === "mongodb" && { config: { ttlMonitorEnabled: "false" } };
     add(same[0]?.peer.protocol ?? "", {
       call: machine.call,
@@ -183,7 +187,8 @@ function forwardOf(
     const other = isLoopback(host) ? called.find(({ ports }) => ports.includes(port)) : undefined;
     return other === undefined ? [] : [[`localhost:${port}`, `${other.name}:${port}`]];
   });
-  // Forward to all backends, since a program may use one in the simulator that it did not use during the recording.
+  // Forward to all backends, since a program may use one in the simulator that it did not use during the
+  // recording.
   const others = backends.flatMap((backend) =>
     [...backend.ports].map(([from, port]) => [from, `${backend.name}:${port}`]),
   );

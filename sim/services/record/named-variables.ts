@@ -1,4 +1,7 @@
-/** Finds the environment variables that a process may read, from the code and the configuration files that it has loaded. */
+/**
+ * Finds the environment variables that a process may read, from the code and the configuration files that it
+ * has loaded.
+ */
 import { readFileSync, statSync } from "node:fs";
 import { tryOr } from "../../engine/kernel/try-or.ts";
 import type { SeenProcess } from "./processes.ts";

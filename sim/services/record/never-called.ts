@@ -5,7 +5,10 @@ import { type WorkloadContext, WorkloadError } from "../workloads/generated-work
 
 const TIMEOUT_MS = 5000;
 
-/** Boots the system again to list its routes. Returns none if the framework is unknown or the system does not start. */
+/**
+ * Boots the system again to list its routes. Returns none if the framework is unknown or the system does not
+ * start.
+ */
 export async function routesOf(context: WorkloadContext): Promise<Registered[]> {
   let frameworks: ReturnType<typeof watchFrameworks> | undefined;
   try {

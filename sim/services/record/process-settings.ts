@@ -1,15 +1,22 @@
-/** Compares the time zone, locale, Node.js version and flags of a recorded process with those that its program gets in the simulator. */
+/**
+ * Compares the time zone, locale, Node.js version and flags of a recorded process with those that its program
+ * gets in the simulator.
+ */
 import { basename } from "../nodejs/host/paths.ts";
 import { parseNodeOptions } from "../nodejs/program/node-options.ts";
 import { offsetMs, UTC, zoneOf } from "../nodejs/time/zone.ts";
 import type { Launch, Runtime } from "./events.ts";
 
-/** These flags need no warning: an env file's variables are recorded like any others, and `--watch` does not affect a run. */
+/**
+ * These flags need no warning: an env file's variables are recorded like any others, and `--watch` does not
+ * affect a run.
+ */
 const HANDLED_BY_RECORDING = /^--(?:env-file|watch)/;
 
 /** Returns a time zone that gives the simulator the recorded UTC offset, or undefined if there is none. */
 function matchingZone({ timeZone, offsetMinutes, atMs }: Runtime): string | undefined {
-  // Fall back to a fixed-offset zone, since a POSIX rule such as `JST-9` has no name. `Etc` zones have inverted signs.
+  // Fall back to a fixed-offset zone, since a POSIX rule such as `JST-9` has no name. `Etc` zones have
+  // inverted signs.
   const fixed = `Etc/GMT${offsetMinutes > 0 ? "-" : "+"}${Math.abs(offsetMinutes) / 60}`;
   return [timeZone, fixed].map(zoneOf).find((zone) => offsetMs(zone, atMs) === offsetMinutes * 60_000);
 }
@@ -19,7 +26,10 @@ export function zoneVariableOf({ runtime }: Launch): { TZ?: string } {
   return zone === undefined || zone === UTC ? {} : { TZ: zone };
 }
 
-/** Describes how the simulator differs from the recorded process. Flag values are omitted, since they may be paths or credentials. */
+/**
+ * Describes how the simulator differs from the recorded process. Flag values are omitted, since they may be
+ * paths or credentials.
+ */
 export function processDifferences({ argv, nodeOptions, execArgv, runtime }: Launch): string[] {
   const unknown = new Set<string>();
   parseNodeOptions(nodeOptions, execArgv, (word) => void unknown.add(word.replace(/=.*/s, "")));

@@ -52,7 +52,10 @@ export class Processes {
   readonly ofTests: (readonly [SeenProcess, TestEvent])[] = [];
   private readonly sockets = new SocketRequests();
   private readonly keepsCall = createCallLimit();
-  /** Requests that got a response before their body had fully arrived, by id. Each is removed once its body is complete. */
+  /**
+   * Requests that got a response before their body had fully arrived, by id. Each is removed once its body is
+   * complete.
+   */
   private readonly incomplete = new Map<string, Served>();
   private readonly counts = new Map<string, number>();
   private readonly logs = new Map<string, { offset: number; rest: Buffer[] }>();
@@ -137,7 +140,8 @@ export class Processes {
         : this.serve(seen, this.sockets.ofPolling(port, exchange));
     const { served } = seen;
     const outdated = early && this.incomplete.get(early.id);
-    // Replace the incomplete request with the complete one. Its label may differ, since GraphQL labels depend on the body.
+    // Replace the incomplete request with the complete one. Its label may differ, since GraphQL labels depend
+    // on the body.
     const later = outdated === undefined ? [] : served.splice(served.indexOf(outdated)).slice(1);
     if (outdated !== undefined) this.count(`${port} ${outdated.label}`, -1);
     const index = served.length;

@@ -40,13 +40,19 @@ export interface Project {
   readonly mentions: (name: string) => boolean;
 }
 
-/** Variables that describe this computer, its terminal or the parent process. They are dropped, as a simulated machine has its own. */
+/**
+ * Variables that describe this computer, its terminal or the parent process. They are dropped, as a simulated
+ * machine has its own.
+ */
 const OF_THIS_COMPUTER =
   /^(?:PATH|PWD|OLDPWD|_|HOSTNAME|TE?MP|TMPDIR|(?:COLOR)?TERM|FORCE_COLOR|(?:https?|all|no)_proxy|NODE_(?:OPTIONS|CHANNEL_\w+|UNIQUE_ID|EXTRA_CA_CERTS|COMPILE_CACHE|V8_COVERAGE)|WATCH_REPORT_DEPENDENCIES)$/i;
 /** Variables that shells and package managers set for every script. */
 const OF_THE_LAUNCHER = /^(?:SHLVL|INIT_CWD|COLOR|EDITOR|NODE)$/;
 const READ_BY_NODE = /^NODE_(?:PATH|TLS_REJECT_UNAUTHORIZED)$/;
-/** Matches TypeScript loaders, which are dropped because the simulator loads TypeScript itself, honoring `tsconfig.json` paths. */
+/**
+ * Matches TypeScript loaders, which are dropped because the simulator loads TypeScript itself, honoring
+ * `tsconfig.json` paths.
+ */
 const TYPESCRIPT_LOADER =
   /(?:^|\/node_modules\/)(?:tsx|ts-node(?:-dev|-maintained)?|tsconfig-paths|jiti|tsm|esbuild-register|@swc-node\/register|@swc\/register|@esbuild-kit\/[\w-]+|@poppinss\/ts-exec|hot-hook)(?:\/|$)/;
 const ENDINGS = ["", ".js", ".ts", ".mjs", ".cjs", "/index.ts"];
@@ -61,17 +67,24 @@ const calls = (caller: Starts, called: Starts): boolean =>
   caller !== called &&
   peersOf(caller).some(({ host, port }) => isLoopback(host) && portsOf(called).includes(port));
 
-/** Returns a cluster worker's primary process, unless the primary is pm2, which runs a different file in its workers. */
+/**
+ * Returns a cluster worker's primary process, unless the primary is pm2, which runs a different file in its
+ * workers.
+ */
 function primaryOf(seen: SeenProcess): SeenProcess {
   const { launch, parent } = seen;
   const isManager = /[\\/]node_modules[\\/]pm2[\\/]/.test(parent?.launch?.argv[0] ?? "");
   return launch?.isClusterWorker === true && parent?.launch !== undefined && !isManager ? parent : seen;
 }
 
-/** Returns the program that clients call, followed by its workers and the servers that it calls. Empty if no request was served. */
+/**
+ * Returns the program that clients call, followed by its workers and the servers that it calls. Empty if no
+ * request was served.
+ */
 export function choosePrograms(all: readonly SeenProcess[]): Starts[] {
   const started = all.filter(({ launch }) => launch !== undefined && launch.argv.length > 0);
-  // Identifies a program. The key includes the port or environment, since one file may run as either the server or a worker.
+  // Identifies a program. The key includes the port or environment, since one file may run as either the
+  // server or a worker.
   function keyOf(seen: SeenProcess): string {
     const primary = primaryOf(seen);
     const { argv, cwd } = primary.launch as Launch;
@@ -79,7 +92,8 @@ export function choosePrograms(all: readonly SeenProcess[]): Starts[] {
     return JSON.stringify([argv, cwd, port ?? [...primary.variables].map(String).sort()]);
   }
   const groups = [...groupBy(started, keyOf).values()] as unknown as Starts[];
-  // Prefer programs that handle writes and use a database. A front-end server only forwards requests and stores nothing.
+  // Prefer programs that handle writes and use a database. A front-end server only forwards requests and
+  // stores nothing.
   function rankOf(starts: Starts): Rank {
     const writes = new Set(servedBy(starts).flatMap(({ label, isWrite }) => (isWrite ? label : []))).size;
     const isProxy = groups.some((other) => calls(starts, other));
@@ -104,7 +118,10 @@ export function choosePrograms(all: readonly SeenProcess[]): Starts[] {
   );
 }
 
-/** Resolves an entry to its file: `node dist/main` and `node .` omit the file name, and tsx accepts `main.js` for `main.ts`. */
+/**
+ * Resolves an entry to its file: `node dist/main` and `node .` omit the file name, and tsx accepts `main.js`
+ * for `main.ts`.
+ */
 function fileOf(entry: string): string {
   const candidates = [...ENDINGS.map((ending) => entry + ending), entry.replace(/js$/, "ts")];
   return candidates.find(isFile) ?? tryOr(() => createRequire(entry).resolve(entry), entry);
@@ -131,12 +148,16 @@ function nodeOptionsOf({ nodeOptions, execArgv, cwd }: Launch): string {
   return [...new Set(words)].join(" ");
 }
 
-/** Returns the variables that the command set, plus those from the user's shell that the program's code mentions. */
+/**
+ * Returns the variables that the command set, plus those from the user's shell that the program's code
+ * mentions.
+ */
 export function variablesOf(starts: readonly SeenProcess[], { shell, mentions }: Project): Variables {
   const isNamed = variablesNamedBy(starts);
   function isRelevant(name: string, isSetByCommand: boolean): boolean {
     if (!/^[\w.-]+$/.test(name) || OF_THIS_COMPUTER.test(name)) return false;
-    // Keep npm and launcher variables only if the project's own code mentions them. Packages read them just to download addons.
+    // Keep npm and launcher variables only if the project's own code mentions them. Packages read them just
+    // to download addons.
     if (/^npm_/i.test(name) || OF_THE_LAUNCHER.test(name)) return mentions(name);
     return isSetByCommand || READ_BY_NODE.test(name) || isNamed(name) || mentions(name);
   }
@@ -173,7 +194,10 @@ export function programOf(starts: Starts, project: Project): RecordedProgram {
 const isNextDev = (entry: string): boolean =>
   resolve(entry).endsWith("/next/dist/server/lib/start-server.js");
 
-/** Drops two artifacts of `next dev`: its `.next` files, which would hide those of `next build`, and its npm version check. */
+/**
+ * Drops two artifacts of `next dev`: its `.next` files, which would hide those of `next build`, and its npm
+ * version check.
+ */
 export function withoutCompiler(seen: SeenProcess): SeenProcess {
   if (!isNextDev(seen.launch?.argv[0] ?? "")) return seen;
   return {
@@ -183,7 +207,10 @@ export function withoutCompiler(seen: SeenProcess): SeenProcess {
   };
 }
 
-/** Replaces `next dev` with `next start`, which serves the same app. The dev server also compiles, and needs its parent's settings. */
+/**
+ * Replaces `next dev` with `next start`, which serves the same app. The dev server also compiles, and needs
+ * its parent's settings.
+ */
 function builtNext(program: RecordedProgram, starts: Starts): RecordedProgram {
   const isOfDevServer = (name: string): boolean => /^(?:_*NEXT_(?!PUBLIC)|TURBOPACK|NODE_ENV)/.test(name);
   const variables = filterFields(program.variables, (_, name) => !isOfDevServer(name));

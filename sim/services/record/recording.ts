@@ -1,5 +1,6 @@
 /**
- * Stores a service's recording sessions in `.cache-sim/NAME.recorded/`, which contains passwords and personal data.
+ * Stores a service's recording sessions in `.cache-sim/NAME.recorded/`, which contains passwords and personal
+ * data.
  *
  * Each session replaces the whole folder, so it is saved atomically.
  */
@@ -57,7 +58,10 @@ export interface Recording extends StateFiles {
 /** Returns the recording folder's path, as it is written in the machine file. */
 export const folderOf = (file: string): string => `./.cache-sim/${stemOf(file)}.recorded`;
 
-/** Reads the saved recording of a machine file. Returns undefined if there is none. @throws InitError if it is damaged */
+/**
+ * Reads the saved recording of a machine file. Returns undefined if there is none. @throws InitError if it is
+ * damaged
+ */
 export function readRecording(root: string, file: string): Recording | undefined {
   const folder = hostPath(join(root, folderOf(file)));
   // Recover the old folder if `saveRecording` was killed between its two renames.
@@ -71,7 +75,10 @@ export function readRecording(root: string, file: string): Recording | undefined
   throw new InitError(`${folderOf(file)} is damaged, or from a newer cache-sim: delete it, and record again`);
 }
 
-/** Returns the client requests that the main program served, excluding those sent by the service's own programs. */
+/**
+ * Returns the client requests that the main program served, excluding those sent by the service's own
+ * programs.
+ */
 function requestsOf([main, ...others]: readonly Starts[], port: number): RecordedRequest[] {
   const own = [main as Starts, ...others].flatMap((starts) => starts.flatMap(({ calls }) => calls));
   const isOwn = ({ request: { method, url }, atMs }: Served): boolean =>
@@ -90,7 +97,10 @@ function busiestPort(served: readonly Served[]): number {
   return [...new Set(served.map(({ port }) => port))].sort((a, b) => scoreOf(b) - scoreOf(a))[0] as number;
 }
 
-/** Builds the recording of the programs in `chosen` from a finished session. @throws InitError if a database has no copy */
+/**
+ * Builds the recording of the programs in `chosen` from a finished session. @throws InitError if a database
+ * has no copy
+ */
 export function recordingOf(
   session: Session,
   chosen: readonly Starts[],
@@ -134,7 +144,10 @@ export function recordingOf(
   };
 }
 
-/** Merges in an earlier recording. The newer data wins, as it fits the newer code; the older fills in what is missing. */
+/**
+ * Merges in an earlier recording. The newer data wins, as it fits the newer code; the older fills in what is
+ * missing.
+ */
 export function withEarlier(
   now: Recording,
   earlier: Recording | undefined,

@@ -1,4 +1,7 @@
-/** Decides which steps of a request file are safe to send to a real service, whose rows differ from those of the recording. */
+/**
+ * Decides which steps of a request file are safe to send to a real service, whose rows differ from those of
+ * the recording.
+ */
 import { fieldsOf, isId, leavesOf } from "../workloads/openapi/json.ts";
 import { isDeletion } from "../workloads/recorded/replay/sources.ts";
 import { isToken, linksOf, type Slot, type Template } from "../workloads/recorded/replay/template.ts";
@@ -7,10 +10,16 @@ import { nounsOf, OWN_ID, VERSION } from "../workloads/recorded/script/offers.ts
 import { type Link, linkText } from "../workloads/recorded/script/script.ts";
 import { PASSWORD } from "../workloads/recorded/script/stand-ins.ts";
 
-/** A generated string must be this long to identify a row as ours. A shorter one could appear in another row by chance. */
+/**
+ * A generated string must be this long to identify a row as ours. A shorter one could appear in another row
+ * by chance.
+ */
 const UNIQUE_LENGTH_MIN = 8;
 
-/** Whether this request value selects the row to be changed. Other ids are only references, like the product in an order. */
+/**
+ * Whether this request value selects the row to be changed. Other ids are only references, like the product
+ * in an order.
+ */
 const isTarget = ({ place }: Slot, { step }: Template): boolean =>
   place.part === "path" || OWN_ID.test(place.name) || step.method !== "POST";
 
@@ -49,7 +58,10 @@ export class SendGuard {
     }
   }
 
-  /** Returns the value in an earlier response that a `{{step.path}}` placeholder names. Never falls back to another list item. */
+  /**
+   * Returns the value in an earlier response that a `{{step.path}}` placeholder names. Never falls back to
+   * another list item.
+   */
   readonly valueOf = (link: Link): string | number | boolean | undefined => {
     const value = this.valuesAlong(link).at(-1);
     return isId(value) || typeof value === "boolean" ? value : undefined;
@@ -75,7 +87,8 @@ export class SendGuard {
     if (template.isRead || !this.mayBeForeign(slot)) return undefined;
     const failed = this.creations.find(({ step }) => !this.accepted.has(step.name));
     if (failed !== undefined) return `may depend on ${failed.step.name}, which did not succeed`;
-    // If an earlier step created this kind of row, the recorded id probably meant that row. Now it could be someone else's row.
+    // If an earlier step created this kind of row, the recorded id probably meant that row. Now it could be
+    // someone else's row.
     const nouns = new Set(
       template.step.path.split("/").flatMap((segment) => nounsOf({ ...template.step, path: `/${segment}` })),
     );
@@ -96,7 +109,8 @@ export class SendGuard {
     const listAt = values.findIndex((value) => Array.isArray(value));
     const row = listAt < 0 ? values.at(-2) : values[values.findLastIndex(Array.isArray) + 1];
     if (leavesOf(row).some(([, value]) => this.madeUpTexts.has(value))) return false;
-    // Reading one row returns only that row and its children, so we created them if we created the id in the request's path.
+    // Reading one row returns only that row and its children, so we created them if we created the id in the
+    // request's path.
     if (source.isRead) {
       const parent = linksOf(source).findLast((each) => each.place.part === "path");
       return parent === undefined || this.mayBeForeign(parent);
@@ -106,7 +120,8 @@ export class SendGuard {
       const isSame = isId(id) && String(id) === String(this.valueOf(content));
       return isSame && isTarget(each, source) && this.mayBeForeign(each);
     });
-    // A write may respond with a whole collection, so an id taken from that list may belong to a row that we did not create.
+    // A write may respond with a whole collection, so an id taken from that list may belong to a row that we
+    // did not create.
     const isInCollection =
       listAt >= 0 &&
       (values[listAt] as unknown[]).length > 1 &&
@@ -114,7 +129,9 @@ export class SendGuard {
     return echoesForeignId || isInCollection;
   }
 
-  /** Follows a `{{step.path}}` placeholder through that step's response, and returns the value at each level. */
+  /**
+   * Follows a `{{step.path}}` placeholder through that step's response, and returns the value at each level.
+   */
   private valuesAlong({ step, path }: Link): unknown[] {
     let value: unknown = this.accepted.get(step)?.reply.parts;
     return path.map(

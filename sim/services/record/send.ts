@@ -1,4 +1,7 @@
-/** `record --send`: sends each step of a request file at most once to the real service. Retries and experiments belong in the simulator. */
+/**
+ * `record --send`: sends each step of a request file at most once to the real service. Retries and
+ * experiments belong in the simulator.
+ */
 import { createRequire } from "node:module";
 import net from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -44,9 +47,13 @@ export interface SendReport {
   readonly skipped: string[];
 }
 
-/** Builds a request with one fixed value wherever a simulation would try several. An unknown `{{find}}` stays unresolved. */
+/**
+ * Builds a request with one fixed value wherever a simulation would try several. An unknown `{{find}}` stays
+ * unresolved.
+ */
 function fixedTemplateOf(step: RecordedStep, origin: string | undefined): Template {
-  // Strip `=?` from `{{find}}` placeholders, since `templateOf` would guess the id 1 if the recorded value is missing.
+  // Strip `=?` from `{{find}}` placeholders, since `templateOf` would guess the id 1 if the recorded value is
+  // missing.
   const template = templateOf(
     withPlaceholders(step, (text) => (text.startsWith("find.") ? text.replace(`=${RECORDED_ID}`, "") : text)),
   );
@@ -69,7 +76,8 @@ async function sendEachOnce(user: User, signal: AbortSignal): Promise<SendReport
   const report: SendReport = { rejected: [], skipped: [] };
   function send(template: Template): Promise<Sent> {
     if (template.step.isSignIn) return user.sendToSignIn(template, caller);
-    // Use a seed that simulations never use, since their database copy may already contain the rows that this request creates.
+    // Use a seed that simulations never use, since their database copy may already contain the rows that this
+    // request creates.
     const seed = `send ${template.step.name}`;
     return user.send(
       template,
@@ -111,7 +119,8 @@ export async function sendRequests(
     mails: () => [],
     startCount: () => 0,
   };
-  // Keep failing steps that a sign-in depends on, since the first step of a two-factor login may return an error status.
+  // Keep failing steps that a sign-in depends on, since the first step of a two-factor login may return an
+  // error status.
   const neededToSignIn = new Set(script.steps.filter(({ isSignIn }) => isSignIn).flatMap(sourcesOf));
   const steps = script.steps
     .filter((step) => step.isSignOut !== true && (!isMeantToFail(step) || neededToSignIn.has(step.name)))

@@ -27,7 +27,10 @@ export function requestOf({ atMs, method, url, status, ...exchange }: RecordedCa
   };
 }
 
-/** Returns the request's route label and whether it is a successful write. Undefined for assets, CORS preflights and streams. */
+/**
+ * Returns the request's route label and whether it is a successful write. Undefined for assets, CORS
+ * preflights and streams.
+ */
 export function kindOf(recorded: RecordedRequest): { label: string; isWrite: boolean } | undefined {
   const url = URL.canParse(recorded.url) ? new URL(recorded.url) : undefined;
   if (url === undefined || !isCall(recorded, url)) return undefined;

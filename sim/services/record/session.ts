@@ -1,4 +1,7 @@
-/** Manages one recording session: injects the preload script, reads its events, and copies databases while the processes wait. */
+/**
+ * Manages one recording session: injects the preload script, reads its events, and copies databases while the
+ * processes wait.
+ */
 // oxlint-disable-next-line no-restricted-imports -- The preload is code, and no output.
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, watch, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -14,9 +17,14 @@ import { isStore, type Peer, storeKey } from "../databases/live/peer.ts";
 import { copyExtension } from "./stores/store-machine.ts";
 import { Capture } from "./tests/capture.ts";
 
-/** The size limit for one recorded database, since every test run has to load its copy and roll back writes in it. */
+/**
+ * The size limit for one recorded database, since every test run has to load its copy and roll back writes in
+ * it.
+ */
 export const STORE_BYTES_MAX = 256_000_000;
-/** A copy may be larger than the database limit, since it is text and the database's size is only an estimate. */
+/**
+ * A copy may be larger than the database limit, since it is text and the database's size is only an estimate.
+ */
 const COPY_BYTES_MAX = 2 * STORE_BYTES_MAX;
 
 export interface Copy {
@@ -26,14 +34,19 @@ export interface Copy {
 }
 
 export interface User {
-  /** Asks the user for permission to copy a database. Returns the tables whose rows to omit, or the reason for declining. */
+  /**
+   * Asks the user for permission to copy a database. Returns the tables whose rows to omit, or the reason for
+   * declining.
+   */
   allow(peer: Peer, size: StoreSize): Promise<readonly string[] | { readonly refusal: string }>;
   tell(peer: Peer, problem: string): void;
 }
 
 export interface SessionOptions {
   readonly without?: readonly string[] | undefined;
-  /** Whether to record the command as tests or as a service. By default this is detected from its processes. */
+  /**
+   * Whether to record the command as tests or as a service. By default this is detected from its processes.
+   */
   readonly as?: "tests" | "service" | undefined;
 }
 
@@ -66,8 +79,8 @@ export class Session {
   });
 
   /**
-   * Creates the session's folder in `home`, the project's `.cache-sim` folder. `shell` holds the variables that the command
-   * inherits.
+   * Creates the session's folder in `home`, the project's `.cache-sim` folder. `shell` holds the variables
+   * that the command inherits.
    */
   constructor(home: string, shell: NodeJS.ProcessEnv, user: User, { without = [], as }: SessionOptions = {}) {
     [this.folder, this.user] = [join(home, PREFIX + process.pid), user];
@@ -91,7 +104,8 @@ export class Session {
     };
     if (as === "tests") mkdirSync(join(this.folder, SESSION.tests));
     const bundle = JSON.stringify(fileURLToPath(packageFile("dist/bundle/preload.cjs")));
-    // Embed the settings in the preload file, because tools such as Turborepo pass on NODE_OPTIONS but no other variables.
+    // Embed the settings in the preload file, because tools such as Turborepo pass on NODE_OPTIONS but no
+    // other variables.
     const code = `try {\n  require(${bundle}).start(${JSON.stringify(settings)});\n} catch {}\n`;
     writeFileSync(join(this.folder, SESSION.preload), code, { mode: 0o600 });
   }
@@ -210,7 +224,10 @@ export class Session {
     rmSync(join(this.folder, SESSION.waits), { recursive: true, force: true });
   }
 
-  /** Deletes the session folder. While processes are still running, the preload file is kept, since their children will load it. */
+  /**
+   * Deletes the session folder. While processes are still running, the preload file is kept, since their
+   * children will load it.
+   */
   end(isRunning = this.running.length > 0): void {
     this.watcher?.close();
     try {
@@ -222,7 +239,10 @@ export class Session {
   }
 }
 
-/** Names a copy by protocol rather than by database name, since it goes into the machine file and test database names vary. */
+/**
+ * Names a copy by protocol rather than by database name, since it goes into the machine file and test
+ * database names vary.
+ */
 export function copyNameOf(peer: Peer, earlier: readonly Copy[]): string {
   for (let count = 1; ; count++) {
     const name = `${peer.protocol}${count === 1 ? "" : `-${count}`}${copyExtension(peer)}`;

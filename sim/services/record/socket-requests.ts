@@ -1,4 +1,7 @@
-/** Converts clients' socket activity into recorded requests: one for each connection, and one for each message. */
+/**
+ * Converts clients' socket activity into recorded requests: one for each connection, and one for each
+ * message.
+ */
 import { memoized } from "../../engine/kernel/collections.ts";
 import { eventOf } from "../calls/protocols/websocket.ts";
 import { isObject, parsedJson } from "../workloads/openapi/json.ts";
@@ -18,11 +21,16 @@ export interface OnPort {
 interface Session {
   /** The client's auth payload, by namespace. */
   readonly auth: Map<string, object>;
-  /** Pairs events with their acknowledgements, by namespace and id. With polling, either may be seen first. */
+  /**
+   * Pairs events with their acknowledgements, by namespace and id. With polling, either may be seen first.
+   */
   readonly exchanges: Map<string, { onAnswer?: (data: unknown) => void; answer?: unknown }>;
 }
 
-/** Matches an Engine.IO 4 message that holds a Socket.IO 5 packet, and captures its type, namespace, id and data. */
+/**
+ * Matches an Engine.IO 4 message that holds a Socket.IO 5 packet, and captures its type, namespace, id and
+ * data.
+ */
 const PACKET = /^4([0234])(?:(\/[^,]*),)?(\d*)(.*)$/s;
 const [CONNECT, EVENT] = ["0", "2"];
 const PACKET_SEPARATOR = "\x1E";
@@ -96,7 +104,10 @@ export class SocketRequests {
   }
 }
 
-/** Names an event's arguments. A numeric first one is called `id`, since only id fields are matched to earlier responses. */
+/**
+ * Names an event's arguments. A numeric first one is called `id`, since only id fields are matched to earlier
+ * responses.
+ */
 const namedArguments = (args: readonly unknown[]): object =>
   Object.fromEntries(
     args.map((value, at) => [

@@ -1,6 +1,6 @@
 /**
- * Decides which files count as stored state: those that the programs changed, and git-ignored files that they read for a request.
- * Config and build output are not copied, and a log that is never read starts empty.
+ * Decides which files count as stored state: those that the programs changed, and git-ignored files that they
+ * read for a request. Config and build output are not copied, and a log that is never read starts empty.
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -13,7 +13,10 @@ import { ABSENT_ENDING, keepFile, PATH_ENDING } from "./keep-file.ts";
 import type { SeenProcess } from "./processes.ts";
 
 export interface StateFiles {
-  /** Maps each state file's path to its saved copy, or to null if it did not exist. See `ServiceProgram.files`. */
+  /**
+   * Maps each state file's path to its saved copy, or to null if it did not exist. See
+   * `ServiceProgram.files`.
+   */
   readonly files: Readonly<Record<string, string | null>>;
   /** Notes for the user, such as the files that could not be copied. */
   readonly notes: readonly string[];
@@ -32,7 +35,9 @@ function buildsOf(processes: readonly SeenProcess[], root: string): string[] {
 export const isScratch = (root: string, path: string): boolean =>
   isInside(resolve(tmpdir()), resolve(path)) && !isInside(root, resolve(path));
 
-/** Moves the copies of all state files into the session's state folder. @param session the session's folder */
+/**
+ * Moves the copies of all state files into the session's state folder. @param session the session's folder
+ */
 export function takeStateFiles(session: string, processes: readonly SeenProcess[], root: string): StateFiles {
   const all = processes.flatMap(({ files }) => files);
   const late = new Set(all.flatMap(({ path, isLate }) => (isLate ? path : [])));

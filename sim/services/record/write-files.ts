@@ -1,4 +1,7 @@
-/** Writes a recording's files for git: the machine file, the request file and the provider file. Manual edits are preserved. */
+/**
+ * Writes a recording's files for git: the machine file, the request file and the provider file. Manual edits
+ * are preserved.
+ */
 import { writeSourceWhole } from "../../engine/files/write-file.ts";
 import { SECRETS, secretsFileOf, stemOf } from "../init/code-text.ts";
 import { isFile, textAt, type Variables } from "../init/draft.ts";
@@ -45,11 +48,16 @@ const secretNamesIn = (text: string): string[] => [
   ...new Set(text.match(new RegExp(`(?<=\\b${SECRETS}\\.)\\w+_(?:ARGUMENT|OUTPUT)_\\d+\\b`, "g"))),
 ];
 
-/** Returns the path that holds the text last generated for a file, which lets `record` detect manual edits. */
+/**
+ * Returns the path that holds the text last generated for a file, which lets `record` detect manual edits.
+ */
 const lastOf = (root: string, file: string, name: string): string =>
   join(root, `${folderOf(file)}-last`, name.replaceAll("/", "-"));
 
-/** Overwrites a file that has not been edited since `record` wrote it. Otherwise merges the new entries into it. */
+/**
+ * Overwrites a file that has not been edited since `record` wrote it. Otherwise merges the new entries into
+ * it.
+ */
 function update(
   root: string,
   file: string,
@@ -168,7 +176,10 @@ export async function writeFiles(
   };
 }
 
-/** Writes the links that the simulator learned (references to values in earlier responses) into the request file. */
+/**
+ * Writes the links that the simulator learned (references to values in earlier responses) into the request
+ * file.
+ */
 export function noteLinks(
   root: string,
   file: string,
@@ -179,7 +190,8 @@ export function noteLinks(
   const [path, lastPath] = [join(root, name), lastOf(root, file, name)];
   const own = textAt(path);
   if (learned.length === 0 || own === undefined) return;
-  // Keep only references through keys that are known from source code: a key may be personal data, and this file is committed.
+  // Keep only references through keys that are known from source code: a key may be personal data, and this
+  // file is committed.
   const sources = readSources({ folders: [root], loaded: code.map((each) => resolve(root, each)) });
   const isPublic = (key: string): boolean =>
     /^[\w-]+$/.test(key) && (OWN_ID.test(key) || sources.packagesHaveName?.(key) === true);
@@ -191,7 +203,10 @@ export function noteLinks(
   if (textAt(lastPath) === own) rewrite(lastPath, text);
 }
 
-/** Notes in the request file which routes have no request, and returns them. @param writing all of the service's write routes */
+/**
+ * Notes in the request file which routes have no request, and returns them. @param writing all of the
+ * service's write routes
+ */
 export function noteRoutes(root: string, file: string, writing: readonly string[]): string[] {
   const name = requestsNameOf(root, file);
   const uncalled = uncalledAmong(writing, parseScript(textAt(join(root, name)) ?? ""));

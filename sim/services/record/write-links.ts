@@ -1,4 +1,7 @@
-/** Writes learned links (references to values in earlier responses) into a request file, so that `record --send` need not guess. */
+/**
+ * Writes learned links (references to values in earlier responses) into a request file, so that
+ * `record --send` need not guess.
+ */
 import { isMap, isScalar, isSeq, parseDocument, visit } from "yaml";
 import type { LearnedLink } from "../workloads/generated-workload.ts";
 import { templateOf } from "../workloads/recorded/replay/template.ts";
@@ -14,7 +17,10 @@ interface RequestFile {
 const placeholderFor = ({ source, path, as }: LearnedLink): string =>
   `{{${[source, ...path].join(".")}${as === undefined ? "" : `|${as}`}}}`;
 
-/** Replaces recorded values with `{{step.path}}` references to earlier responses, preserving comments and all other values. */
+/**
+ * Replaces recorded values with `{{step.path}}` references to earlier responses, preserving comments and all
+ * other values.
+ */
 export function withLinks(file: RequestFile, links: readonly LearnedLink[]): RequestFile {
   const document = parseDocument(file.text, { stringKeys: true, schema: "failsafe" });
   const entries = ["signIn", "requests", "signOut"]
@@ -42,7 +48,8 @@ export function withLinks(file: RequestFile, links: readonly LearnedLink[]): Req
       const constant = entry.getIn([step.encoding, ...place.path], true);
       if (link === undefined || !isScalar(constant)) continue;
       Object.assign(constant, { value: link, type: "QUOTE_DOUBLE" });
-      // Save the replaced constant at this position, since recorded values are matched to placeholders by position.
+      // Save the replaced constant at this position, since recorded values are matched to placeholders by
+      // position.
       recorded?.splice(position++, 0, content.value);
     }
     visit(entry, {

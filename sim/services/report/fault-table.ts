@@ -1,4 +1,7 @@
-/** Builds the table of requests by fault type, which shows what the partial-failure search tried and what passed. */
+/**
+ * Builds the table of requests by fault type, which shows what the partial-failure search tried and what
+ * passed.
+ */
 import { subjectName } from "../../engine/contract/subject.ts";
 import { type FaultCount, TRIAL_FAULTS, type TrialFault } from "../../campaign/trials/trials.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";

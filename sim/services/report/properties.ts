@@ -9,8 +9,9 @@ import { counted } from "../../campaign/report/text/units.ts";
 import { CHECK_NAMES } from "../calls/checks/check-levels.ts";
 
 /**
- * The verdicts, in display order. `accepted` means that the user's configuration accepts what was found. `no violation` is for
- * user-defined invariants, where the simulator cannot tell whether a run gave them anything to check.
+ * The verdicts, in display order. `accepted` means that the user's configuration accepts what was found.
+ * `no violation` is for user-defined invariants, where the simulator cannot tell whether a run gave them
+ * anything to check.
  */
 const VERDICTS = ["broken", "warning", "accepted", "held", "no violation", "not tested"] as const;
 
@@ -52,7 +53,8 @@ export function propertiesOf(rows: readonly DocumentRow[], groups: readonly Find
       [runCount, "run"],
     ] as const;
     const tests = amounts.flatMap(([amount, noun]) => (amount === 0 ? [] : counted(amount, noun))).join(", ");
-    // A scenario can serve several checks, such as partial failures and duplicates. Count its warnings only under the first.
+    // A scenario can serve several checks, such as partial failures and duplicates. Count its warnings only
+    // under the first.
     const leading = trials.filter(({ scenario }) => checks.includes(trialChecksOf(scenario)[0] ?? ""));
     const isEarlierReport = rows.every(({ tally }) => tally.routes === undefined);
     const facts: Readonly<Record<Property["verdict"], boolean>> = {

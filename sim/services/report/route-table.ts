@@ -1,4 +1,7 @@
-/** Builds the table of race and fault results for each of a service's requests, including requests that never succeeded. */
+/**
+ * Builds the table of race and fault results for each of a service's requests, including requests that never
+ * succeeded.
+ */
 import { mergeRoutes, type Route } from "../../engine/contract/tested.ts";
 import type { FaultCount, RaceCount, TrialFault } from "../../campaign/trials/trials.ts";
 import type { CampaignRow } from "../../campaign/search/ledger.ts";

@@ -1,4 +1,7 @@
-/** Summarizes what a service campaign did and did not test. Every report format shows this next to its verdict. */
+/**
+ * Summarizes what a service campaign did and did not test. Every report format shows this next to its
+ * verdict.
+ */
 import { shortList } from "../../engine/check/wording.ts";
 import { subjectName } from "../../engine/contract/subject.ts";
 import { mergeRoutes, mergeTested } from "../../engine/contract/tested.ts";
@@ -63,7 +66,10 @@ export function listedTested(rows: readonly CampaignRow[]): ListedTested[] {
 
 type Searched = Pick<ListedTested, "races" | "faults" | "scaleOut" | "searchedWriteCount" | "notSearched">;
 
-/** Counts the searched write requests, once per variant, for the report's headline. Null if no search ran or no write is known. */
+/**
+ * Counts the searched write requests, once per variant, for the report's headline. Null if no search ran or
+ * no write is known.
+ */
 export function searchedWritesOf(
   rows: readonly CampaignRow[],
 ): { searchedWriteCount: number; notSearched: string[] } | null {
@@ -98,13 +104,19 @@ function listedCounts<Counts extends TrialCounts>({
   return { ...counts, ordersInAll: counts.ordersInAll + Math.max(0, counts.orders - ordersExpected) };
 }
 
-/** A brief list is cut at its end, so it begins with what is particular to this system, such as the limits of its backends. */
+/**
+ * A brief list is cut at its end, so it begins with what is particular to this system, such as the limits of
+ * its backends.
+ */
 function withParticularKindsFirst(tested: ListedTested): ListedTested {
   const particular = tested.notLookedFor.filter((kind) => !BUG_KINDS.some(({ name }) => name === kind));
   return { ...tested, notLookedFor: [...new Set([...particular, ...tested.notLookedFor])] };
 }
 
-/** Replaces the untested kinds of bugs that need random faults with one phrase. JSON reports keep the full list. */
+/**
+ * Replaces the untested kinds of bugs that need random faults with one phrase. JSON reports keep the full
+ * list.
+ */
 function withRandomFaultKindsJoined(tested: ListedTested): ListedTested {
   const joined = tested.notLookedFor.filter((kind) =>
     BUG_KINDS.some(({ name, checks }) => name === kind && !checks.some(isTrialCheck)),
@@ -129,7 +141,8 @@ export function testedLines(rows: readonly CampaignRow[], page: Page = plainPage
       ...(hasOnlySearches ? withRandomFaultKindsJoined(each) : each),
       ...neverWorkedIn(each, rows),
     }));
-  // If time ran out before any run finished, the searches may still have results, so report their progress instead.
+  // If time ran out before any run finished, the searches may still have results, so report their progress
+  // instead.
   return tested.length === 0
     ? trialLines(rows, page)
     : [...linesOf(PARTS, tested, page), ...unchangedLines(rows)];
@@ -215,7 +228,10 @@ const shortNames = (title: string, names: readonly string[] = []): NameList => (
   text: shortList(names),
 });
 
-/** JSON reports keep the name "lost writes", which a reader could mistake for the lost updates that the search for races finds. */
+/**
+ * JSON reports keep the name "lost writes", which a reader could mistake for the lost updates that the search
+ * for races finds.
+ */
 const kindText = (kind: string): string => kind.replace("lost writes", "created records that vanish");
 
 const HEADLINE_PARTS: readonly Part<Searched>[] = [
@@ -306,7 +322,10 @@ const untestedIn = (table: readonly RaceCount[] = []): string[] =>
 export const untestedPairsLine = (table: readonly RaceCount[]): string | null =>
   listText(shortNames(UNTESTED_PAIRS, untestedIn(table)), plainPage);
 
-/** Shortens a list of requests by dropping only reads, because any write might be the one that a pull request added. */
+/**
+ * Shortens a list of requests by dropping only reads, because any write might be the one that a pull request
+ * added.
+ */
 function withAllWrites(requests: readonly string[]): string {
   if (requests.length <= NAMES_MAX) return shortList(requests);
   const writes = requests.filter((request) => !/^(?:GET|HEAD) /.test(request));

@@ -1,6 +1,6 @@
 /**
- * Records script calls that fail even without faults. A fault test expects errors, so it might mistake such an error for an
- * outage.
+ * Records script calls that fail even without faults. A fault test expects errors, so it might mistake such
+ * an error for an outage.
  */
 import { type Gap, untested } from "../../campaign/script/script-gaps.ts";
 import { describeError } from "../../engine/text/describe-error.ts";

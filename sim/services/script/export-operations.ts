@@ -1,4 +1,6 @@
-/** Turns `sim.program` calls into operations in the run's history, and reports what those calls left untested. */
+/**
+ * Turns `sim.program` calls into operations in the run's history, and reports what those calls left untested.
+ */
 import { inspect, isDeepStrictEqual } from "node:util";
 import { type Gap, untested } from "../../campaign/script/script-gaps.ts";
 import type { Settled } from "../../campaign/script/timeline.ts";
@@ -30,9 +32,15 @@ export class ExportOperations {
   private readonly succeeded = new Map<string, ExportOperation>();
   /** The last error of each export that was called, or null if it has had none. */
   private readonly errors = new Map<string, string | null>();
-  /** For each export and machine, a description of the programming error that it threw, or null once a call has returned. */
+  /**
+   * For each export and machine, a description of the programming error that it threw, or null once a call
+   * has returned.
+   */
   private readonly bugs = new Map<string, string | null>();
-  /** The current run's operations by key. For the lock model, only the acquisitions that have not failed or been released. */
+  /**
+   * The current run's operations by key. For the lock model, only the acquisitions that have not failed or
+   * been released.
+   */
   private readonly earlier = new Map<string, Set<ExportOperation>>();
   private hasConflict = false;
 
@@ -41,7 +49,10 @@ export class ExportOperations {
     this.isKeyed = isKeyed;
   }
 
-  /** @param args undefined if the export is read instead of called @throws RangeError if the model needs a key that is missing */
+  /**
+   * @param args undefined if the export is read instead of called @throws RangeError if the model needs a key
+   * that is missing
+   */
   of(path: readonly string[], args: readonly unknown[] | undefined): ExportOperation {
     const { names = {}, queries = [] } = this.model ?? {};
     const last = path.at(-1) ?? "";
@@ -69,7 +80,10 @@ export class ExportOperations {
     return operation;
   }
 
-  /** Whether an earlier operation on the same key constrains this one's result. If none ever does, there is nothing to check. */
+  /**
+   * Whether an earlier operation on the same key constrains this one's result. If none ever does, there is
+   * nothing to check.
+   */
   private conflicts(operation: ExportOperation, kind: string): boolean {
     const earlier = memoized(this.earlier, operation.key, () => new Set());
     const others = [...earlier];
@@ -102,8 +116,8 @@ export class ExportOperations {
   }
 
   /**
-   * Lists what the calls to exports left untested. @param hasOtherSuccess whether an HTTP request or a machine file operation has
-   * succeeded, or the final audit must succeed
+   * Lists what the calls to exports left untested. @param hasOtherSuccess whether an HTTP request or a
+   * machine file operation has succeeded, or the final audit must succeed
    */
   gaps(hasOtherSuccess: boolean): Gap[] {
     const { model, succeeded, errors } = this;
@@ -141,11 +155,17 @@ export class ExportOperations {
   }
 }
 
-/** Detects errors that indicate a bug. `fetch` also throws a TypeError on network failure, but that one has a `cause`. */
+/**
+ * Detects errors that indicate a bug. `fetch` also throws a TypeError on network failure, but that one has a
+ * `cause`.
+ */
 const isProgrammingError = (error: unknown): boolean =>
   (error instanceof TypeError || error instanceof ReferenceError) && error.cause === undefined;
 
-/** Converts a value to JSON data. Values such as maps, which JSON would make indistinguishable, become their `inspect` text. */
+/**
+ * Converts a value to JSON data. Values such as maps, which JSON would make indistinguishable, become their
+ * `inspect` text.
+ */
 function dataOf(value: unknown): Data {
   if (isData(value)) return value;
   if (value === undefined) return null;

@@ -1,11 +1,17 @@
-/** Supports systems that are defined inline in the options of `simulate()`. The test file then acts as the machine file. */
+/**
+ * Supports systems that are defined inline in the options of `simulate()`. The test file then acts as the
+ * machine file.
+ */
 import { userLines } from "../../campaign/script/timeline.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import type { Definition } from "../machine-file/service-definition.ts";
 import type { ServiceSystem } from "../machine-file/service-system.ts";
 import { resolve } from "../nodejs/host/paths.ts";
 
-/** Returns the calling test file's path. Code without a file, as in `node --eval`, is treated as being in the working directory. */
+/**
+ * Returns the calling test file's path. Code without a file, as in `node --eval`, is treated as being in the
+ * working directory.
+ */
 export function testFileOf(caller: object): string {
   const path = userLines(caller)[0]?.replace(/:\d+$/, "").replaceAll("\\", "/") ?? "script";
   return /^(?:\.\.|[a-z]:)\//i.test(path) ? path : `./${path}`;

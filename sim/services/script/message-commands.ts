@@ -1,4 +1,7 @@
-/** Implements `MessageSim`. Each command is registered as a fault, so `heal`, `calm` and the timeline treat it like any other. */
+/**
+ * Implements `MessageSim`. Each command is registered as a fault, so `heal`, `calm` and the timeline treat it
+ * like any other.
+ */
 import { duration, knownNode, linksBetween } from "../../campaign/script/create-sim.ts";
 import type { ScriptRun } from "../../campaign/script/script-target.ts";
 import type { BaseSim } from "../../campaign/script/sim.ts";
@@ -29,7 +32,8 @@ export function createMessageCommands(context: MessageCommandContext): MessageSi
 
 function matcherOf(method: string, matching: RegExp | string): (text: string) => boolean {
   if (typeof matching === "string") return (text) => text.includes(matching);
-  // Avoid `instanceof`, since a test runner may create the RegExp in another realm. Unlike `test`, `search` ignores `lastIndex`.
+  // Avoid `instanceof`, since a test runner may create the RegExp in another realm. Unlike `test`, `search`
+  // ignores `lastIndex`.
   if (Object.prototype.toString.call(matching) === "[object RegExp]")
     return (text) => text.search(matching) >= 0;
   throw new RangeError(
@@ -44,7 +48,10 @@ function selectingCommands(context: MessageCommandContext): Omit<MessageSim, Pro
   const { base, simulation, loop, faults, traffic } = context;
   const { kernel, plan } = simulation;
 
-  /** Starts a fault for each direction between two machines. Returns undefined if the options have no `matching` pattern. */
+  /**
+   * Starts a fault for each direction between two machines. Returns undefined if the options have no
+   * `matching` pattern.
+   */
   function select(
     verb: "hold" | "delay" | "drop",
     [a, b, options]: [string, string, MessageOptions | undefined],
@@ -124,7 +131,10 @@ function waitCommands({
 }: MessageCommandContext): Pick<MessageSim, WaitCommand> {
   const { machines } = simulation.plan.cluster;
 
-  /** @param listen subscribes `offer` to the text of each message or log line, and returns a function that unsubscribes */
+  /**
+   * @param listen subscribes `offer` to the text of each message or log line, and returns a function that
+   * unsubscribes
+   */
   function wait(
     name: WaitCommand,
     subject: string,

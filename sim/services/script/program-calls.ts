@@ -1,4 +1,7 @@
-/** Tracks the network calls that programs make while a script runs, so that a fault can be injected into each one. */
+/**
+ * Tracks the network calls that programs make while a script runs, so that a fault can be injected into each
+ * one.
+ */
 import type { ScriptRun } from "../../campaign/script/script-target.ts";
 import type { CallDescription, CallEnd, TrackedCall } from "../../campaign/script/tracked-call.ts";
 import type { Outgoing } from "../../engine/world/moments.ts";
@@ -16,7 +19,10 @@ export class ProgramCalls {
   /** The script's own calls, keyed by operation id. */
   private readonly scriptCalls: ReadonlyMap<string, TrackedCall>;
   private readonly tracked = new Map<LiveCall, TrackedCall>();
-  /** The calls made inside transactions, kept so that a commit can be named after its transaction's last write. */
+  /**
+   * The calls made inside transactions, kept so that a commit can be named after its transaction's last
+   * write.
+   */
   private readonly inTransactions: LiveCall[] = [];
   /** The calls that were rejected because of an injected fault. */
   private readonly rejected = new Set<LiveCall>();
@@ -55,7 +61,10 @@ export class ProgramCalls {
     scenarioFaults.at(tracked, "before", message?.fail === undefined ? message : { ...message, fail });
   };
 
-  /** Records each call's outcome and source line. Call it at the end of the run, because a response may correct the source line. */
+  /**
+   * Records each call's outcome and source line. Call it at the end of the run, because a response may
+   * correct the source line.
+   */
   finish(): void {
     for (const [call, tracked] of this.tracked) {
       tracked.end = this.endOf(call);
@@ -65,7 +74,10 @@ export class ProgramCalls {
     }
   }
 
-  /** Names a call as the `partial-failures` check does. Returns null for logins, transaction starts and blocking reads. */
+  /**
+   * Names a call as the `partial-failures` check does. Returns null for logins, transaction starts and
+   * blocking reads.
+   */
   private describe(call: LiveCall, message: Outgoing | undefined): CallDescription | null {
     const { from, to, request, activity } = call;
     const name = nameOf(this.site, call, this.inTransactions);

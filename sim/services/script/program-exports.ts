@@ -1,9 +1,15 @@
-/** Finds and calls a program's exports. Values are serialized between the script and the program, so they share no objects. */
+/**
+ * Finds and calls a program's exports. Values are serialized between the script and the program, so they
+ * share no objects.
+ */
 import { deserialize, serialize } from "node:v8";
 import { tryOr } from "../../engine/kernel/try-or.ts";
 import { didYouMean } from "../../engine/text/suggest.ts";
 
-/** The outcome of using an export. A `mistake` is an error in the script itself, which would fail in every run. */
+/**
+ * The outcome of using an export. A `mistake` is an error in the script itself, which would fail in every
+ * run.
+ */
 export type ExportResult =
   | { readonly value: Buffer }
   | { readonly thrown: Buffer }
@@ -76,7 +82,10 @@ function canBeCloned(value: unknown): boolean {
   return tryOr(() => serialize(value).length > 0, false);
 }
 
-/** Serializes an error's name and properties, such as `code`, separately, since cloning keeps only its message, stack and cause. */
+/**
+ * Serializes an error's name and properties, such as `code`, separately, since cloning keeps only its
+ * message, stack and cause.
+ */
 function serializeThrown(thrown: unknown): Buffer {
   if (!(thrown instanceof Error)) return serialize([canBeCloned(thrown) ? thrown : String(thrown)]);
   const { name, message, stack } = thrown;

@@ -1,4 +1,7 @@
-/** Observes programs' messages and output, so that a script can react to them and a failure report can show the latest ones. */
+/**
+ * Observes programs' messages and output, so that a script can react to them and a failure report can show
+ * the latest ones.
+ */
 import { isUtf8 } from "node:buffer";
 import { resolve } from "node:path/posix";
 import { stripVTControlCharacters } from "node:util";
@@ -35,7 +38,10 @@ export class ProgramTraffic {
   private readonly host: ServiceHost;
   private readonly messages: Entry[] = [];
   private readonly stderr: Entry[] = [];
-  /** The first uncaught error. It is stored separately, because a restarted program's output could push it out of `stderr`. */
+  /**
+   * The first uncaught error. It is stored separately, because a restarted program's output could push it out
+   * of `stderr`.
+   */
   private uncaught: Entry | undefined;
 
   constructor(run: ScriptRun, host: ServiceHost) {
@@ -54,8 +60,8 @@ export class ProgramTraffic {
       const text = bytesText(bytes);
       this.noteMessage(from, to, text);
       this.offer(from, to, bytes, message);
-      // Offer the datagram as a fault target only if the script has asked for such faults. Saved scenarios never target
-      // datagrams.
+      // Offer the datagram as a fault target only if the script has asked for such faults. Saved scenarios
+      // never target datagrams.
       if (run.faults.hasAimed) moments.note(from, "sends", gistOf(text) || "bytes", message);
     };
   }
@@ -85,7 +91,10 @@ export class ProgramTraffic {
     return rows.length === 0 ? [] : ["Last output on stderr:", ...rows, ""];
   }
 
-  /** Returns the last distinct entries. Secrets are masked here, because they would not be recognized after truncation. */
+  /**
+   * Returns the last distinct entries. Secrets are masked here, because they would not be recognized after
+   * truncation.
+   */
   private lastDistinct(entries: readonly Entry[], count: number): Entry[] {
     const secrets = this.host.secrets?.();
     secrets?.note([...this.messages, ...this.stderr].map(({ text }) => text));
@@ -121,7 +130,10 @@ export class ProgramTraffic {
     if (text.startsWith("Uncaught ") && !this.hasDied) this.uncaught = this.stderr.at(-1);
   }
 
-  /** Whether the `uncaught` error really ended a program. A program may also print "Uncaught" and keep running. */
+  /**
+   * Whether the `uncaught` error really ended a program. A program may also print "Uncaught" and keep
+   * running.
+   */
   private get hasDied(): boolean {
     const { uncaught, host } = this;
     return uncaught !== undefined && host.endings?.().some(({ atUs }) => atUs === uncaught.atUs) === true;

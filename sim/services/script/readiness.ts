@@ -1,4 +1,7 @@
-/** Learns how to tell that each machine is ready. A worker may never open a port, and a server may open several one by one. */
+/**
+ * Learns how to tell that each machine is ready. A worker may never open a port, and a server may open
+ * several one by one.
+ */
 import { memoized } from "../../engine/kernel/collections.ts";
 import type { Kernel } from "../../engine/kernel/kernel.ts";
 import type { BuiltWorld } from "../../engine/world/world.ts";
@@ -21,7 +24,10 @@ const known = new WeakMap<Definition, Map<string, Promise<PortCounts>>>();
 export const portCountOf = (world: BuiltWorld, name: string): number =>
   world.sockets.portCount(world.machine(name));
 
-/** Counts each machine's ports in one fault-free run, memoized per variant. @throws Error if a program cannot start */
+/**
+ * Counts each machine's ports in one fault-free run, memoized per variant. @throws Error if a program cannot
+ * start
+ */
 export function learnPortCounts(
   definition: Definition,
   variant: string,

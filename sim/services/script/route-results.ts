@@ -1,4 +1,7 @@
-/** Finds routes that worked in no seed. An assertion such as "at most one purchase succeeds" also holds for a misspelled or broken route. */
+/**
+ * Finds routes that worked in no seed. An assertion such as "at most one purchase succeeds" also holds for a
+ * misspelled or broken route.
+ */
 import { type Gap, untested } from "../../campaign/script/script-gaps.ts";
 
 const ROUTES_SHOWN = 3;
@@ -12,7 +15,10 @@ export class RouteResults {
     this.working.add(route);
   }
 
-  /** Records a response. A status such as 401 or 409 is the application's own decision, so it shows that the route works. */
+  /**
+   * Records a response. A status such as 401 or 409 is the application's own decision, so it shows that the
+   * route works.
+   */
   addResponse(route: string, status: number, isAfterFault: boolean): void {
     if (status === 404 || status === 405 || (status >= 500 && !isAfterFault)) this.failed.set(route, status);
     else if (status < 500) this.addSuccess(route);
@@ -22,7 +28,10 @@ export class RouteResults {
     return this.working.size > 0;
   }
 
-  /** Lists the routes that never succeeded. @param hasOtherSuccess whether a call of `sim.program` has succeeded */
+  /**
+   * Lists the routes that never succeeded. @param hasOtherSuccess whether a call of `sim.program` has
+   * succeeded
+   */
   gaps(hasOtherSuccess: boolean): Gap[] {
     const hasSuccess = this.hasSuccess || hasOtherSuccess;
     // A 404 on a GET may be intended, since tests often read an item to assert that it does not exist.

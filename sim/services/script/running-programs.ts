@@ -8,7 +8,10 @@ import { exportNames } from "./program-exports.ts";
 interface ProgramTask {
   /** Runs in the program's context, once its modules are evaluated and its machine is not paused. */
   run(exports: object): void;
-  /** Called if the program is down, or stops before the task ends. @param exports the program's exports when it last ran */
+  /**
+   * Called if the program is down, or stops before the task ends. @param exports the program's exports when
+   * it last ran
+   */
   stopped(exports: object | undefined): void;
 }
 
@@ -62,17 +65,23 @@ export class RunningPrograms {
     state.tasks.clear();
   }
 
-  /** Whether a program defined in the test file is still in its top-level `await`. That may never end, so there is a time limit. */
+  /**
+   * Whether a program defined in the test file is still in its top-level `await`. That may never end, so
+   * there is a time limit.
+   */
   isStarting(name: string): boolean {
-    // A server shipped with the simulator is ready once its port is open, because its top-level `await` lasts until it shuts
-    // down.
+    // A server shipped with the simulator is ready once its port is open, because its top-level `await` lasts
+    // until it shuts down.
     if (this.deployment.machines.some((each) => each.name === name && each.port !== null)) return false;
     const { kernel, world } = this.simulation();
     const isRecent = kernel.nowUs - world.machine(name).bootedAtUs < STARTING_US_MAX;
     return this.deployment.isInline === true && isRecent && this.stateOf(name).instance === undefined;
   }
 
-  /** Queues a task. @returns a function that ends the task, and returns false if the program has stopped meanwhile */
+  /**
+   * Queues a task. @returns a function that ends the task, and returns false if the program has stopped
+   * meanwhile
+   */
   add(name: string, task: ProgramTask): () => boolean {
     const state = this.stateOf(name);
     const { instance, exports, isKeptAlive, isRestarting } = state;

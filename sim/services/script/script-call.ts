@@ -85,7 +85,9 @@ export function createCall(
   };
 }
 
-/** Finds an operation by name. A generated operation can also be found by its label, such as `POST /notes`. */
+/**
+ * Finds an operation by name. A generated operation can also be found by its label, such as `POST /notes`.
+ */
 function operationNamed({ services: { operations }, deployment }: Definition, name: string): string {
   const { file, labels, tests, generated } = deployment;
   const isCallable = (f: string): boolean =>
@@ -103,7 +105,10 @@ function operationNamed({ services: { operations }, deployment }: Definition, na
   );
 }
 
-/** Returns why a generated operation sent no request (it lacked a required value), so that this is not taken for a success. */
+/**
+ * Returns why a generated operation sent no request (it lacked a required value), so that this is not taken
+ * for a success.
+ */
 function whySkipped({ services }: Definition, f: string, output: Data): string | null {
   const { skipped } = Object(output) as { readonly skipped?: unknown };
   const isGenerated = services.operations[f]?.run === undefined;

@@ -1,4 +1,7 @@
-/** Sends a script's calls from the `clients` machine, so that they are recorded in the history like planned operations. */
+/**
+ * Sends a script's calls from the `clients` machine, so that they are recorded in the history like planned
+ * operations.
+ */
 import type { TrackedCall } from "../../campaign/script/tracked-call.ts";
 import type { Data } from "../../engine/contract/history.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
@@ -19,7 +22,10 @@ export interface ClientCall extends Pick<PlanOperation, "f" | "key" | "deadlineM
   readonly isJudged: boolean;
 }
 
-/** The delay before a script continues after a response. Without it, checkers would treat consecutive calls as concurrent. */
+/**
+ * The delay before a script continues after a response. Without it, checkers would treat consecutive calls as
+ * concurrent.
+ */
 export const RESPONSE_MS = 0.001;
 
 export class ScriptClients {
@@ -55,7 +61,10 @@ export class ScriptClients {
     });
   }
 
-  /** Returns the node that performs the operation `id`. Unlike `host.through`, it reaches any machine, even one that is down. */
+  /**
+   * Returns the node that performs the operation `id`. Unlike `host.through`, it reaches any machine, even
+   * one that is down.
+   */
   through(host: ServiceHost, machine: string, id: string): SystemNode | null {
     const client = host.clientInstance();
     if (client === undefined) return null;

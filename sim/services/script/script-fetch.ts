@@ -1,6 +1,6 @@
 /**
- * Implements `sim.fetch`. The `clients` machine sends the request with its own `fetch`, and the script gets a separate
- * `Response`. Only bytes pass between them, because neither may run code while the other is running.
+ * Implements `sim.fetch`. The `clients` machine sends the request with its own `fetch`, and the script gets a
+ * separate `Response`. Only bytes pass between them, because neither may run code while the other is running.
  */
 import { tryJson } from "../../engine/text/try-json.ts";
 import type { ScriptCall, Settled } from "../../campaign/script/script-calls.ts";
@@ -18,7 +18,10 @@ import type { CallMistakes } from "./call-mistakes.ts";
 import type { RouteResults } from "./route-results.ts";
 import { type ClientCall, RESPONSE_MS, type ScriptClients } from "./script-clients.ts";
 
-/** Capture the real classes now, because during a run the globals are replaced by the simulator's or a program's versions. */
+/**
+ * Capture the real classes now, because during a run the globals are replaced by the simulator's or a
+ * program's versions.
+ */
 const { Request: ScriptRequest, Response: ScriptResponse } = globalThis;
 
 interface Head extends Pick<Response, "status" | "statusText" | "url" | "redirected" | "type"> {
@@ -63,7 +66,10 @@ export function createFetch(
   };
 }
 
-/** Resolves a host name to a machine. Throws for an unknown name, so that a typo does not look like a machine that is down. */
+/**
+ * Resolves a host name to a machine. Throws for an unknown name, so that a typo does not look like a machine
+ * that is down.
+ */
 function machineAt({ world }: Simulation, host: string): string {
   const { names } = world.sockets;
   const machines = world.machines.filter((name) => name !== CLIENTS);
@@ -114,8 +120,8 @@ class ScriptFetch {
         isJudged: false,
       };
       clients.send(this.run.simulation.clients, call, ({ error }) => {
-        // Report the failure if the `clients` machine went down before the request ended. Otherwise the script already has its
-        // result.
+        // Report the failure if the `clients` machine went down before the request ended. Otherwise the
+        // script already has its result.
         if (error !== null)
           this.tellScript(() => this.fail(new TypeError("fetch failed", { cause: new Error(error) })));
       });

@@ -1,4 +1,7 @@
-/** `sim.program`: calls the exports of a running program, and records each call in the history and the timeline. */
+/**
+ * `sim.program`: calls the exports of a running program, and records each call in the history and the
+ * timeline.
+ */
 import { deserialize, serialize } from "node:v8";
 import type { CallProgress, ScriptCall, Settled } from "../../campaign/script/script-calls.ts";
 import type { ScriptRun } from "../../campaign/script/script-target.ts";
@@ -68,14 +71,18 @@ export function createProgram(run: ProgramRun, { deployment }: Definition): Syst
     return calls.call(request, callee);
   }
 
-  /** Returns a proxy for a program's export. Calling the proxy calls the export, and awaiting it reads the export's value. */
+  /**
+   * Returns a proxy for a program's export. Calling the proxy calls the export, and awaiting it reads the
+   * export's value.
+   */
   function member(machine: string, path: string[], at: { stack?: string } = {}): unknown {
     let isUsed = false;
     function use(): string[] {
       isUsed = true;
       return path;
     }
-    // Report a member that is never awaited or called, since an assertion would then compare this proxy instead of the value.
+    // Report a member that is never awaited or called, since an assertion would then compare this proxy
+    // instead of the value.
     if (path.length > 0)
       faults.triggers.push({
         at,
@@ -146,7 +153,8 @@ function send(
           hasBegun = true;
           void useExport(exports, path, args).then((own) => {
             if (!beforeResponse()) return respond(own);
-            // Respond in a new event, so that a crash injected now cancels the response, and a pause delays it.
+            // Respond in a new event, so that a crash injected now cancels the response, and a pause delays
+            // it.
             const host = world.machine(machine);
             kernel.schedule(kernel.nowUs, 0, host.lane, kernel.cause, () => host.enter(() => respond(own)));
           });
@@ -161,7 +169,8 @@ function send(
 
   function settledOf({ error }: OperationAnswer): Settled {
     if (result === undefined) {
-      // Name the machine that is down. A power loss also stops the `clients` machine, whose own error would hide the cause.
+      // Name the machine that is down. A power loss also stops the `clients` machine, whose own error would
+      // hide the cause.
       const cause = world.machine(machine).isUp ? error : downText();
       return { error: withScriptFrames(new Error(`${what} failed: ${cause}`)) };
     }
@@ -171,7 +180,10 @@ function send(
     return { error: withScriptFrames(mistakes.note(mistakeOf(what, result.mistake))) };
   }
 
-  /** Appends the script's stack frames to an error, so that a failure shows both the program's line and the script's. */
+  /**
+   * Appends the script's stack frames to an error, so that a failure shows both the program's line and the
+   * script's.
+   */
   function withScriptFrames(error: unknown, dropped = ALL_FRAMES): unknown {
     if (!(error instanceof Error)) return error;
     const head = (error.stack ?? String(error)).replace(dropped, "");

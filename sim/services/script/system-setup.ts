@@ -1,4 +1,7 @@
-/** Reads the options of `simulate({ system })`, loads the machine file, and builds the run plan for the script. */
+/**
+ * Reads the options of `simulate({ system })`, loads the machine file, and builds the run plan for the
+ * script.
+ */
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { checkedOptions, scriptSeeds } from "../../campaign/script/script-options.ts";
@@ -162,7 +165,8 @@ function scriptPlan(drawn: Plan): Plan {
     clients: [],
     operations: [],
     phases: { healMs: DURATION_MS_MAX, settleMs: DURATION_MS_MAX, endMs: DURATION_MS_MAX },
-    // Remove `await-startup`, which delays operations until the programs have started, because the script's driver waits itself.
+    // Remove `await-startup`, which delays operations until the programs have started, because the script's
+    // driver waits itself.
     rules: drawn.rules?.filter((rule) => rule !== "await-startup"),
   };
 }

@@ -1,4 +1,7 @@
-/** Runs a system under a test script: waits for its programs to start, connects the script, and runs the final checks. */
+/**
+ * Runs a system under a test script: waits for its programs to start, connects the script, and runs the final
+ * checks.
+ */
 import { RECOVERY_US } from "../../campaign/script/script-driver.ts";
 import { type Gap, untested } from "../../campaign/script/script-gaps.ts";
 import { PROVIDER_TROUBLE } from "../../campaign/script/placed-fault.ts";
@@ -38,7 +41,10 @@ import type { SystemApi } from "./system-sim.ts";
 export interface PreparedSystem {
   readonly system: AssembledSystem;
   readonly portCounts: PortCounts;
-  /** How long until the system's operations work: on its first start, and in a run that begins after that first start. */
+  /**
+   * How long until the system's operations work: on its first start, and in a run that begins after that
+   * first start.
+   */
   readonly startupMs: { readonly first: number; readonly later: number };
   /** How long the system gets for its background work before the final operations. */
   readonly settleMs: number;
@@ -51,13 +57,25 @@ export interface PreparedSystem {
   readonly operations: ExportOperations;
 }
 
-/** A placeholder for the end time of a phase while that is not known yet. It is small enough for a Node.js timer. */
+/**
+ * A placeholder for the end time of a phase while that is not known yet. It is small enough for a Node.js
+ * timer.
+ */
 const LATER_MS = 2_000_000_000;
-/** Extra time for a database server, which opens its port before it has replayed its log, and rejects clients until then. */
+/**
+ * Extra time for a database server, which opens its port before it has replayed its log, and rejects clients
+ * until then.
+ */
 const WARM_UP_MS = 1000;
-/** The downtime of `sim.restart`: about the time that Node.js needs to start. Scenario faults choose their own downtime. */
+/**
+ * The downtime of `sim.restart`: about the time that Node.js needs to start. Scenario faults choose their own
+ * downtime.
+ */
 const RESTART_US = 40_000;
-/** Every tenth seed keeps running after the final checks, so that delayed jobs can fail. Doing so in all seeds is too slow. */
+/**
+ * Every tenth seed keeps running after the final checks, so that delayed jobs can fail. Doing so in all seeds
+ * is too slow.
+ */
 const LINGER = { ms: 60_000, seedPeriod: 10 };
 
 export class SystemUnderScript implements ScriptSystem<SystemApi> {
@@ -131,7 +149,10 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
       world.machine(name).bootDueUs <= kernel.nowUs &&
       portCountOf(world, name) >= (portCounts.get(name) ?? 0) &&
       !programs.isStarting(name);
-    /** Whether a restarted machine is usable at once: it runs no backend, and no client is still connected to its old process. */
+    /**
+     * Whether a restarted machine is usable at once: it runs no backend, and no client is still connected to
+     * its old process.
+     */
     const isWarm = (name: string): boolean =>
       !backends.includes(name) && !world.sockets.hasDeadConnection(world.machine(CLIENTS), name);
     async function waitForMachines(limitUs: number): Promise<string[]> {
@@ -185,19 +206,26 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
     };
   }
 
-  /** Tracks calls between programs. This is skipped in runs with random faults, which target only the script's own calls. */
+  /**
+   * Tracks calls between programs. This is skipped in runs with random faults, which target only the script's
+   * own calls.
+   */
   private trackProgramCalls(run: ScriptRun): ProgramCalls | undefined {
     const { host, request } = this;
     const tap = host?.callTap();
     if (host === undefined || tap === undefined || request.faults === undefined) return undefined;
     const calls = new ProgramCalls(run, this.prepared.system.definition, host, this.clients.trackedCalls);
     tap.listen(calls.listener);
-    // Finding source lines is slow, so do it only in the fault-free run that precedes trying each possible fault in turn.
+    // Finding source lines is slow, so do it only in the fault-free run that precedes trying each possible
+    // fault in turn.
     if (request.isSweep === true && request.faults.length === 0) tap.traceSources(true);
     return calls;
   }
 
-  /** Hides unmodeled calls from built-in invariants, and runs the user's invariants only after the final state check. */
+  /**
+   * Hides unmodeled calls from built-in invariants, and runs the user's invariants only after the final state
+   * check.
+   */
   adaptInvariant(invariant: Invariant): Invariant {
     const { invariants = [], definition } = this.prepared.system;
     const isOwn =
@@ -239,7 +267,10 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
     ];
   }
 
-  /** Reports programs that exited with an error, even without an uncaught exception. After a fault, such an exit may be by design. */
+  /**
+   * Reports programs that exited with an error, even without an uncaught exception. After a fault, such an
+   * exit may be by design.
+   */
   private exitGaps({ endings = [], plan }: RunRecord): Gap[] {
     const exits = endings.filter(({ how }) => how !== "with code 0");
     const exit = exits.find(({ atUs }) => atUs >= this.scriptStartUs);
@@ -261,7 +292,10 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
       : `: it ended ${ending.how}${ending.lastWords ? `: ${ending.lastWords}` : ""}`;
   }
 
-  /** Runs the final audit operation on each machine of the first service, retrying until it succeeds, as a scenario does. */
+  /**
+   * Runs the final audit operation on each machine of the first service, retrying until it succeeds, as a
+   * scenario does.
+   */
   private async audit({ kernel, clients }: Simulation): Promise<void> {
     const { system, finalCheck } = this.prepared;
     const { audit: f, isKeyed } = system.workload;
@@ -295,7 +329,9 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
     this.isAudited = true;
   }
 
-  /** Adds the script's operations and their progress to the run record, where invariants expect to find them. */
+  /**
+   * Adds the script's operations and their progress to the run record, where invariants expect to find them.
+   */
   private completed(record: RunRecord): RunRecord {
     const { clients } = this.simulation as Simulation;
     const plan: Plan = { ...record.plan, operations: clients.added().map(({ operation }) => operation) };

@@ -1,4 +1,6 @@
-/** Searches a batch of request pairs in one run, then confirms each suspected bug with a small run of its own. */
+/**
+ * Searches a batch of request pairs in one run, then confirms each suspected bug with a small run of its own.
+ */
 import { performance } from "node:perf_hooks";
 import { type Violation, warningsOf } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -35,7 +37,10 @@ const NOT_REPEATABLE = "No race was tried, since the write is rejected or respon
 const REFUSED_ALONE =
   "Nothing was compared, since a single instance refuses the requests, or they have no data for jobs";
 
-/** Like `tallyOutcome`, but omits the per-run `judged` counts, because searches count interleavings and faults instead. */
+/**
+ * Like `tallyOutcome`, but omits the per-run `judged` counts, because searches count interleavings and faults
+ * instead.
+ */
 const tallyTrials: typeof tallyOutcome = (seed, outcome, failures) => {
   const tally = without(tallyOutcome(seed, outcome, failures), "judged");
   const warnings = tally.warnings?.map((each) => ({
@@ -49,7 +54,9 @@ const tallyTrials: typeof tallyOutcome = (seed, outcome, failures) => {
   };
 };
 
-/** Marks operations as working if they succeeded before the search began, even if the search never used them. */
+/**
+ * Marks operations as working if they succeeded before the search began, even if the search never used them.
+ */
 function withSurveyed(tally: JobTally, { requests }: TrialCatalog): JobTally {
   const { tested, routes = [] } = tally;
   if (tested === undefined) return tally;
@@ -64,7 +71,10 @@ function withSurveyed(tally: JobTally, { requests }: TrialCatalog): JobTally {
   };
 }
 
-/** The statistics of a search run that describe the run as a whole, and not one of the request pairs that it tested. */
+/**
+ * The statistics of a search run that describe the run as a whole, and not one of the request pairs that it
+ * tested.
+ */
 function sharedTally(seed: number, search: Outcome, catalog: TrialCatalog): JobTally {
   const tally = withSurveyed(tallyTrials(seed, search), catalog);
   return { ...tally, seedCount: 0, untested: undefined, warnings: undefined };
@@ -78,7 +88,10 @@ function storyIn(
   return found === undefined ? {} : { story: { ...ownStoryOf(found), summary: found.summary } };
 }
 
-/** Picks a pair's warning. @param last the result of the confirmation run if any, else of the search; null if it was stopped */
+/**
+ * Picks a pair's warning. @param last the result of the confirmation run if any, else of the search; null if
+ * it was stopped
+ */
 export function warningOf(
   { scenario }: Pick<TrialCatalog, "scenario">,
   { suspicion }: PairResult,
@@ -94,7 +107,10 @@ export function warningOf(
 
 const heldPairs = () => import("../machine-file/changes/held-pairs.ts");
 
-/** Tests request pairs. With `--changed`, saves those that pass. Otherwise, clears a failing pair's saved pass. */
+/**
+ * Tests request pairs. With `--changed`, saves those that pass. Otherwise, clears a failing pair's saved
+ * pass.
+ */
 export async function runPairs(task: BatchTask, registry: Registry, control: Control): Promise<BatchResult> {
   const { policy } = task.job;
   const catalog = task.job.trials as TrialCatalog;
@@ -121,7 +137,9 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
   const startedMs = performance.now();
   const failedSeeds: number[] = [];
   const verdicts = new Map<number, boolean>();
-  /** Causes that are already confirmed. Confirming more pairs with the same route and cause would add nothing. */
+  /**
+   * Causes that are already confirmed. Confirming more pairs with the same route and cause would add nothing.
+   */
   const confirmedCauses = new Set<string>();
   let tally = emptyTally;
   let wasStopped = false;
@@ -132,7 +150,8 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
   }
 
   function runPlan(plan: Plan, afterPair?: RunOptions["afterPair"]): Promise<Outcome> {
-    // Report progress after each request pair, because the time budget can stop a run only once it has some result.
+    // Report progress after each request pair, because the time budget can stop a run only once it has some
+    // result.
     let doneCount = 0;
     const show = (): void =>
       control.show(slot, {
@@ -153,14 +172,18 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
   function add(seed: number, own: JobTally): void {
     if (hasFailed(task, own, isExpected)) failedSeeds.push(seed);
     tally = mergeTallies(tally, own);
-    // Forget confirmed causes after each block of pairs, so that `--changed`, which merges blocks, reports what a full run does.
+    // Forget confirmed causes after each block of pairs, so that `--changed`, which merges blocks, reports
+    // what a full run does.
     if (seed % PAIRS_PER_RUN === 0) confirmedCauses.clear();
   }
 
   const system = systemOf(registry, { system: job.system as string });
   const isNew = ({ isSuspect, cause = "" }: PairResult): boolean => isSuspect && !confirmedCauses.has(cause);
 
-  /** Returns the statistics for one request pair. A newly suspected bug is first confirmed in a small separate run. */
+  /**
+   * Returns the statistics for one request pair. A newly suspected bug is first confirmed in a small separate
+   * run.
+   */
   async function tallyOf(seed: number, result: PairResult, search: Outcome | undefined): Promise<JobTally> {
     const confirmed = isNew(result)
       ? await runPlan(planOf(registry, job, seed, result.suspectTrial)).catch(unlessStopped)
@@ -182,7 +205,8 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
 
   const isOver = (): boolean => wasStopped || (task.failsFast === true && failedSeeds.length > 0);
   try {
-    // If the run may end early, stop searching to confirm each new suspected bug, although that costs another startup.
+    // If the run may end early, stop searching to confirm each new suspected bug, although that costs another
+    // startup.
     const goesOn = (result: PairResult): boolean => task.mayEndEarly !== true || !isNew(result);
     for (let first = nextSeed(); first <= seeds.last && !isOver(); first = nextSeed()) {
       const results: PairResult[] = [];
@@ -226,7 +250,8 @@ function pairTally(
 ): { own: JobTally; orders: number } {
   const last = confirmed?.record.pairs?.[0] ?? result;
   const { races = [], isUntested } = last;
-  // A confirmation run skips the attempts before the failing one, so use the search's counts if they are larger.
+  // A confirmation run skips the attempts before the failing one, so use the search's counts if they are
+  // larger.
   const { orderCount: orders, faults = [] } =
     (last.isSuspect || last.isAccepted === true) && last.orderCount < result.orderCount ? result : last;
   const { name, warning, cause } = warningOf(catalog, result, confirmed === undefined ? null : last);

@@ -1,4 +1,7 @@
-/** Effects are the lasting results of a request: rows, documents, keys, files, objects, mails, and calls to external services. */
+/**
+ * Effects are the lasting results of a request: rows, documents, keys, files, objects, mails, and calls to
+ * external services.
+ */
 import type { Data } from "../../engine/contract/history.ts";
 import type { StoredState } from "./stored-state.ts";
 
@@ -6,7 +9,10 @@ import type { StoredState } from "./stored-state.ts";
 export interface Effect {
   /** The service that stores the row, such as `db`. */
   readonly machine: string;
-  /** The row's table, collection, key pattern (`product:*`), folder, bucket or route (`POST /charges`), or `mails`. */
+  /**
+   * The row's table, collection, key pattern (`product:*`), folder, bucket or route (`POST /charges`), or
+   * `mails`.
+   */
   readonly table: string;
   readonly row: Readonly<Record<string, Data>>;
   /** The fields that identify a row in its table. Empty if none do. */
@@ -17,25 +23,34 @@ export interface Effect {
   readonly isTemporary?: boolean;
 }
 
-/** Observes and undoes changes to all of a system's stored data. Call its methods between simulation events, one at a time. */
+/**
+ * Observes and undoes changes to all of a system's stored data. Call its methods between simulation events,
+ * one at a time.
+ */
 export interface SystemEffects {
   /** Returns the net changes committed since the last call. */
   take(): Promise<Effect[]>;
   /**
-   * Reverts the latest effects that `take` returned. Programs keep running, and the next `take` does not report the reversal.
+   * Reverts the latest effects that `take` returned. Programs keep running, and the next `take` does not
+   * report the reversal.
    *
    * @returns false if that is impossible, for example while a transaction holds a lock. Use `reboot` then.
    */
   undo(effects: readonly Effect[]): Promise<boolean>;
-  /** Sets the wall clocks, and replaces the given tables' rows. The next `take` reports the changes. @throws Error */
+  /**
+   * Sets the wall clocks, and replaces the given tables' rows. The next `take` reports the changes. @throws
+   * Error
+   */
   load(state: StoredState): Promise<void>;
   /** Names the data whose changes `take` cannot see, such as `large objects on db`. */
   uncaptured(): Promise<string[]>;
-  /** Gives each sequence its own id range, starting at 100,000, so that a new id's value identifies its table. */
+  /**
+   * Gives each sequence its own id range, starting at 100,000, so that a new id's value identifies its table.
+   */
   separateIds(): Promise<void>;
   /**
-   * Kills the user's programs and the clients' programs, resets all stored data and sequences to their state when watching began,
-   * and restarts the programs. The next `take` includes what they store during startup.
+   * Kills the user's programs and the clients' programs, resets all stored data and sequences to their state
+   * when watching began, and restarts the programs. The next `take` includes what they store during startup.
    *
    * @param atUs the time at which to restart the programs
    */

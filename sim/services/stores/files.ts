@@ -17,7 +17,10 @@ export interface ProgramDisk {
   readonly version: () => number;
 }
 
-/** Returns the program that is handling the current event on this disk's machine. @throws UnavailableError if it is down */
+/**
+ * Returns the program that is handling the current event on this disk's machine. @throws UnavailableError if
+ * it is down
+ */
 export function runningOn(tree: FileTree): ProgramInstance {
   const instance = runningInstance();
   if (instance?.isOver !== false || instance.machine.disk.files !== tree)
@@ -25,13 +28,19 @@ export function runningOn(tree: FileTree): ProgramInstance {
   return instance;
 }
 
-/** Whether a file need not be saved because the simulator can recreate it, like a device or an unchanged project file. */
+/**
+ * Whether a file need not be saved because the simulator can recreate it, like a device or an unchanged
+ * project file.
+ */
 export const isGiven = (entry: Entry, path: string, { isOpen }: Folder): boolean =>
   entry instanceof Device ||
   entry instanceof IdentityFile ||
   (isOpen && entry instanceof ProjectFile && entry.copyOf === path);
 
-/** @returns a function that restores the disk to its current state. No program may have a file open when it is called. */
+/**
+ * @returns a function that restores the disk to its current state. No program may have a file open when it is
+ * called.
+ */
 export function saveDisk(tree: FileTree): () => void {
   const saved = copyOf(tree.root, "");
   return () => {
@@ -59,7 +68,10 @@ export function openFiles({ tree, homes, version }: ProgramDisk): Store {
   const project = createProjectFiles(homes);
   const snapshot = new Snapshot();
   const listed = new Map<string, readonly string[]>();
-  /** The file at each path that differed from the project at the last `take`. Null marks a deleted project file. */
+  /**
+   * The file at each path that differed from the project at the last `take`. Null marks a deleted project
+   * file.
+   */
   let before = new Map<string, StoredFile | null>();
   const modified = new Set<Entry>();
   tree.observe({ modified: (entry) => modified.add(entry), renaming() {} });

@@ -1,4 +1,7 @@
-/** An in-memory copy of a large table's rows, indexed by key so that a few rows can be replaced without a full scan. */
+/**
+ * An in-memory copy of a large table's rows, indexed by key so that a few rows can be replaced without a full
+ * scan.
+ */
 import { memoized, pushTo } from "../../engine/kernel/collections.ts";
 import type { Rows } from "./store.ts";
 
@@ -45,12 +48,17 @@ export class KeyedRows implements Rows {
     return this.groups.get(key) ?? [];
   }
 
-  /** Returns the rows for which `valueOf` gives the value. The first call with each function builds an index. */
+  /**
+   * Returns the rows for which `valueOf` gives the value. The first call with each function builds an index.
+   */
   where(valueOf: ValueOf, value: string): Iterable<string> {
     return memoized(this.indexes, valueOf, () => addTo(new Map(), valueOf, this.stored)).get(value) ?? [];
   }
 
-  /** @param rows all current rows of these keys, and of any other key that appears in them @returns the replaced rows */
+  /**
+   * @param rows all current rows of these keys, and of any other key that appears in them @returns the
+   * replaced rows
+   */
   replace(keys: readonly string[], rows: readonly string[]): string[] {
     const all = [...new Set([...keys, ...rows.map(this.keyOf)])];
     const before = all.flatMap((key) => this.withKey(key));

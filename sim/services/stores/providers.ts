@@ -168,7 +168,10 @@ export function openRoutes(access: RouteAccess): Store {
   };
 }
 
-/** @returns a function that restores the state in place, so that class instances and references into the state stay valid */
+/**
+ * @returns a function that restores the state in place, so that class instances and references into the state
+ * stay valid
+ */
 function saveState(state: unknown): () => void {
   const steps: (() => void)[] = [];
   const parts = new Set([state]);

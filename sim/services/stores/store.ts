@@ -1,4 +1,7 @@
-/** The interface that `watch-effects.ts` uses for each kind of data store, and helpers that the implementations share. */
+/**
+ * The interface that `watch-effects.ts` uses for each kind of data store, and helpers that the
+ * implementations share.
+ */
 import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
 import { tryOr } from "../../engine/kernel/try-or.ts";
@@ -18,7 +21,10 @@ export interface Change extends Description {
   readonly stored: string;
 }
 
-/** Claims an unused id range above `last`, and returns its first id. Returns null if no range fits below `max`. */
+/**
+ * Claims an unused id range above `last`, and returns its first id. Returns null if no range fits below
+ * `max`.
+ */
 export type ClaimRange = (last: number, max: number) => number | null;
 
 const IDS_PER_RANGE = 100_000;
@@ -35,15 +41,24 @@ export function createRanges(): ClaimRange {
   };
 }
 
-/** A watched data store. Its methods run in an event of its machine, and throw `UnavailableError` if a retry may succeed. */
+/**
+ * A watched data store. Its methods run in an event of its machine, and throw `UnavailableError` if a retry
+ * may succeed.
+ */
 export interface Store {
   /** Returns a value that stays the same as long as the store has not changed. Safe to call at any time. */
   version(): number;
   /** Does the setup that client locks would block. If this is not called, the first `take` does it. */
   prepare?(): void;
-  /** Returns the changes committed since the last call, including those made by `undo`. The first call's result is discarded. */
+  /**
+   * Returns the changes committed since the last call, including those made by `undo`. The first call's
+   * result is discarded.
+   */
   take(): Change[];
-  /** Returns the store's rows, possibly truncating large tables. Not needed if the first `take` returns all rows. */
+  /**
+   * Returns the store's rows, possibly truncating large tables. Not needed if the first `take` returns all
+   * rows.
+   */
   contents?(): Description[];
   /** Names the data whose changes `take` cannot see, such as `materialized view totals`. */
   uncaptured?(): string[];
@@ -66,7 +81,10 @@ export interface Rows {
   readonly describe: (stored: string) => Description;
 }
 
-/** Detects changes in a store without a change log, by comparing the rows of each table, key or file with an earlier copy. */
+/**
+ * Detects changes in a store without a change log, by comparing the rows of each table, key or file with an
+ * earlier copy.
+ */
 export class Snapshot {
   readonly places = new Map<string, Rows>();
   private readonly changes: Change[] = [];
@@ -85,7 +103,10 @@ export class Snapshot {
     this.compare(place, { stored: before, describe }, { stored: after, describe });
   }
 
-  /** Creates a store's `take` and `contents` methods. The first `take` reports no changes. @param update refreshes this snapshot */
+  /**
+   * Creates a store's `take` and `contents` methods. The first `take` reports no changes. @param update
+   * refreshes this snapshot
+   */
   readers(update: () => void): Required<Pick<Store, "take" | "contents">> {
     this.isSilent = true;
     return {
@@ -140,7 +161,10 @@ export class Snapshot {
   }
 }
 
-/** Groups changes by table, key or file: the added rows that an undo must delete, and the removed rows that it must insert. */
+/**
+ * Groups changes by table, key or file: the added rows that an undo must delete, and the removed rows that it
+ * must insert.
+ */
 export function undoSteps(changes: readonly Change[]): Map<string, { added: string[]; removed: string[] }> {
   const steps = new Map<string, { added: string[]; removed: string[] }>();
   for (const { place, stored, count } of changes) {
@@ -173,7 +197,10 @@ export function contentOf(bytes: Buffer): Data {
   return `sha256:${createHash("sha256").update(bytes).digest("hex").slice(0, 32)}`;
 }
 
-/** Replaces the parts of a key or path that look like ids with `*`: `product:17:reviews` becomes `product:*:reviews`. */
+/**
+ * Replaces the parts of a key or path that look like ids with `*`: `product:17:reviews` becomes
+ * `product:*:reviews`.
+ */
 export function patternOf(name: string): string {
   return name.replaceAll(/[^:/|]+/g, (part) => {
     if (!/[\d@]|.{20}/.test(part) || /^v\d$/.test(part)) return part;

@@ -1,4 +1,7 @@
-/** The data that a recorded test had stored before a request. `record` reads it from real stores, encoded as in `Change.stored`. */
+/**
+ * The data that a recorded test had stored before a request. `record` reads it from real stores, encoded as
+ * in `Change.stored`.
+ */
 import type { DatabaseKind } from "../backends/needs.ts";
 
 export type StateKind = DatabaseKind | "sqlite" | "files";
@@ -10,7 +13,10 @@ export interface StoredState {
   readonly stores: ReadonlyMap<StateKind, Tables>;
   /** The MongoDB database name, needed because a MongoDB machine may have several databases. */
   readonly database: string;
-  /** How far the wall clocks are ahead of the run's time. Programs have their own offset, since a test can fake only their clocks. */
+  /**
+   * How far the wall clocks are ahead of the run's time. Programs have their own offset, since a test can
+   * fake only their clocks.
+   */
   readonly aheadMs: { readonly programs: number; readonly others: number };
 }
 

@@ -1,4 +1,7 @@
-/** Learns a request's side effects besides stored state: in-memory state, cached values, and work that runs after the response. */
+/**
+ * Learns a request's side effects besides stored state: in-memory state, cached values, and work that runs
+ * after the response.
+ */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { pushTo } from "../../engine/kernel/collections.ts";
 import { isReplayed } from "../workloads/request-source.ts";
@@ -30,7 +33,10 @@ const isStatus = (value: unknown): boolean =>
 const LONGEST_MS = 6000;
 const LATE_WORK_MS = [200, 1500, LONGEST_MS];
 
-/** How long the setup (logins and test data) must stay valid to be reused: its maximum age, plus the longest test. */
+/**
+ * How long the setup (logins and test data) must stay valid to be reused: its maximum age, plus the longest
+ * test.
+ */
 const KEPT_SETUP_MS = SETUP_AGE_MS + 120_000;
 
 export class AfterEffects {
@@ -51,13 +57,19 @@ export class AfterEffects {
     this.isIgnored = isIgnored;
   }
 
-  /** The reads that depend only on stored data: they always make the same backend calls, and have reflected every change. */
+  /**
+   * The reads that depend only on stored data: they always make the same backend calls, and have reflected
+   * every change.
+   */
   get storedReads(): string[] {
     const reads = this.operations.filter(({ isRead, before }) => isRead && before.every(isReplayed));
     return [...new Set(reads.map(({ request }) => request.f))].filter((f) => !this.cachedReads.has(f));
   }
 
-  /** Whether logins and test data stay valid when only the programs restart: each request must behave as it did before. */
+  /**
+   * Whether logins and test data stay valid when only the programs restart: each request must behave as it
+   * did before.
+   */
   async keepsSetup(): Promise<boolean> {
     const { runner } = this;
     await this.enter([]);
@@ -103,7 +115,8 @@ export class AfterEffects {
 
   private async addRead(first: Surveyed, reads: readonly PlanOperation[]): Promise<void> {
     const { request } = first;
-    // Send each read twice in a row, so that the second finds values that the first cached. A rollback would remove them.
+    // Send each read twice in a row, so that the second finds values that the first cached. A rollback would
+    // remove them.
     const { reads: twice, ...rest } = await this.observe([], [...reads, ...reads]);
     const one = { ...rest, reads: twice.slice(0, 1) };
     this.variation.learn(one, { ...rest, reads: twice.slice(1) });
@@ -113,7 +126,10 @@ export class AfterEffects {
     this.operations.push(first);
   }
 
-  /** @param again the result of the request and `reads` @param atFirst the reads alone, or undefined in the state right after setup */
+  /**
+   * @param again the result of the request and `reads` @param atFirst the reads alone, or undefined in the
+   * state right after setup
+   */
   private async isKeptInMemory(
     again: Observation,
     reads: readonly PlanOperation[],
@@ -123,7 +139,8 @@ export class AfterEffects {
     for (const [at, read] of reads.entries()) {
       const only = (each: Observation): Observation => ({ ...each, reads: each.reads.slice(at, at + 1) });
       const usual = atFirst && only(atFirst);
-      // If a read's response still shows the request's effect after the database rollback, the service keeps state in memory.
+      // If a read's response still shows the request's effect after the database rollback, the service keeps
+      // state in memory.
       if (this.showsUntouched(read, { ...only(again), effects: [] }, usual)) continue;
       if (this.showsUntouched(read, await this.observe([], [read]), usual)) continue;
       isRemembered = true;
@@ -146,7 +163,8 @@ export class AfterEffects {
     let settleMs = 0;
     this.operations.push(operation);
     const isAtOnce = countOf(again) === 0 || tablesOf(seen) === tablesOf(again);
-    // Resend the request with a long wait, because the second send (`again`) may include background work of the first.
+    // Resend the request with a long wait, because the second send (`again`) may include background work of
+    // the first.
     const whole = isAtOnce ? seen : await this.observe([request], [], LONGEST_MS);
     for (let last = seen; tablesOf(last) !== tablesOf(whole) && settleMs < LONGEST_MS;) {
       // First let the work that the shorter wait missed finish, and roll it back.
@@ -175,7 +193,8 @@ export class AfterEffects {
   }
 
   private showsUntouched(read: PlanOperation, seen: Observation, usual = this.untouched.get(read)): boolean {
-    // Skip the fields that the read itself updates, such as a last visit. If it does not await that, it may show either value.
+    // Skip the fields that the read itself updates, such as a last visit. If it does not await that, it may
+    // show either value.
     const effects = this.operations.find(({ request }) => request.f === read.f)?.seen.effects ?? [];
     const updated = changesIn(effects).updates.flatMap(({ fields }) =>
       fields.map(({ path }) => lastNameOf(path)),

@@ -1,4 +1,6 @@
-/** Maps generated values, such as UUIDs, to replacements. They apply in fields, inside strings and in keys. */
+/**
+ * Maps generated values, such as UUIDs, to replacements. They apply in fields, inside strings and in keys.
+ */
 
 export type Aliases = ReadonlyMap<string, string | number>;
 
@@ -18,7 +20,10 @@ const areRows = (value: unknown): value is StoredRow[] =>
   value.length <= MATCHED_ROWS_MAX &&
   value.every((each) => typeof Reflect.get(Object(each), "table") === "string" && "row" in each);
 
-/** Returns the indexes of two rows that share a string unique within their table. Sequence numbers may shift, so they are ignored. */
+/**
+ * Returns the indexes of two rows that share a string unique within their table. Sequence numbers may shift,
+ * so they are ignored.
+ */
 function findSameRow(now: readonly StoredRow[], first: readonly StoredRow[]): [number, number] | undefined {
   for (const [at, { table, row }] of now.entries())
     for (const [field, value] of Object.entries(row)) {
@@ -30,11 +35,17 @@ function findSameRow(now: readonly StoredRow[], first: readonly StoredRow[]): [n
   return undefined;
 }
 
-/** Compares the results of the same requests in two runs, and maps each value that differs to its counterpart in the first run. */
+/**
+ * Compares the results of the same requests in two runs, and maps each value that differs to its counterpart
+ * in the first run.
+ */
 export function aliasesBetween(now: unknown, first: unknown): Aliases {
   const aliases = new Map<string, string | number>();
   const [ofNow, ofFirst] = [new Set<unknown>(), new Set<unknown>()];
-  /** A table with random keys lists its rows in another order after each start, so rows are first matched by their content. */
+  /**
+   * A table with random keys lists its rows in another order after each start, so rows are first matched by
+   * their content.
+   */
   function compareRows(a: StoredRow[], b: StoredRow[]): void {
     while (a.length > 0) {
       const [at, other] = findSameRow(renamed(a, aliases), b) ?? [0, 0];
@@ -54,7 +65,8 @@ export function aliasesBetween(now: unknown, first: unknown): Aliases {
     if (a !== b && isDistinctive(a) && isDistinctive(b) && !aliases.has(String(a))) aliases.set(String(a), b);
   }
   compare(now, first);
-  // Do not rename strings found in both runs, whose rows were just reordered. Numbers are renamed, as ids may have shifted.
+  // Do not rename strings found in both runs, whose rows were just reordered. Numbers are renamed, as ids may
+  // have shifted.
   return new Map([...aliases].filter(([a, b]) => /^\d+$/.test(a) || !(ofFirst.has(a) || ofNow.has(b))));
 }
 

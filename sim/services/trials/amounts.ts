@@ -1,10 +1,15 @@
-/** Distinguishes amounts, such as a balance or stock level, from counters, based on how requests change them. */
+/**
+ * Distinguishes amounts, such as a balance or stock level, from counters, based on how requests change them.
+ */
 import { jsonOf } from "../workloads/openapi/json.ts";
 import { type Observation, sentCallsIn } from "./observation.ts";
 import { valuesIn } from "./outcome.ts";
 import type { FieldUpdate } from "./updates.ts";
 
-/** Parses a JSON-encoded field as a number, or returns NaN. Accepts quotes, because databases return decimals as strings. */
+/**
+ * Parses a JSON-encoded field as a number, or returns NaN. Accepts quotes, because databases return decimals
+ * as strings.
+ */
 export const numberIn = (field: string | undefined): number =>
   Number(/^"?(-?\d+(?:\.\d+)?)"?$/.exec(field ?? "")?.[1]);
 
@@ -30,7 +35,10 @@ export const sentNumbersIn = (seen: Observation): number[] =>
     .map((value) => Math.abs(numberIn(JSON.stringify(value))))
     .filter((value) => !Number.isNaN(value));
 
-/** Whether two values differ by an amount such as a price. A change of 1 per step is a counter, unless a client sent 1. */
+/**
+ * Whether two values differ by an amount such as a price. A change of 1 per step is a counter, unless a
+ * client sent 1.
+ */
 export function differByAmount(
   a: string | undefined,
   b: string | undefined,

@@ -1,6 +1,7 @@
 /**
- * Finds the external routes that a service calls once for a batch of requests, as a tracing library does. The number of these
- * calls depends on timing rather than on a race, so a call cannot be attributed to one request.
+ * Finds the external routes that a service calls once for a batch of requests, as a tracing library does. The
+ * number of these calls depends on timing rather than on a race, so a call cannot be attributed to one
+ * request.
  */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { sumOf } from "../../engine/kernel/collections.ts";
@@ -14,15 +15,23 @@ import type { TrialRunner } from "./trial-runner.ts";
 
 /** How long to wait for a batch to be flushed: twice the usual wait for background work. */
 const FLUSH_MS = 12_000;
-/** Restart the system after this much simulated time, because auth tokens may expire during the long waits. */
+/**
+ * Restart the system after this much simulated time, because auth tokens may expire during the long waits.
+ */
 const UPTIME_MS_MAX = 300_000;
 /** How many other operations to try as the second request if the first cannot be repeated. */
 const PARTNERS_MAX = 3;
 
-/** How a service calls a third-party route. `batched with data`: the batch carries the requests' values, and loses none. */
+/**
+ * How a service calls a third-party route. `batched with data`: the batch carries the requests' values, and
+ * loses none.
+ */
 type Delivery = "per request" | "batched" | "batched with data";
 
-/** Finds third-party routes that the service calls in batches. A route is excluded if any operation calls it per request. */
+/**
+ * Finds third-party routes that the service calls in batches. A route is excluded if any operation calls it
+ * per request.
+ */
 export async function findBatchedCalls(survey: Survey): Promise<Log[]> {
   const { runner } = survey.afterEffects;
   const logs: Log[] = [];
@@ -42,14 +51,18 @@ export async function findBatchedCalls(survey: Survey): Promise<Log[]> {
         break;
       }
     }
-    // Ignore a batched route. If its batches hold request data, ignore it only for races, since a crash could lose them.
+    // Ignore a batched route. If its batches hold request data, ignore it only for races, since a crash could
+    // lose them.
     if (deliveries.size > 0 && !deliveries.has("per request"))
       logs.push({ table, reason: "batched", isOnlyForRaces: deliveries.has("batched with data") });
   }
   return logs;
 }
 
-/** Detects batching by sending two requests back to back, and then with a long pause. Returns null if either is rejected. */
+/**
+ * Detects batching by sending two requests back to back, and then with a long pause. Returns null if either
+ * is rejected.
+ */
 async function deliveryOf(
   runner: TrialRunner,
   table: string,
@@ -72,13 +85,17 @@ async function deliveryOf(
   if (apart === null) return null;
   // The service may intend to call only for the first request, as with a welcome email. That is not batching.
   if (callCountIn(apart) <= 1) return "per request";
-  // Check that all data arrived, since a timer that drops one of the two requests also results in a single call.
+  // Check that all data arrived, since a timer that drops one of the two requests also results in a single
+  // call.
   const dueCount = deliveredCountIn(apart, table);
   if (deliveredCountIn(together, table) < dueCount) return "per request";
   return dueCount > 0 ? "batched with data" : "batched";
 }
 
-/** Counts how often the calls to a route contain a value that the requests sent, or an id or string that they received or stored. */
+/**
+ * Counts how often the calls to a route contain a value that the requests sent, or an id or string that they
+ * received or stored.
+ */
 function deliveredCountIn(seen: Observation, table: string): number {
   const answers = answersOf(seen);
   const stored = seen.effects.flatMap((effect) => (effect.table === table ? [] : effect.row));
@@ -86,7 +103,8 @@ function deliveredCountIn(seen: Observation, table: string): number {
     ...valuesIn(answers.map(({ input }) => input)),
     ...valuesIn([stored, answers.map(({ body }) => body)]).filter(isDistinctive),
   ].filter((value) => (typeof value === "string" || typeof value === "number") && !isTime(value));
-  // Count the request values in a string as substrings, because a non-JSON body holds the values of all requests in one string.
+  // Count the request values in a string as substrings, because a non-JSON body holds the values of all
+  // requests in one string.
   const countIn = (leaf: string): number =>
     sumOf([...new Set(ofRequests.map(String))], (value) =>
       isDistinctive(value) ? leaf.split(value).length - 1 : Number(leaf === value),

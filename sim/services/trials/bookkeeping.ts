@@ -1,4 +1,6 @@
-/** Distinguishes bookkeeping fields, such as an update timestamp or a row version, from a row's real content. */
+/**
+ * Distinguishes bookkeeping fields, such as an update timestamp or a row version, from a row's real content.
+ */
 import type { Data } from "../../engine/contract/history.ts";
 import type { Effect } from "../stores/effect.ts";
 import { isTime, valuesIn } from "./outcome.ts";
@@ -19,7 +21,10 @@ const addsItem = ({ path, from, to }: FieldUpdate): boolean => path.includes("[]
 const fieldsIn = ({ effects }: Sample): FieldUpdate[] =>
   changesIn(effects).updates.flatMap(({ fields }) => fields);
 
-/** Whether the request may have updated a row version or timestamp. One sample cannot tell a version from a counter. */
+/**
+ * Whether the request may have updated a row version or timestamp. One sample cannot tell a version from a
+ * counter.
+ */
 export const mayKeepBooks = (sample: Sample): boolean =>
   fieldsIn(sample).some((field) => growsByOne(field) || (setsTime(field) && !isTime(field.from[0])));
 
@@ -32,7 +37,10 @@ export function bookkeepingIn(samples: readonly Sample[]): string[] {
   ].sort();
 }
 
-/** Finds update timestamps. A timestamp that is a write's only change counts as real content, unless reads set it too. */
+/**
+ * Finds update timestamps. A timestamp that is a write's only change counts as real content, unless reads set
+ * it too.
+ */
 function stampsIn(samples: readonly Sample[]): Set<string> {
   const pathsIn = (some: readonly Sample[]): string[] => some.flatMap(fieldsIn).map(({ path }) => path);
   const setsOnlyTimes = (sample: Sample): boolean => {
@@ -46,8 +54,9 @@ function stampsIn(samples: readonly Sample[]): Set<string> {
 }
 
 /**
- * Finds row versions: numbers that always grow by one, always together with other fields of their row, even in a plain edit. A
- * number that grows only with new rows or items, or with a status that the service chooses, is a counter instead.
+ * Finds row versions: numbers that always grow by one, always together with other fields of their row, even
+ * in a plain edit. A number that grows only with new rows or items, or with a status that the service
+ * chooses, is a counter instead.
  */
 function versionsIn(samples: readonly Sample[], stamps: ReadonlySet<string>): string[] {
   const contentOf = ({ fields }: RowUpdate): FieldUpdate[] =>

@@ -31,7 +31,10 @@ import { type SurveyInputs, SystemSurvey } from "./system-survey.ts";
 
 export interface CatalogOptions extends SurveyInputs, ListingLimits {
   readonly readyMs: number;
-  /** Whether to list race candidates. This step is slow and runs last, so skipping it does not affect the other scenarios. */
+  /**
+   * Whether to list race candidates. This step is slow and runs last, so skipping it does not affect the
+   * other scenarios.
+   */
   readonly listsRaces: boolean;
   /** Called with the runner before it sends its first request. */
   readonly watch?: (runner: TrialRunner) => void;
@@ -68,7 +71,8 @@ export async function findPairs(site: Site, options: CatalogOptions): Promise<Tr
   const leftOut = {
     [RACES]: leftOutOf(found, "races", raceSettings),
     [PARTIAL_FAILURES]: leftOutOf(found, "partialFailures", partialFailures),
-    // Multi-instance tests ignore no tables, since they check scheduled jobs, which write the tables that others ignore.
+    // Multi-instance tests ignore no tables, since they check scheduled jobs, which write the tables that
+    // others ignore.
     [SCALE_OUT]: { ignoredTables: [], bookkeeping: [...found.bookkeeping], notes: [] },
   };
   const { isIgnored } = stateFilter(leftOut[PARTIAL_FAILURES].ignoredTables);
@@ -119,7 +123,8 @@ function catalogOf(
   const { firstCount, isFirstStage, obligations } = listing.races;
   const { survey } = system;
   const testsRepeat = (pair: ListedPair): boolean => operationsOf(pair).some((f) => system.isRepeat(f));
-  // Pairs that use a later recording of a route go last, so that each route is tested once before any is tested twice.
+  // Pairs that use a later recording of a route go last, so that each route is tested once before any is
+  // tested twice.
   const listed = [...pairs.filter((each) => !testsRepeat(each)), ...pairs.filter(testsRepeat)];
   const { ignore = [] } = settings[SETTINGS_FIELD[scenario]] ?? {};
   const { notes: uncompared, ...ignored } = leftOut[scenario];
@@ -133,10 +138,12 @@ function catalogOf(
   const tried = new Set(listed.flatMap((each) => each.requests.map(({ f }) => f)));
   const untestedLimits = scenario === RACES ? survey.untestedLimits(labelOf) : [];
   const faultTargets = scenario === PARTIAL_FAILURES ? requests.writes : [];
-  // Hand-written operations may depend on any setup request without referencing it, so they get the whole setup.
+  // Hand-written operations may depend on any setup request without referencing it, so they get the whole
+  // setup.
   const needsWholeSetup = (settings.races?.setup ?? []).length > 0 || scenario === SCALE_OUT;
   const isCut = cut.length > 0;
-  // If the listing was cut short, keep only its first stage: a complete listing would number the later pairs differently.
+  // If the listing was cut short, keep only its first stage: a complete listing would number the later pairs
+  // differently.
   const searched = isCut && isFirstStage ? listed.slice(0, firstCount) : listed;
   return {
     scenario,
@@ -195,7 +202,10 @@ function catalogOf(
 const isAmong = (names: readonly string[], entry: string): boolean =>
   names.some((name) => isSamePair(entry, name));
 
-/** Returns notes on what the user's `accept` and `webhooks` settings match. @param names the name of each pair in `listed` */
+/**
+ * Returns notes on what the user's `accept` and `webhooks` settings match. @param names the name of each pair
+ * in `listed`
+ */
 function settingNotes(
   settings: TrialSettings,
   scenario: TrialScenario,
@@ -229,7 +239,9 @@ function settingNotes(
   ];
 }
 
-/** Merges the entries that have the same route and table, and omits the tables that the machine file ignores. */
+/**
+ * Merges the entries that have the same route and table, and omits the tables that the machine file ignores.
+ */
 function forCatalog(
   obligations: readonly Obligation[],
   listed: readonly ListedPair[],

@@ -1,4 +1,7 @@
-/** Finds the states in which a service accepts either of two requests but not both, as when stock or a balance is about to run out. */
+/**
+ * Finds the states in which a service accepts either of two requests but not both, as when stock or a balance
+ * is about to run out.
+ */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
@@ -10,13 +13,22 @@ import { isTime } from "./outcome.ts";
 import { type Candidate, singleNumberChanges, type Surveyed } from "./surveyed.ts";
 import { storedMovementsIn, type Trend, trendsIn } from "./trends.ts";
 
-/** Enough repeats to exceed a limit, since the amount sent is the largest power of ten that the service accepts. */
+/**
+ * Enough repeats to exceed a limit, since the amount sent is the largest power of ten that the service
+ * accepts.
+ */
 const REPEATS_MAX = 12;
-/** The most times that a request is repeated to reach a limit that stored numbers predict, such as a stock level. */
+/**
+ * The most times that a request is repeated to reach a limit that stored numbers predict, such as a stock
+ * level.
+ */
 const DISTANT_REPEATS_MAX = 500;
 /** How often to repeat a request whose limit may be hard-coded. Enough for the common limit of 100. */
 const UNSEEN_REPEATS = 102;
-/** A hard-coded limit appears in no row or response. Search for it up to this many powers of ten above the usual amount. */
+/**
+ * A hard-coded limit appears in no row or response. Search for it up to this many powers of ten above the
+ * usual amount.
+ */
 const UNSEEN_POWERS = 6;
 
 type Limit = readonly [last: Candidate, next: Candidate];
@@ -32,7 +44,10 @@ interface Survey {
 
 export interface Limits {
   readonly reached: readonly Limit[];
-  /** Whether the operation checks and changes an amount, such as a balance, but repeating it never reached that amount's limit. */
+  /**
+   * Whether the operation checks and changes an amount, such as a balance, but repeating it never reached
+   * that amount's limit.
+   */
   readonly hasUntested: boolean;
 }
 
@@ -61,7 +76,8 @@ export async function findLimits(
     const { length } = answersOf(seen);
     hasUntested ||= trends.some(
       ({ predictedCounts, step, suggestsLimit }) =>
-        // A falling number has already gone below zero without a rejection, so only a rising one may hide an untested limit.
+        // A falling number has already gone below zero without a rejection, so only a rising one may hide an
+        // untested limit.
         predictedCounts.some((count) => count >= length) || (suggestsLimit && step > 0),
     );
   }
@@ -70,7 +86,10 @@ export async function findLimits(
 
 export const NEAR = 2;
 
-/** Scores how close a request is to a limit: `NEAR` if a few repeats reach it, 1 if more repeats probably would, else 0. */
+/**
+ * Scores how close a request is to a limit: `NEAR` if a few repeats reach it, 1 if more repeats probably
+ * would, else 0.
+ */
 export async function limitProximityOf(survey: Survey, of: Surveyed): Promise<number> {
   const { reached, leads } = await findNearLimits(survey, of, () => false);
   return reached.length > 0 ? NEAR : Number(leads.some((lead) => reachableCountsOf(lead).length > 0));
@@ -82,7 +101,10 @@ const reachableCountsOf = ({ predictedCounts }: Trend): number[] =>
 const repeatsFor = (trend: Trend): number =>
   Math.max(UNSEEN_REPEATS, ...reachableCountsOf(trend).map((count) => count + 2));
 
-/** Repeats a request a few times with each amount to reach a limit. Otherwise `leads` lists numbers that may run out later. */
+/**
+ * Repeats a request a few times with each amount to reach a limit. Otherwise `leads` lists numbers that may
+ * run out later.
+ */
 async function findNearLimits(
   survey: Survey,
   of: Surveyed,
@@ -94,7 +116,8 @@ async function findNearLimits(
   const acceptedCount = usual.limit === null ? 0 : usual.limit[0].before.length - of.before.length + 1;
   const all = [usual];
   const unlimited: Unlimited[] = [];
-  // If repeats were rejected at once, retry with different numbers, since a number such as a seat may have to be unique.
+  // If repeats were rejected at once, retry with different numbers, since a number such as a seat may have to
+  // be unique.
   if (acceptedCount <= 1 && requestOf({ values: 1 }) !== requestOf({ values: 1, offset: 0 }))
     all.push(await repeatUntilRejected(survey, of, {}));
   // Also vary one number at a time, since others may have to stay fixed, like the event id in a seat booking.
@@ -106,7 +129,8 @@ async function findNearLimits(
       amount: (value < 0 ? -1 : 1) * 10 ** power,
       offset: 0,
     });
-    // Start at the first power of ten above the total that the repeated requests sent, since smaller amounts are covered.
+    // Start at the first power of ten above the total that the repeated requests sent, since smaller amounts
+    // are covered.
     const lowest = powerAbove(Math.abs(value) * Math.max(1, acceptedCount));
     if (requestOf(changeAt(lowest + UNSEEN_POWERS)) === requestOf({ offset: 0 })) continue;
     const power = await largestAcceptedPower(survey, of, changeAt, lowest);
@@ -128,7 +152,10 @@ const isMovedBy = ({ value, seen }: Unlimited, { id, step }: Trend): boolean =>
   (Math.abs(step) !== 1 && Math.abs(step) === Math.abs(value)) ||
   storedMovementsIn(seen).some((each) => each.id === id && Math.abs(each.step) > Math.abs(step));
 
-/** Lists each number that changes when a request is repeated, along with the request variant that changes it fastest. */
+/**
+ * Lists each number that changes when a request is repeated, along with the request variant that changes it
+ * fastest.
+ */
 async function leadsOf(
   survey: Survey,
   of: Surveyed,
@@ -157,7 +184,10 @@ const powerAbove = (value: number): number => Math.floor(Math.log10(value || 1))
 const dataIn = (seen: Observation): string =>
   JSON.stringify([seen.effects.map(({ row }) => row), answersOf(seen).map(({ body }) => body)]);
 
-/** The largest number in the rows and responses of all operations, and in the results of this operation's queries. */
+/**
+ * The largest number in the rows and responses of all operations, and in the results of this operation's
+ * queries.
+ */
 function largestNumberSeen({ operations }: Survey, { calls }: Surveyed): number {
   return [
     ...operations.map(({ seen }) => dataIn(seen)),
@@ -168,7 +198,10 @@ function largestNumberSeen({ operations }: Survey, { calls }: Surveyed): number 
     .reduce((a, b) => Math.max(a, b), 0);
 }
 
-/** Finds the largest accepted amount, as a power of ten. Null if none is accepted; the last run if there is no limit. */
+/**
+ * Finds the largest accepted amount, as a power of ten. Null if none is accepted; the last run if there is no
+ * limit.
+ */
 async function largestAcceptedPower(
   survey: Survey,
   of: Surveyed,
@@ -182,7 +215,8 @@ async function largestAcceptedPower(
   if (!isAccepted(first)) return null;
   const second = await send(lowest + 1);
   if (!isAccepted(second)) return isBreakdown(second) ? first : lowest;
-  // Stop here if the work grows with the amount, as with one row per ticket, since a huge amount would never finish.
+  // Stop here if the work grows with the amount, as with one row per ticket, since a huge amount would never
+  // finish.
   if (second.calls.length > 2 * first.calls.length || dataIn(second).length > 2 * dataIn(first).length)
     return lowest + 1;
   let accepted = lowest + 1;
@@ -198,7 +232,10 @@ async function largestAcceptedPower(
   return isBreakdown(rejection) ? second : accepted;
 }
 
-/** Whether the request failed with an internal error rather than by validation, as when the amount overflows its column. */
+/**
+ * Whether the request failed with an internal error rather than by validation, as when the amount overflows
+ * its column.
+ */
 function isBreakdown(seen: Observation): boolean {
   const hasBackendError = seen.calls.some(({ from, answer }) => from !== CLIENTS && answer?.isError === true);
   return answersOf(seen).some((answer) => answer.status === 0 || (hasFailed(answer) && hasBackendError));
@@ -213,7 +250,10 @@ async function sendInTurn(survey: Survey, of: Surveyed, changes: readonly Change
   return { requests, seen: await survey.afterEffects.observe(requests, [], 0, true) };
 }
 
-/** Repeats a request with varying values until it is rejected. The limit is the last accepted request and the first rejected one. */
+/**
+ * Repeats a request with varying values until it is rejected. The limit is the last accepted request and the
+ * first rejected one.
+ */
 async function repeatUntilRejected(
   survey: Survey,
   of: Surveyed,
@@ -225,7 +265,8 @@ async function repeatUntilRejected(
   const count = seen.answers.findIndex((answer) => answer?.isAccepted !== true);
   const rejected = seen.answers[count];
   if (count < 1 || rejected === undefined) return { change, seen, limit: null };
-  // Skip a rate limit that is checked by the write that increments its counter. Only a separate read can race.
+  // Skip a rate limit that is checked by the write that increments its counter. Only a separate read can
+  // race.
   if (rejected.status === 429 && quotaCallsOf(rejected, seen)[0]?.request.access?.writes.length !== 0)
     return { change, seen, limit: null };
   const before = [...of.before, ...requests.slice(0, count - 1)];

@@ -1,4 +1,6 @@
-/** Decides which tables and fields to exclude from state comparisons, and explains each exclusion to the user. */
+/**
+ * Decides which tables and fields to exclude from state comparisons, and explains each exclusion to the user.
+ */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import type { TrialPair } from "../../campaign/trials/trials.ts";
 import type { Effect } from "../stores/effect.ts";
@@ -31,7 +33,8 @@ export async function findLeftOut(
   const { operations } = survey;
   const { isState } = stateFilter(background);
   const usages = operations.map((each) => usageOf(each, site, each.seen.effects.filter(isState)));
-  // Find tables that may not really be logs. Only operations that write to them are sent again to test repeatability.
+  // Find tables that may not really be logs. Only operations that write to them are sent again to test
+  // repeatability.
   const doubtful = logsOf(usages, patternOf).filter(
     ({ isOnlyForRaces, reason }) => isOnlyForRaces || reason === "counter",
   );

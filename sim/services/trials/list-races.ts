@@ -1,7 +1,8 @@
 /**
- * Lists the request pairs for the race search in two stages. The first stage has the pairs most likely to fail, which need few
- * extra requests. The second adds request variants and takes most of the time. An interrupted listing has the same first pairs as
- * a complete one, so their seeds mean the same in every command.
+ * Lists the request pairs for the race search in two stages. The first stage has the pairs most likely to
+ * fail, which need few extra requests. The second adds request variants and takes most of the time. An
+ * interrupted listing has the same first pairs as a complete one, so their seeds mean the same in every
+ * command.
  */
 import { latestFirst, type ListedPair } from "./listed-pair.ts";
 import { likeliestRoutes, likelyFirst } from "./races/likelihood.ts";
@@ -10,7 +11,10 @@ import { PairList } from "./races/pairs.ts";
 import { isRepeat } from "./repeated-requests.ts";
 import type { Survey } from "./survey.ts";
 
-/** The number of request pairs tested before the rest are listed. It is small, because only one worker is busy meanwhile. */
+/**
+ * The number of request pairs tested before the rest are listed. It is small, because only one worker is busy
+ * meanwhile.
+ */
 const FIRST_PAIRS_MAX = 8;
 
 export interface ListingLimits {
@@ -46,7 +50,8 @@ export async function listRaces(
     ? "the search ended before all competing requests were found"
     : "time ran out before all competing requests were found";
   const unfinished = survey.operations.filter(({ request }) => survey.unfinished.has(request.f));
-  // Whether a competing request may be missing, because listing was cut short for a route that writes to this table.
+  // Whether a competing request may be missing, because listing was cut short for a route that writes to this
+  // table.
   const mayLackRival = ({ f, table }: Obligation): boolean =>
     unfinished.some(
       ({ request, seen }) => request.f === f || seen.effects.some((each) => each.table === table),

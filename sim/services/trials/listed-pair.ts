@@ -17,7 +17,10 @@ export const idsOf = (requests: readonly PlanOperation[]): string[] => requests.
 export const operationsOf = ({ pair, requests }: ListedPair): string[] =>
   requests.filter(({ id }) => pair.requests.includes(id)).map(({ f }) => f);
 
-/** Sorts the pairs from latest to earliest in the recording, because rolling back to an earlier state needs no requests. */
+/**
+ * Sorts the pairs from latest to earliest in the recording, because rolling back to an earlier state needs no
+ * requests.
+ */
 export function latestFirst(pairs: readonly ListedPair[]): ListedPair[] {
   const depthOf = ({ candidates: [first] }: ListedPair): number =>
     first?.before.filter(isReplayed).length ?? 0;

@@ -1,4 +1,7 @@
-/** Distinguishes tables that requests fill as a side effect, such as an audit log, from a service's real state. */
+/**
+ * Distinguishes tables that requests fill as a side effect, such as an audit log, from a service's real
+ * state.
+ */
 import type { CallAccess } from "../../engine/contract/call.ts";
 import type { Effect } from "../stores/effect.ts";
 import { isDistinctive } from "./aliases.ts";
@@ -8,14 +11,20 @@ import { changesIn, growsByOne, type RowUpdate } from "./updates.ts";
 
 /** The observed storage accesses and effects of one operation. */
 export interface Usage {
-  /** True for a request that is used only to test races: a login or a rejected request, which may store nothing but a log entry. */
+  /**
+   * True for a request that is used only to test races: a login or a rejected request, which may store
+   * nothing but a log entry.
+   */
   readonly isOnlyForRaces: boolean;
   readonly isRead: boolean;
   readonly isRepeatable: boolean;
   readonly effects: readonly Effect[];
   /** The tables that each call reads and writes, in call order, named as by `nameOf`. */
   readonly accesses: readonly CallAccess[];
-  /** The provider routes that the operation calls. `unawaited` lists those whose responses it does not wait for. */
+  /**
+   * The provider routes that the operation calls. `unawaited` lists those whose responses it does not wait
+   * for.
+   */
   readonly outside: readonly string[];
   readonly unawaited: readonly string[];
 }
@@ -32,7 +41,10 @@ export const LOG_REASONS = {
 export interface Log {
   readonly table: string;
   readonly reason: keyof typeof LOG_REASONS;
-  /** True if only race tests ignore the table. It is a ledger or has one writer, so an entry lost to a fault may matter. */
+  /**
+   * True if only race tests ignore the table. It is a ledger or has one writer, so an entry lost to a fault
+   * may matter.
+   */
   readonly isOnlyForRaces: boolean;
 }
 
@@ -66,7 +78,8 @@ export function logsOf(usages: readonly Usage[], nameOf: (table: string) => stri
       const isLedger = writers.filter((each) => recordsAmount(each, table)).length > writers.length / 2;
       const reason = reasonOf(table, writers, own, { isListed: readers.length > 0, isSeen });
       const isOnlyForRaces = writers.length === 1 || isLedger;
-      // Do not treat the table as a log if a single-use request writes it, since the row may be what that request grants.
+      // Do not treat the table as a log if a single-use request writes it, since the row may be what that
+      // request grants.
       const mayBeGrant =
         (writers.length === 1 || reason === "counter") && !writers.every((each) => each.isRepeatable);
       if (reason !== null && !mayBeGrant) logs.push({ table, reason, isOnlyForRaces });
@@ -102,7 +115,9 @@ function reasonOf(
   return namesAction && words.every(({ length }) => length > 0) && !inserts.some(hasAmount) ? "unread" : null;
 }
 
-/** Whether an operation adds a row to the table that holds the amount by which it changes a number elsewhere. */
+/**
+ * Whether an operation adds a row to the table that holds the amount by which it changes a number elsewhere.
+ */
 function recordsAmount({ effects }: Usage, table: string): boolean {
   const { inserts, updates } = changesIn(effects);
   const steps = updates
@@ -119,7 +134,10 @@ const isNameOf =
   (other: string): boolean =>
     name === other || name.endsWith(`.${other}`) || other.endsWith(`.${name}`);
 
-/** Whether the first access to the table is a read. Later reads may just be a client library reading back a row that it wrote. */
+/**
+ * Whether the first access to the table is a read. Later reads may just be a client library reading back a
+ * row that it wrote.
+ */
 function readsFirst({ accesses }: Usage, name: string): boolean {
   const isIt = isNameOf(name);
   const first = accesses.find(({ reads, writes }) => reads.some(isIt) || writes.some(isIt));
@@ -162,6 +180,8 @@ function isFirstCount(effect: Effect): boolean {
 const wordsIn = (effect: Effect): unknown[] =>
   valuesOf(effect).filter((value) => typeof value === "string" && /^\D+$/.test(value));
 
-/** Whether the row contains an amount. Large numbers do not count, because ids are large in the simulation. */
+/**
+ * Whether the row contains an amount. Large numbers do not count, because ids are large in the simulation.
+ */
 const hasAmount = (effect: Effect): boolean =>
   valuesOf(effect).some((value) => /^-?[\d.]+$/.test(String(value)) && !isDistinctive(value));

@@ -1,4 +1,7 @@
-/** Types and helpers for what is observed in a trial: one test that sends a few requests, and is then rolled back. */
+/**
+ * Types and helpers for what is observed in a trial: one test that sends a few requests, and is then rolled
+ * back.
+ */
 import type { Data } from "../../engine/contract/history.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
@@ -8,7 +11,9 @@ import type { Effect } from "../stores/effect.ts";
 import type { WaitKind } from "../nodejs/net/wiretap.ts";
 import type { Aliases } from "./aliases.ts";
 
-/** Records that a program started waiting for something other than a network call, such as a timer or a file. */
+/**
+ * Records that a program started waiting for something other than a network call, such as a timer or a file.
+ */
 export interface Wait {
   readonly activity: string;
   readonly kind: WaitKind;
@@ -16,10 +21,16 @@ export interface Wait {
   readonly afterMs: number;
 }
 
-/** How a pair of requests is scheduled: in sequence or overlapping. Requests are identified by their index in the pair. */
+/**
+ * How a pair of requests is scheduled: in sequence or overlapping. Requests are identified by their index in
+ * the pair.
+ */
 export type Order = { readonly kind: "sequence"; readonly requests: readonly number[] } | Overlap;
 
-/** The call's kind, with Redis EVALSHA mapped to EVAL, since a client's choice depends on history. Null for a NOSCRIPT error. */
+/**
+ * The call's kind, with Redis EVALSHA mapped to EVAL, since a client's choice depends on history. Null for a
+ * NOSCRIPT error.
+ */
 export const holdKindOf = ({ request, answer }: LiveCall): string | null =>
   request.protocol !== "redis"
     ? request.kind
@@ -43,7 +54,10 @@ export interface TrialResponse {
   readonly body: Data;
   readonly tookMs: number;
   readonly isTimedOut?: boolean;
-  /** Set if the read was not sent, and its response was reused from this earlier run with the same stored state. */
+  /**
+   * Set if the read was not sent, and its response was reused from this earlier run with the same stored
+   * state.
+   */
   readonly takenFrom?: Observation;
 }
 
@@ -62,9 +76,14 @@ export interface Observation {
   readonly crash: string | null;
   /** The TypeErrors that the programs printed or returned before the requests settled. */
   readonly typeErrors?: readonly string[];
-  /** Maps this run's generated values to those of the first run. The fields above use the first run's values, except for `calls`. */
+  /**
+   * Maps this run's generated values to those of the first run. The fields above use the first run's values,
+   * except for `calls`.
+   */
   readonly aliases: Aliases;
-  /** False if the order could not be forced, because the request never reached the point at which to pause it. */
+  /**
+   * False if the order could not be forced, because the request never reached the point at which to pause it.
+   */
   readonly isAsOrdered: boolean;
 }
 
@@ -119,12 +138,15 @@ export function idleTransactionsIn({ calls }: Observation): LiveCall[] {
   );
 }
 
-/** Whether the request was rejected by authentication or a rate limit, as when a restart has ended its session. */
+/**
+ * Whether the request was rejected by authentication or a rate limit, as when a restart has ended its
+ * session.
+ */
 export const isTurnedAway = ({ status }: TrialResponse): boolean => [401, 403, 429].includes(status);
 
 /**
- * Returns a rejected request's calls to data that an accepted request wrote. If there are any, its 429 comes from a stored quota,
- * which a rollback resets, and not from an in-memory rate limiter.
+ * Returns a rejected request's calls to data that an accepted request wrote. If there are any, its 429 comes
+ * from a stored quota, which a rollback resets, and not from an in-memory rate limiter.
  */
 export function quotaCallsOf({ operation }: TrialResponse, seen: Observation): LiveCall[] {
   if (seen.effects.length === 0) return [];

@@ -1,4 +1,7 @@
-/** Chooses where to pause one request while the other runs: between two of its calls that conflict with the other request. */
+/**
+ * Chooses where to pause one request while the other runs: between two of its calls that conflict with the
+ * other request.
+ */
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import type { HoldPoint, Overlap, TrialPair } from "../../campaign/trials/trials.ts";
 import type { LiveCall } from "../calls/live-call.ts";
@@ -21,13 +24,19 @@ export interface Profile {
   /** The tables, collections, key patterns and paths that the request reads. */
   readonly reads: ReadonlySet<string>;
   readonly writes: ReadonlySet<string>;
-  /** Whether the request changes a file or SQLite database. Such a write makes no network call, and may come after the last one. */
+  /**
+   * Whether the request changes a file or SQLite database. Such a write makes no network call, and may come
+   * after the last one.
+   */
   readonly storesLocally: boolean;
   /** Whether the request never waits, so that no other request can interleave with it. */
   readonly isAtomic: boolean;
 }
 
-/** A request with at most this many calls is paused at every call, since requests may also conflict through memory. */
+/**
+ * A request with at most this many calls is paused at every call, since requests may also conflict through
+ * memory.
+ */
 const POINTS_MAX = 8;
 const OFFSETS_MAX = 16;
 const WAITS_MAX = 16;
@@ -55,19 +64,23 @@ export function touches(call: LiveCall, side: "reads" | "writes", table: string)
     .some((name) => name === own || own.endsWith(`.${name}`) || name.endsWith(`.${own}`));
 }
 
-/** Summarizes one request's calls and data accesses. @param index the index of that request, which must have run first */
+/**
+ * Summarizes one request's calls and data accesses. @param index the index of that request, which must have
+ * run first
+ */
 export function profileOf(
   { answers, calls: all, waits: allWaits = [], effects }: Observation,
   index: number,
   isIgnored: (table: string) => boolean,
 ): Profile {
   const answer = answers[index] as TrialResponse;
-  // Skip WebSocket messages pushed to clients, since they have no response that could be delayed to pause the request.
+  // Skip WebSocket messages pushed to clients, since they have no response that could be delayed to pause the
+  // request.
   const calls = backendCallsOf(all, answer.operation).filter(
     ({ to, request }) => !(to === CLIENTS && request.protocol === "websocket"),
   );
-  // File waits matter only if the request changes files (a table ending in `/`). Most services use files just for logs and
-  // templates.
+  // File waits matter only if the request changes files (a table ending in `/`). Most services use files just
+  // for logs and templates.
   const changesFiles = effects.some(({ table }) => table.endsWith("/") && !isIgnored(table));
   const waits = allWaits.filter(
     ({ activity, kind }) => activity === answer.operation && (changesFiles || !kind.startsWith("file")),
@@ -134,7 +147,10 @@ export function ordersOf(
   return pair.isTriedAlone === true ? [...overlaps, ...ordersAlone(a)] : overlaps;
 }
 
-/** The delays after which to start the second request. 0 may occur twice, as opening a connection may slow the first try. */
+/**
+ * The delays after which to start the second request. 0 may occur twice, as opening a connection may slow the
+ * first try.
+ */
 function offsetsMs({ answer: { tookMs }, waits }: Profile, isThorough: boolean): number[] {
   const count = Math.min(OFFSETS_MAX, Math.ceil(tookMs));
   const spread = isThorough ? Array.from({ length: count }, (_, at) => (at * tookMs) / count) : [tookMs / 2];
@@ -144,7 +160,10 @@ function offsetsMs({ answer: { tookMs }, waits }: Profile, isThorough: boolean):
   return [0, ...spread, ...later.slice(-POINTS_MAX)];
 }
 
-/** Chooses non-network waits at which to pause a request. None are needed if it makes network calls and stores nothing locally. */
+/**
+ * Chooses non-network waits at which to pause a request. None are needed if it makes network calls and stores
+ * nothing locally.
+ */
 function heldWaits({ calls, waits: all }: Profile, holdMs: number): HoldPoint[] {
   const waits = all.filter(({ kind }) => kind !== "timer");
   const isStoring = ({ kind }: Wait): boolean => kind === "file write" || kind === "sqlite";
@@ -169,11 +188,13 @@ function heldCalls(held: Profile, other: Profile, sharesMemory: boolean, include
   if (sharesMemory && all.length <= POINTS_MAX) return all;
   const conflicting = calls.filter((call) => conflictsWith(call, other));
   const last = conflicting.at(-1);
-  // Also pause at the last conflicting call if it is uncommitted, since other requests cannot see the write yet.
+  // Also pause at the last conflicting call if it is uncommitted, since other requests cannot see the write
+  // yet.
   const open = conflicting.filter(({ transaction: id }) => id !== null && id === last?.transaction);
   const isUncommitted = open.some((call) => namesIn(call, "writes").length > 0);
   const points = conflicting.slice(0, isUncommitted ? undefined : -1);
-  // Choose the pause points just before the first write, since those reads are the checks that the write relies on.
+  // Choose the pause points just before the first write, since those reads are the checks that the write
+  // relies on.
   const firstWrite = points.findIndex(({ request }) => (request.access?.writes.length ?? 0) > 0);
   const from = Math.max(
     0,
@@ -182,7 +203,10 @@ function heldCalls(held: Profile, other: Profile, sharesMemory: boolean, include
   return points.slice(from, from + POINTS_MAX);
 }
 
-/** Timings that test one request alone: many copies at once, and delays that let a background worker overtake its commit. */
+/**
+ * Timings that test one request alone: many copies at once, and delays that let a background worker overtake
+ * its commit.
+ */
 function ordersAlone(profile: Profile): Overlap[] {
   const { calls, answer } = profile;
   const isWrite = ({ request }: LiveCall): boolean =>

@@ -1,4 +1,7 @@
-/** Makes runs comparable by masking timestamps, new ids, and any other value that differs between two runs of the same order. */
+/**
+ * Makes runs comparable by masking timestamps, new ids, and any other value that differs between two runs of
+ * the same order.
+ */
 import { memoized } from "../../engine/kernel/collections.ts";
 import { DAY_MS, trialClock } from "./trial-clock.ts";
 import type { Effect } from "../stores/effect.ts";
@@ -36,7 +39,10 @@ export type IsRandom = (table: string, key: string, field: string, value: unknow
 const ADDRESS = /\b10(?:\.\d{1,3}){3}\b/g;
 const TIME = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d/;
 
-/** Whether the value is a date or Unix time (s or ms) near this run. Dates that clients invent are years later. */
+/**
+ * Whether the value is a date or Unix time (s or ms) near this run. Dates that clients invent are years
+ * later.
+ */
 export function isTime(value: unknown): boolean {
   const isText = typeof value === "string" && TIME.test(value);
   const number = isText ? Date.parse(value.slice(0, 10)) : Number(value);
@@ -49,7 +55,10 @@ export function isTime(value: unknown): boolean {
 /** Recognizes ids by their form. Runs share the setup's ids, so comparing runs would not reveal them. */
 const looksGenerated = (name: string): boolean => /\d.*\d/.test(name) && isDistinctive(name);
 
-/** Flattens data into paths and values. Generated object keys count as values. @param isRandom marks further keys as generated */
+/**
+ * Flattens data into paths and values. Generated object keys count as values. @param isRandom marks further
+ * keys as generated
+ */
 export function leavesOf(
   value: unknown,
   path = "",
@@ -93,7 +102,10 @@ export function insertsIn(effects: readonly Effect[]): Effect[] {
   return effects.filter((effect) => effect.count > 0 && !removed.has(rowOf(effect)));
 }
 
-/** Pairs each removed row with its replacement, or undefined if it was deleted. `rest` has the replacements left unmatched. */
+/**
+ * Pairs each removed row with its replacement, or undefined if it was deleted. `rest` has the replacements
+ * left unmatched.
+ */
 export function updatesIn(effects: readonly Effect[], inserts: readonly Effect[]) {
   const rest = effects.filter((effect) => effect.count > 0 && !inserts.includes(effect));
   const take = (old: Effect): Effect | undefined =>
@@ -107,7 +119,10 @@ export const lastNameOf = (path: string): string => plainName(path.slice(path.la
 export class Variation {
   private readonly isState: (effect: Effect) => boolean;
   private readonly bookkeeping: ReadonlySet<string>;
-  /** The names under which responses may show fields that are not compared, such as update timestamps and row versions. */
+  /**
+   * The names under which responses may show fields that are not compared, such as update timestamps and row
+   * versions.
+   */
   private readonly shownBookkeeping: ReadonlySet<string>;
   private readonly volatile = new Set<string>();
   /** The path and value pairs that were equal in two runs. */
@@ -116,7 +131,10 @@ export class Variation {
   private readonly withRandomKeys = new Set<string>();
   private readonly stableKeys = new Set<string>();
 
-  /** @param isState false for expiring keys, audit logs and the like @param bookkeeping field paths to omit from outcomes */
+  /**
+   * @param isState false for expiring keys, audit logs and the like @param bookkeeping field paths to omit
+   * from outcomes
+   */
   constructor(isState: (effect: Effect) => boolean, bookkeeping: readonly string[] = []) {
     this.isState = isState;
     this.bookkeeping = new Set(bookkeeping);

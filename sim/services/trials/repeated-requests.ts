@@ -1,6 +1,7 @@
 /**
- * Decides which recorded requests need their own race test although an earlier one has the same route and fields. Booking one of
- * 400 tickets and booking the last ticket look alike, and only sending them again tells them apart.
+ * Decides which recorded requests need their own race test although an earlier one has the same route and
+ * fields. Booking one of 400 tickets and booking the last ticket look alike, and only sending them again
+ * tells them apart.
  */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
@@ -21,16 +22,24 @@ import type { TrialRunner } from "./trial-runner.ts";
 
 /** The maximum number of repeated requests to examine. */
 export const REPEATED_MAX = 200;
-/** Seeds for the values of the probe requests: the same request twice, then as many variants as are sent to find a limit. */
+/**
+ * Seeds for the values of the probe requests: the same request twice, then as many variants as are sent to
+ * find a limit.
+ */
 const PROBE_VALUES = [0, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11];
-/** How many reads of other rows to send after the tested requests, in addition to the first read of each kind. */
+/**
+ * How many reads of other rows to send after the tested requests, in addition to the first read of each kind.
+ */
 const OTHER_ROWS_MAX = 4;
 
 export const isRepeat = ({ source, request }: Surveyed): boolean => source.repeats?.has(request.f) === true;
 
 const shapeOf = (source: RequestSource, f: string): string => source.repeats?.get(f)?.first ?? f;
 
-/** Chooses which repeated requests to test, taking evenly from each kind, so that a frequent one cannot displace a rare one. */
+/**
+ * Chooses which repeated requests to test, taking evenly from each kind, so that a frequent one cannot
+ * displace a rare one.
+ */
 export function chooseRepeats(
   repeats: ReadonlyMap<string, Repeat>,
 ): Record<"reads" | "writes" | "leftOut", string[]> {
@@ -47,7 +56,10 @@ export function chooseRepeats(
   };
 }
 
-/** Fingerprints a series of requests by statuses, calls and source lines. Data, such as the remaining stock, is ignored. */
+/**
+ * Fingerprints a series of requests by statuses, calls and source lines. Data, such as the remaining stock,
+ * is ignored.
+ */
 function behaviorOf({ answers, calls, waits = [], effects }: Observation): string {
   function stepsOf({ operation, status, isAccepted }: TrialResponse): string {
     const made = backendCallsOf(calls, operation).map(signatureOf);
@@ -91,7 +103,10 @@ export class RepeatedWrites {
     return false;
   }
 
-  /** Estimates how close a request is to a limit. The same request may reach a limit for one account but not for another. */
+  /**
+   * Estimates how close a request is to a limit. The same request may reach a limit for one account but not
+   * for another.
+   */
   private async limitProximityOf(
     f: string,
     before: readonly PlanOperation[],
@@ -109,7 +124,10 @@ export class RepeatedWrites {
     return proximity;
   }
 
-  /** Sends operation `f` and returns a fingerprint of its behavior. @param like a similar write, whose settling time is reused */
+  /**
+   * Sends operation `f` and returns a fingerprint of its behavior. @param like a similar write, whose
+   * settling time is reused
+   */
   private async probe(f: string, before: readonly PlanOperation[], like: Surveyed): Promise<string> {
     const known = this.behaviors.get(f);
     if (known !== undefined) return known;
@@ -132,7 +150,8 @@ export class RepeatedWrites {
 }
 
 /**
- * Adds reads of other rows to the reads that observe a test, preferring those that name a row that the writes change.
+ * Adds reads of other rows to the reads that observe a test, preferring those that name a row that the writes
+ * change.
  *
  * @param ranked all reads that may show the writes, most relevant first
  */
@@ -152,7 +171,8 @@ export function withOtherRows(
     const countIn = (words: ReadonlySet<string>): number => sent.filter((word) => words.has(word)).length;
     return countIn(keys) + countIn(values) + 2 * Number(referencesOf(request).some((id) => named.has(id)));
   }
-  // Identifies what a read fetches, to drop duplicates: two recorded reads may resolve to the same resource here.
+  // Identifies what a read fetches, to drop duplicates: two recorded reads may resolve to the same resource
+  // here.
   const targetOf = ({ source, request }: Surveyed): string =>
     referencesOf(request).length === 0
       ? request.f

@@ -1,9 +1,15 @@
-/** Replays a recorded session in order. The state before each request becomes the checkpoint from which that request is tested. */
+/**
+ * Replays a recorded session in order. The state before each request becomes the checkpoint from which that
+ * request is tested.
+ */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import type { RecordedSession, Replay, TrialRequest } from "../workloads/request-source.ts";
 import type { TrialRunner } from "./trial-runner.ts";
 
-/** The wait before a replayed request that may rely on background work of an earlier one. A person is slower than the replay. */
+/**
+ * The wait before a replayed request that may rely on background work of an earlier one. A person is slower
+ * than the replay.
+ */
 const PAUSE_MS = 6000;
 
 type Planner = (request: TrialRequest) => PlanOperation;
@@ -20,9 +26,9 @@ export function replayOn(runner: TrialRunner, plan: Planner): Replay {
 }
 
 /**
- * Replays with new row ids, so that tests can move between recorded states without a restart. That relies on the inferred
- * references between requests. If a request fails, a second replay keeps the original ids and all reads, and the better replay is
- * used.
+ * Replays with new row ids, so that tests can move between recorded states without a restart. That relies on
+ * the inferred references between requests. If a request fails, a second replay keeps the original ids and
+ * all reads, and the better replay is used.
  */
 export async function replaySession(
   runner: TrialRunner,

@@ -1,4 +1,7 @@
-/** Replays each request of a test suite in its recorded state, without restarts, and compares the response with the test's. */
+/**
+ * Replays each request of a test suite in its recorded state, without restarts, and compares the response
+ * with the test's.
+ */
 import { hashOf } from "../../engine/files/disk-cache.ts";
 import {
   chooseReplays,
@@ -14,7 +17,9 @@ import { signatureOf } from "./orders.ts";
 import { alone } from "./send-in-order.ts";
 import { StateError, type TrialRunner } from "./trial-runner.ts";
 
-/** Stop restarting after this many restarts have not helped, since one costs as much as hundreds of replays. */
+/**
+ * Stop restarting after this many restarts have not helped, since one costs as much as hundreds of replays.
+ */
 const VAIN_RESTARTS_MAX = 3;
 
 const answerText = ({ status, isAccepted }: Pick<TrialResponse, "status" | "isAccepted">): string =>
@@ -55,7 +60,8 @@ export async function replayTests(
     runner.site.calls.traceSources(true);
     const seen = await runner.observe(alone(planned(trialRequestOf(request.id), request.id)));
     runner.site.calls.traceSources(false);
-    // Include every call to a third-party API, since one on a pooled connection may be attributed to an earlier request.
+    // Include every call to a third-party API, since one on a pooled connection may be attributed to an
+    // earlier request.
     const toProviders = runner.requester
       .callsSince(seen.calls[0]?.sentAt.timeUs ?? Infinity)
       .filter(({ to }) => runner.site.roleOf(to) === "provider");

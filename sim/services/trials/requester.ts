@@ -56,7 +56,10 @@ export class Requester {
     return answerOf(open, this.refusals);
   }
 
-  /** Waits for the responses, and then for the work that the requests caused. @param answered called between the two waits */
+  /**
+   * Waits for the responses, and then for the work that the requests caused. @param answered called between
+   * the two waits
+   */
   async answersTo(
     open: readonly (InFlight | undefined)[],
     settleMs: number,
@@ -113,7 +116,10 @@ export class Requester {
     }
   }
 
-  /** The calls since a time, excluding any request that got a 429 and was resent, and the calls that it caused. */
+  /**
+   * The calls since a time, excluding any request that got a 429 and was resent, and the calls that it
+   * caused.
+   */
   callsSince(fromUs: number): LiveCall[] {
     const { all } = this.site.calls;
     const calls = all.slice(all.findLastIndex(({ sentAt }) => sentAt.timeUs < fromUs) + 1);

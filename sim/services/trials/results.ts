@@ -1,4 +1,7 @@
-/** The result types of the race, partial-failure and scale-out searches, and the wording that their findings share. */
+/**
+ * The result types of the race, partial-failure and scale-out searches, and the wording that their findings
+ * share.
+ */
 import type { SourceLine } from "../../engine/contract/call.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import { isCauseText, isCoveredBy } from "../../campaign/trials/trial-cause.ts";
@@ -46,7 +49,10 @@ export interface PairResult {
 
 /** The calls and rows of a failed test, for the run's report page. They may contain secrets. */
 export interface Evidence {
-  /** The calls, identified by `sentAt.order`. `mark` names the fault that hit the call, or is `again` for a call of the retry. */
+  /**
+   * The calls, identified by `sentAt.order`. `mark` names the fault that hit the call, or is `again` for a
+   * call of the retry.
+   */
   readonly calls: readonly { readonly order: number; readonly mark: string }[];
   readonly rows: readonly ChangedRow[];
 }
@@ -70,9 +76,14 @@ export interface TriedPair extends Omit<
   PairResult,
   "isSuspect" | "isAccepted" | "warning" | "races" | "evidence"
 > {
-  /** The first failure, or else the first warning. The finding's `invariant` names the check that it belongs to. */
+  /**
+   * The first failure, or else the first warning. The finding's `invariant` names the check that it belongs
+   * to.
+   */
   readonly suspect: { readonly warning: string | undefined; describe(): TrialFinding } | null;
-  /** Builds the findings for the request pair's other failures, whose causes differ from that of `suspect`. */
+  /**
+   * Builds the findings for the request pair's other failures, whose causes differ from that of `suspect`.
+   */
   readonly others?: () => TrialFinding[];
 }
 
@@ -83,7 +94,8 @@ export const UNTESTED: TriedPair = { orderCount: 0, isUntested: true, suspect: n
 
 /**
  * Removes the findings that the user has listed under `accept`. Returns null if none remains.
- * @param confirms false before confirmation, when a suspected failure is kept because confirming it may find further causes
+ * @param confirms false before confirmation, when a suspected failure is kept because confirming it may find
+ * further causes
  */
 export function withoutAccepted(
   tried: TriedPair,
@@ -125,7 +137,10 @@ export function trialFinding({ source, notes, repairs, accept, ...rest }: Findin
 export const settingText = (field: string, name: string, list = "accept"): string =>
   `${field}: { ${list}: [${JSON.stringify(name)}] }`;
 
-/** Wraps a finding as a test result. @param subject what was tested, for the warning shown if a rerun does not fail */
+/**
+ * Wraps a finding as a test result. @param subject what was tested, for the warning shown if a rerun does not
+ * fail
+ */
 export function reported(finding: TrialFinding, isFailure: boolean, subject?: string): TriedPair {
   const { cause = "", rule, summary } = finding;
   const suspicion = `${subject} broke the rule ${rule} during the search, but not when it was repeated on a fresh system.`;
@@ -140,7 +155,10 @@ export function reported(finding: TrialFinding, isFailure: boolean, subject?: st
 export const unconfirmedText = (name: string, rule: string): string =>
   `A test of ${name} broke the rule ${rule}, but not when it was repeated on a fresh system. It counts neither as a failure nor as a pass.`;
 
-/** Builds the counts for a single injected fault. @param verdict null if the service handled the fault correctly */
+/**
+ * Builds the counts for a single injected fault. @param verdict null if the service handled the fault
+ * correctly
+ */
 export function faultCount(
   request: string,
   fault: TrialFault,

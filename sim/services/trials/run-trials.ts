@@ -1,4 +1,7 @@
-/** Runs a plan's trials (race, partial-failure and scale-out tests). This folder is loaded only for plans that have trials. */
+/**
+ * Runs a plan's trials (race, partial-failure and scale-out tests). This folder is loaded only for plans that
+ * have trials.
+ */
 import type { Violation } from "../../engine/contract/invariant.ts";
 import type { Extras } from "../../engine/contract/host.ts";
 import type { History } from "../../engine/contract/history.ts";
@@ -91,7 +94,8 @@ export async function runTrials(
     const isReported = suspect !== null && !isAccepted;
     pairs.push({
       ...result,
-      // Prefix the cause with the route's name, so that each route is confirmed separately and the finding can list them all.
+      // Prefix the cause with the route's name, so that each route is confirmed separately and the finding
+      // can list them all.
       ...(isReported && { cause: `${name} ${result.cause ?? ""}` }),
       ...(pair.fault === undefined && { races: raceCounts(labels, { ...result, suspect }, isAccepted) }),
       isSuspect: isReported && warning === undefined,

@@ -12,11 +12,17 @@ export interface Trial {
   readonly settleMs: number;
   /** The pause between the requests of a sequence. Default: `settleMs`. */
   readonly pauseMs?: number;
-  /** Waits for the next clock second after the setup or after now, since tokens signed in one second may be identical. */
+  /**
+   * Waits for the next clock second after the setup or after now, since tokens signed in one second may be
+   * identical.
+   */
   readonly inSecondAfter?: "setup" | "now";
   /** Sends the second request to another machine, if there is one. */
   readonly isApart?: boolean;
-  /** A read to send twice at once beforehand. This opens two connections, so that neither request is delayed by connecting. */
+  /**
+   * A read to send twice at once beforehand. This opens two connections, so that neither request is delayed
+   * by connecting.
+   */
   readonly warmsUpWith?: PlanOperation | undefined;
   /** Whether to stop a sequence at the first rejected request. */
   readonly endsAtRefusal?: boolean;
@@ -41,8 +47,9 @@ interface Pause {
 }
 
 /**
- * Waits for paused work that the response did not wait for, such as the handler of a socket message. The pause has postponed
- * that work, so the test must end later by the same time. Otherwise its writes would be missing here, and appear in the next test.
+ * Waits for paused work that the response did not wait for, such as the handler of a socket message. The
+ * pause has postponed that work, so the test must end later by the same time. Otherwise its writes would be
+ * missing here, and appear in the next test.
  */
 async function waitForPausedWork(site: Site, { request, startUs, holdMs }: Pause): Promise<void> {
   const respondedUs = request.sent.ended?.atUs ?? Infinity;
@@ -111,7 +118,8 @@ export async function sendInOrder(
     const first = send(order.first);
     hold(first, order.at, () => send(1 - order.first));
     await requester.until(() => first.sent.ended !== null);
-    // If the pause point was not reached, keep waiting: work that the request did not await may reach it after the response.
+    // If the pause point was not reached, keep waiting: work that the request did not await may reach it
+    // after the response.
     if (!isAsOrdered) await requester.untilQuiet([first.operation], first.callUs);
   }
   await requester.untilAnswered(open);

@@ -7,7 +7,10 @@ import type { StoredState } from "../stores/stored-state.ts";
 import type { Data } from "../../engine/contract/history.ts";
 import type { Driver } from "./trial-driver.ts";
 
-/** A machine's role. A program runs the user's code. A provider is an external service, such as for payments or email. */
+/**
+ * A machine's role. A program runs the user's code. A provider is an external service, such as for payments
+ * or email.
+ */
 export type Role = "clients" | "program" | "store" | "provider";
 
 /** Looks up the requests of a recorded test suite. Each `id` is the input of the request's operation. */
@@ -32,7 +35,10 @@ export interface Site {
   readonly machines: readonly string[];
   /** Maps each machine to the name of the service that it runs. */
   readonly services: ReadonlyMap<string, string>;
-  /** Whether clients resend a request from another IP address after a 429, as the plan rule `other-addresses` allows. */
+  /**
+   * Whether clients resend a request from another IP address after a 429, as the plan rule `other-addresses`
+   * allows.
+   */
   readonly resendsAfterLimits?: boolean;
   readonly tests?: RecordedTests | undefined;
   roleOf(machine: string): Role;

@@ -1,12 +1,16 @@
 /**
- * Skips hours of virtual time cheaply by pausing all machines. Simulating a polling worker for a day takes minutes of CPU time,
- * and moving the wall clock would fire no timers. The pause has side effects: connections time out, and jobs lose their locks.
+ * Skips hours of virtual time cheaply by pausing all machines. Simulating a polling worker for a day takes
+ * minutes of CPU time, and moving the wall clock would fire no timers. The pause has side effects:
+ * connections time out, and jobs lose their locks.
  */
 import type { PendingTimer } from "../calls/pending-timers.ts";
 import type { Site } from "./site.ts";
 import { DAY_MS, trialClock } from "./trial-clock.ts";
 
-/** How long machines run before a time skip, to finish their work, and after it, to reconnect before a timer fires. */
+/**
+ * How long machines run before a time skip, to finish their work, and after it, to reconnect before a timer
+ * fires.
+ */
 const AWAKE_MS = 35_000;
 /** The longest timer to wait for: a day, which has 25 hours when daylight saving time ends. */
 export const TIMER_MS_MAX = DAY_MS + 3_600_000;
@@ -43,10 +47,16 @@ export async function* fireOnTime(site: Site, timers: readonly PendingTimer[]): 
   }
 }
 
-/** After skipping time, simulate this long normally, to reach schedules that are kept in a database or polled every second. */
+/**
+ * After skipping time, simulate this long normally, to reach schedules that are kept in a database or polled
+ * every second.
+ */
 const UNSKIPPED_MS = 11 * 60_000;
 
-/** Skips a day and on to midnight, when most schedules are due, then fires each timer once. @returns whether `isDone` became true */
+/**
+ * Skips a day and on to midnight, when most schedules are due, then fires each timer once. @returns whether
+ * `isDone` became true
+ */
 export async function skipDay(site: Site, isDone: () => Promise<boolean>): Promise<boolean> {
   await skip(site, DAY_MS + msUntilMultiple(site, DAY_MS) - AWAKE_MS);
   for (let ms = 0; ms < UNSKIPPED_MS; ms += AWAKE_MS) {

@@ -11,7 +11,9 @@ const LENGTH_MAX = { request: 76, answer: 40 };
 export const placeOf = ({ source }: Call): string =>
   source === null ? "" : `${basename(source.file)}:${source.line}`;
 
-/** Returns the full text of a SELECT whose summary was truncated, as happens with an ORM's long column lists. */
+/**
+ * Returns the full text of a SELECT whose summary was truncated, as happens with an ORM's long column lists.
+ */
 export const uncutSummaryOf = ({ summary, body }: CallMessage): string =>
   body !== undefined && /^select .*…$/i.test(summary) ? body.replaceAll(/\s+/g, " ").trim() : summary;
 

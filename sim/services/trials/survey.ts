@@ -1,4 +1,6 @@
-/** Surveys a service: probes which requests it accepts, in which state, and what data each of them touches. */
+/**
+ * Surveys a service: probes which requests it accepts, in which state, and what data each of them touches.
+ */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import {
@@ -63,7 +65,10 @@ export class Survey {
     return [...this.requests.values()];
   }
 
-  /** Returns the plan operation for a request, shared by equal requests. @param isNew create a new operation even for a duplicate */
+  /**
+   * Returns the plan operation for a request, shared by equal requests. @param isNew create a new operation
+   * even for a duplicate
+   */
   planned(request: TrialRequest, isNew = false): PlanOperation {
     const identity = JSON.stringify([request, isNew && this.requests.size]);
     if (!this.requests.has(identity)) {
@@ -119,7 +124,8 @@ export class Survey {
       const styles = Array.from({ length: source.styleCount }, (_, style) => ({ ...USUAL_CHOICE, style }));
       const answers = await this.addFirst(source, f, styles, []);
       if (answers === null) continue;
-      // Keep the request variants that did not get a 400 or 422: they are well-formed, and may succeed in another state.
+      // Keep the request variants that did not get a 400 or 422: they are well-formed, and may succeed in
+      // another state.
       const valid = styles.filter((_, at) => ![400, 422].includes(answers[at]?.status ?? 0));
       const choices = (valid.length > 0 ? valid : styles).slice(0, 2);
       const elsewhere = places
@@ -128,7 +134,8 @@ export class Survey {
       if ((await this.addFirst(source, f, elsewhere, [])) !== null)
         refused.set(f, { source, choices, answer: answers[choices[0]?.style ?? 0] ?? null });
     }
-    // Retry rejected operations after accepted ones, in rounds, since an order must be paid, then shipped, then returned.
+    // Retry rejected operations after accepted ones, in rounds, since an order must be paid, then shipped,
+    // then returned.
     for (let enablers = [...this.operations]; enablers.length > 0;) {
       const known = this.operations.length;
       for (const [f, { source, choices }] of refused) {
@@ -166,7 +173,8 @@ export class Survey {
   ): Promise<TrialResponse | null | undefined> {
     const { session } = source;
     this.ofTests = source.ofTests;
-    // Restart once after replaying the recording, since it is not yet known which of its writes left state in a program's memory.
+    // Restart once after replaying the recording, since it is not yet known which of its writes left state in
+    // a program's memory.
     if (session?.isWrite(f) === true && !this.hasLeftReplay) {
       this.hasLeftReplay = true;
       this.runner.requireRestart();
@@ -175,7 +183,8 @@ export class Survey {
     const states = this.checkpointsOf(source, f);
     for (const before of states)
       if ((await this.addFirst(source, f, styles, before)) === null) return undefined;
-    // If the request worked when the recording was replayed, stale in-memory data may be the cause. Clear it and retry.
+    // If the request worked when the recording was replayed, stale in-memory data may be the cause. Clear it
+    // and retry.
     if (session?.hasWorked(f) !== false) {
       this.forget(f);
       this.runner.requireEmptyMemory();
@@ -189,7 +198,10 @@ export class Survey {
       if (each.request.f === f) this.candidates.delete(identity);
   }
 
-  /** Retries each write that had no effect, this time after a related write. An undo, for example, needs something to undo. */
+  /**
+   * Retries each write that had no effect, this time after a related write. An undo, for example, needs
+   * something to undo.
+   */
   private async enableIdle(): Promise<void> {
     const storing = this.operations.filter((each) => this.stores(each));
     for (const of of this.operations.filter(
@@ -210,13 +222,19 @@ export class Survey {
     return storesMoreThan(ofReads, seen, this.isIgnored);
   }
 
-  /** Sends a variant of an operation, and returns null if it is rejected. The result's `before` may have extra requests. */
+  /**
+   * Sends a variant of an operation, and returns null if it is rejected. The result's `before` may have extra
+   * requests.
+   */
   async variant(of: Surveyed, change: Partial<RequestChoice>, before = of.before): Promise<Candidate | null> {
     const found = await this.tryVariant(of, change, before);
     return found !== null && "choice" in found ? found : null;
   }
 
-  /** Like `variant`, but returns the response if the request is rejected. Null if no such request can be built. */
+  /**
+   * Like `variant`, but returns the response if the request is rejected. Null if no such request can be
+   * built.
+   */
   tryVariant(
     of: Surveyed,
     change: Partial<RequestChoice>,
@@ -232,7 +250,10 @@ export class Survey {
     return isStopped;
   }
 
-  /** Finds a recorded state in which both operations are accepted, preferring the earlier one, where neither has happened yet. */
+  /**
+   * Finds a recorded state in which both operations are accepted, preferring the earlier one, where neither
+   * has happened yet.
+   */
   async atSharedCheckpoint(a: Surveyed, b: Surveyed): Promise<[Candidate | null, Candidate | null]> {
     const [early, late] = a.before.length >= b.before.length ? [b, a] : [a, b];
     let found: [Candidate | null, Candidate | null] = [null, null];
@@ -240,13 +261,17 @@ export class Survey {
       const [first, second] = [await this.variant(a, {}, before), await this.variant(b, {}, before)];
       if (first === null || second === null) continue;
       found = [first, second];
-      // Stop only if both requests still have their usual effect: an undo may be accepted too early, and then does nothing.
+      // Stop only if both requests still have their usual effect: an undo may be accepted too early, and then
+      // does nothing.
       if (this.stores(first) === this.stores(a) && this.stores(second) === this.stores(b)) break;
     }
     return found;
   }
 
-  /** For each limit that the operation can reach, returns the last accepted request and the first rejected one. */
+  /**
+   * For each limit that the operation can reach, returns the last accepted request and the first rejected
+   * one.
+   */
   async limitsOf(of: Surveyed, isIgnored = this.isIgnored): Promise<Limits["reached"]> {
     if (this.skips(of)) return [];
     const { reached, hasUntested } = await findLimits(this, of, isIgnored);
@@ -277,8 +302,8 @@ export class Survey {
     const later = writes.flatMap(({ request }) => this.ofTests?.readsAfter(request.input as string) ?? []);
     if (later.length > 0) return [...new Set(later.map((read) => this.planned(read)))];
     const named = new Set(writes.flatMap(({ request }) => referencesOf(request)));
-    // Used to favor reads that make only calls that the writes make too, such as a session lookup: they may be served from
-    // memory.
+    // Used to favor reads that make only calls that the writes make too, such as a session lookup: they may
+    // be served from memory.
     const kinds = new Set(writes.flatMap(({ calls }) => calls.map(({ request }) => request.kind)));
     const score = (read: Surveyed): number =>
       2 * Number(writes.some((write) => conflict(write, read))) +
@@ -296,7 +321,10 @@ export class Survey {
     return withOtherRows(firsts, ranked, writes).map(({ request }) => request);
   }
 
-  /** Tries the request variants in turn, and keeps the first accepted one. @returns the rejections, or null on success */
+  /**
+   * Tries the request variants in turn, and keeps the first accepted one. @returns the rejections, or null on
+   * success
+   */
   private async addFirst(
     source: RequestSource,
     f: string,
@@ -312,7 +340,10 @@ export class Survey {
     return refusals;
   }
 
-  /** Sends one variant of a request. If it needs a user or resource that the recording lacks, that is created first. */
+  /**
+   * Sends one variant of a request. If it needs a user or resource that the recording lacks, that is created
+   * first.
+   */
   private async attempt(
     source: RequestSource,
     f: string,

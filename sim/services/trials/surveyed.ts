@@ -1,4 +1,6 @@
-/** Types and helpers for operations whose requests have been sent once without faults, to learn what they do. */
+/**
+ * Types and helpers for operations whose requests have been sent once without faults, to learn what they do.
+ */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import {
   isReplayed,
@@ -29,7 +31,10 @@ export type Rejection = TrialResponse & Pick<Profile, "reads">;
 export interface Surveyed extends Candidate {
   readonly source: RequestSource;
   readonly isRead: boolean;
-  /** True for a sign-in, a logout, or a rejected request. These are tested for races only, and never get injected faults. */
+  /**
+   * True for a sign-in, a logout, or a rejected request. These are tested for races only, and never get
+   * injected faults.
+   */
   readonly isOnlyForRaces: boolean;
   /** Whether the request leaves state in a program's memory that later requests reveal. */
   readonly isRemembered: boolean;
@@ -42,12 +47,16 @@ export const referencesOf = ({ input }: PlanOperation): string[] => referencesIn
 export const isPlainWrite = (of: Pick<Surveyed, "isRead" | "isOnlyForRaces">): boolean =>
   !of.isRead && !of.isOnlyForRaces;
 
-/** Whether the operation is a read that all searches may send, and that works right after the setup or in a recorded state. */
+/**
+ * Whether the operation is a read that all searches may send, and that works right after the setup or in a
+ * recorded state.
+ */
 export const isPlainRead = ({ isRead, isOnlyForRaces, before }: Surveyed): boolean =>
   isRead && !isOnlyForRaces && before.every(isReplayed);
 
 /**
- * Builds an operation's request for another state. In a recorded session, the available resources depend on the state.
+ * Builds an operation's request for another state. In a recorded session, the available resources depend on
+ * the state.
  *
  * @returns an empty array if the state lacks a resource that the request needs
  */
@@ -65,7 +74,10 @@ export function requestIn(
   return made === null ? [] : [plan(made)];
 }
 
-/** Lists request variants that each change one recorded number, since the others may be ids or versions. Skips duplicates. */
+/**
+ * Lists request variants that each change one recorded number, since the others may be ids or versions. Skips
+ * duplicates.
+ */
 export function singleNumberChanges({ source, request: { f }, choice }: Surveyed): Partial<RequestChoice>[] {
   const requestOf = (change: Partial<RequestChoice>): string =>
     JSON.stringify(source.request(f, { ...choice, values: 1, ...change }));
@@ -74,7 +86,10 @@ export function singleNumberChanges({ source, request: { f }, choice }: Surveyed
     .filter((change) => ![requestOf({}), requestOf({ offset: 0 })].includes(requestOf(change)));
 }
 
-/** The id of the request that created `read`'s resource, if `write` is the same operation and has `read`'s other prerequisites. */
+/**
+ * The id of the request that created `read`'s resource, if `write` is the same operation and has `read`'s
+ * other prerequisites.
+ */
 export function createdIdIn(
   read: Candidate,
   write: Candidate,
@@ -89,7 +104,9 @@ export function createdIdIn(
 /** The maximum number of writes to try as a prerequisite for a rejected request. */
 const ENABLERS_MAX = 8;
 
-/** The writes to try as a prerequisite for a request, starting with those that refer to the same resources. */
+/**
+ * The writes to try as a prerequisite for a request, starting with those that refer to the same resources.
+ */
 export function enablersFor<T extends Pick<Surveyed, "request" | "isRead" | "isOnlyForRaces">>(
   input: PlanOperation["input"],
   operations: readonly T[],
@@ -103,7 +120,10 @@ export function enablersFor<T extends Pick<Surveyed, "request" | "isRead" | "isO
     .slice(0, ENABLERS_MAX);
 }
 
-/** Whether the request writes to a table that read requests never write to, unlike a session or request count table. */
+/**
+ * Whether the request writes to a table that read requests never write to, unlike a session or request count
+ * table.
+ */
 export function storesMoreThan(
   reads: readonly Pick<Observation, "effects">[],
   { effects }: Pick<Observation, "effects">,

@@ -14,16 +14,24 @@ import { stateFilter, type TrialSettings } from "./settings.ts";
 import { Survey } from "./survey.ts";
 import type { SkippedRequest } from "../../campaign/trials/trial-tally.ts";
 
-/** The maximum number of operations to probe. Each takes about 30 requests, and the number of pairs grows quadratically. */
+/**
+ * The maximum number of operations to probe. Each takes about 30 requests, and the number of pairs grows
+ * quadratically.
+ */
 const OPERATIONS_MAX = 100;
-/** The setup's background work must end within `SETTLE_MS`. Writes in the following `IDLE_MS` count as periodic jobs. */
+/**
+ * The setup's background work must end within `SETTLE_MS`. Writes in the following `IDLE_MS` count as
+ * periodic jobs.
+ */
 const [SETTLE_MS, IDLE_MS] = [6000, 12_000];
 
 export interface SurveyInputs {
   readonly sources: readonly RequestSource[];
   readonly labelOf: (f: string) => string;
   readonly settings: TrialSettings;
-  /** Selects the operations to probe. The iterable is consumed lazily, one operation at a time. Default: all. */
+  /**
+   * Selects the operations to probe. The iterable is consumed lazily, one operation at a time. Default: all.
+   */
   readonly choose?: (all: readonly Operation[], survey: Survey) => Iterable<Operation>;
 }
 
@@ -81,7 +89,8 @@ export class SystemSurvey {
     const { runner, survey } = this;
     const { sources, choose } = this.inputs;
     const all = sources.flatMap((source) => source.operations.map((f) => [source, f] as const));
-    // Limit the number of operations, except for recorded tests, where only requests of the same test are paired.
+    // Limit the number of operations, except for recorded tests, where only requests of the same test are
+    // paired.
     const taken = sources.some(({ ofTests }) => ofTests) ? all : all.slice(0, OPERATIONS_MAX);
     const { operations, overLimit } = withRepeats(taken);
     this.overLimit = { operations: all.slice(taken.length).map(([, f]) => f), repeats: overLimit };
@@ -90,7 +99,8 @@ export class SystemSurvey {
     const [why] = noteOf("no request was accepted", rejections);
     if (why !== undefined && survey.operations.every(({ isOnlyForRaces }) => isOnlyForRaces))
       throw new NotReadyError(`${why}${runner.site.troubles()}`);
-    // Keep the setup's data across restarts only if some request leaves state in memory, which forces a restart for each test.
+    // Keep the setup's data across restarts only if some request leaves state in memory, which forces a
+    // restart for each test.
     runner.keepsSetup =
       runner.setup.length > 0 &&
       survey.operations.some(({ isRemembered }) => isRemembered) &&
@@ -101,7 +111,10 @@ export class SystemSurvey {
     return this.inputs.sources.some(({ repeats }) => repeats?.has(f));
   }
 
-  /** The ids of the setup requests that a pair needs: logins, referenced requests, and requests that filled the tables it uses. */
+  /**
+   * The ids of the setup requests that a pair needs: logins, referenced requests, and requests that filled
+   * the tables it uses.
+   */
   setupOf({ requests, candidates }: ListedPair, isIgnored: (table: string) => boolean): string[] {
     const { runner, tablesOfSetup } = this;
     const used = new Set(candidates.flatMap(({ reads, writes }) => [...reads, ...writes]));
@@ -122,7 +135,10 @@ export class SystemSurvey {
   requests(isIgnored: (table: string) => boolean): SurveyedRequests {
     const { operations, composite } = this.survey;
     const ofReads = operations.flatMap(({ isRead, seen }) => (isRead ? seen : []));
-    /** Whether a request succeeded and changed state. A redirect does not count, as it may have stored only an error message. */
+    /**
+     * Whether a request succeeded and changed state. A redirect does not count, as it may have stored only an
+     * error message.
+     */
     const changesState = ({ isRemembered, answer, seen }: Surveyed): boolean =>
       answer.status < 300 && (isRemembered || storesMoreThan(ofReads, seen, isIgnored));
     const accepted = [...operations.map(({ request }) => request.f), ...composite];
@@ -205,7 +221,10 @@ export class SystemSurvey {
   }
 }
 
-/** Adds the later recorded requests to routes that are already listed. Each read follows its route's first request; writes go last. */
+/**
+ * Adds the later recorded requests to routes that are already listed. Each read follows its route's first
+ * request; writes go last.
+ */
 function withRepeats(firsts: readonly Operation[]): { operations: Operation[]; overLimit: string[] } {
   const [source] = firsts.find(([{ repeats }]) => repeats !== undefined) ?? [];
   if (source?.repeats === undefined) return { operations: [...firsts], overLimit: [] };

@@ -1,6 +1,7 @@
 /**
- * Gives stable names to the rows that a request changes. Ids differ each time a request is resent, so a row is named after the
- * request that created it. Two requests touch the same row if the names are equal, even if they were sent in different states.
+ * Gives stable names to the rows that a request changes. Ids differ each time a request is resent, so a row
+ * is named after the request that created it. Two requests touch the same row if the names are equal, even if
+ * they were sent in different states.
  */
 import type { Data } from "../../engine/contract/history.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
@@ -17,7 +18,10 @@ export interface EarlierStep {
 }
 
 export interface TouchedRow {
-  /** The row's name across runs. A new row has no stable id, so it is named after a row that it refers to, or its table. */
+  /**
+   * The row's name across runs. A new row has no stable id, so it is named after a row that it refers to, or
+   * its table.
+   */
   readonly name: string;
   readonly effect: Effect;
   readonly isNew: boolean;
@@ -39,7 +43,10 @@ function idWordsOf(effect: Effect): string[] {
 const hasAll = (words: ReadonlySet<string>, id: readonly string[]): boolean =>
   id.length > 0 && id.every((word) => words.has(word));
 
-/** Reduces the effects to one per row. An update consists of two: the old row's removal and the new row's addition. */
+/**
+ * Reduces the effects to one per row. An update consists of two: the old row's removal and the new row's
+ * addition.
+ */
 function changesIn(effects: readonly Effect[]): Pick<TouchedRow, "effect" | "isNew">[] {
   return [...groupBy(effects, keyOf).values()].map((same) => ({
     effect: same[0],
@@ -77,7 +84,8 @@ export function touchedRows(
       return [{ name: own?.name ?? key, effect, isNew, origins }];
     }
     const words = new Set(wordsIn(Object.values(effect.row)));
-    // Small ids are ambiguous, since every table has a row 1. Use the request's references to decide which row is meant.
+    // Small ids are ambiguous, since every table has a row 1. Use the request's references to decide which
+    // row is meant.
     const named = created.filter(
       ({ id, request }) =>
         hasAll(words, id) && (id.some(isDistinctive) || links.length === 0 || links.includes(request.id)),

@@ -1,4 +1,7 @@
-/** Finds the numbers that each repeat of a request reads and changes by the same step, and predicts when they reach a limit. */
+/**
+ * Finds the numbers that each repeat of a request reads and changes by the same step, and predicts when they
+ * reach a limit.
+ */
 import type { LiveCall } from "../calls/live-call.ts";
 import { isDistinctive } from "./aliases.ts";
 import { numberOf, numbersIn, roundedAmount, stepOf } from "./amounts.ts";
@@ -16,7 +19,9 @@ interface Movement {
 }
 
 export interface Trend extends Movement {
-  /** How many requests take the number down to zero, or up to each observed number that could be its ceiling. */
+  /**
+   * How many requests take the number down to zero, or up to each observed number that could be its ceiling.
+   */
   readonly predictedCounts: readonly number[];
   /** False if nothing suggests a limit, as for a view counter or the length of a list. */
   readonly suggestsLimit: boolean;
@@ -41,13 +46,19 @@ export const storedMovementsIn = ({ effects }: Observation): StoredMovement[] =>
     )
     .filter(({ start, step }) => Math.abs(step) > 0 && !isTime(start + step));
 
-/** The queries up to the last write. Only a limit that is checked in a separate query can be bypassed by a race. */
+/**
+ * The queries up to the last write. Only a limit that is checked in a separate query can be bypassed by a
+ * race.
+ */
 function checksAmong(calls: readonly LiveCall[]): LiveCall[] {
   const lastWrite = calls.findLastIndex(({ request }) => (request.access?.writes.length ?? 0) > 0);
   return calls.slice(0, lastWrite + 1).filter(isQuery);
 }
 
-/** Finds query results that change steadily, such as a COUNT, a SUM or a row count. @param repeats the calls of each request */
+/**
+ * Finds query results that change steadily, such as a COUNT, a SUM or a row count. @param repeats the calls
+ * of each request
+ */
 function queriedMovementsIn(repeats: readonly LiveCall[][], tables: readonly string[]) {
   // Use the last three repeats, since the first results may have another form, such as "no rows".
   const latest = repeats.slice(-3).map(checksAmong);
@@ -59,7 +70,8 @@ function queriedMovementsIn(repeats: readonly LiveCall[][], tables: readonly str
     return (isList ? c.slice(0, 1) : c).flatMap((value, at) => {
       const step = roundedAmount(value - (b[at] ?? NaN));
       if (step === 0 || step !== roundedAmount((b[at] ?? NaN) - (a[at] ?? NaN)) || isTime(value)) return [];
-      // If the request stores the count that it queried, that count is a position or serial number and not a limit check.
+      // If the request stores the count that it queried, that count is a position or serial number and not a
+      // limit check.
       const isSerial = step === 1 && (written.has(value) || written.has(value + 1));
       const start = roundedAmount(value - step * (repeats.length - 1));
       return { id: `${query.request.kind} ${at}`, start, step, isAggregate: c.length === 1 && !isSerial };
@@ -67,7 +79,10 @@ function queriedMovementsIn(repeats: readonly LiveCall[][], tables: readonly str
   });
 }
 
-/** Finds numbers that may be limits: those that stay constant in rows, query results and responses, except ids and timestamps. */
+/**
+ * Finds numbers that may be limits: those that stay constant in rows, query results and responses, except ids
+ * and timestamps.
+ */
 function ceilingsIn(series: Observation, repeats: readonly LiveCall[][]): number[] {
   const [first = [], last = []] = [0, -1].map((at) => [
     ...checksAmong(repeats.at(at) ?? []).flatMap(resultOf),
@@ -79,7 +94,8 @@ function ceilingsIn(series: Observation, repeats: readonly LiveCall[][]): number
   const keys = new Set(
     series.effects.flatMap(({ row, keyFields }) => keyFields.map((name) => numberOf(row[name]))),
   );
-  // Treat large numbers that are not multiples of 1000 as ids. Limits are usually round, and generated ids rarely are.
+  // Treat large numbers that are not multiples of 1000 as ids. Limits are usually round, and generated ids
+  // rarely are.
   const isId = (value: number): boolean => keys.has(value) || (isDistinctive(value) && value % 1000 > 0);
   return [...new Set(first)].filter((value) => last.includes(value) && !isId(value) && !isTime(value));
 }
@@ -100,13 +116,15 @@ export function trendsIn(
   const stored = storedMovementsIn(once).filter(({ id, step }) =>
     totals.some((total) => total.id === id && Math.round(total.step / step) === repeats.length),
   );
-  // Whether the request may check this table. File and SQLite reads are not visible, so assume that it checks those.
+  // Whether the request may check this table. File and SQLite reads are not visible, so assume that it checks
+  // those.
   const mayBeChecked = (table: string): boolean =>
     checksAmong(repeats[0] ?? []).some((query) => touches(query, "reads", table)) ||
     !series.calls.some((call) => touches(call, "writes", table));
   const movements: (Movement & { readonly isAggregate?: boolean })[] = [
     ...stored.filter(({ id, table }) => tables.includes(table) && !isIgnored(id) && mayBeChecked(table)),
-    // Skip query results that just repeat a stored number. Compare ratios, because query results are parsed without signs.
+    // Skip query results that just repeat a stored number. Compare ratios, because query results are parsed
+    // without signs.
     ...queriedMovementsIn(repeats, tables).filter(
       ({ start, step }) => !stored.some((each) => each.start / each.step === start / step),
     ),

@@ -11,20 +11,32 @@ import type { System } from "../../engine/contract/system.ts";
 export interface TrialSearch {
   /** Set if the system supports only these searches and no other scenarios, and gives the reason. */
   readonly onlyBecause?: string | undefined;
-  /** Finds the request pairs to test, in a run without faults. @returns a message if there is nothing to search */
+  /**
+   * Finds the request pairs to test, in a run without faults. @returns a message if there is nothing to
+   * search
+   */
   findPairs(
     subject: string,
     scenario: TrialScenario,
     isAborted?: () => boolean,
     options?: SurveyOptions,
   ): Promise<TrialCatalog | FailedSurvey | string>;
-  /** Explains why the searches would test fewer writes than the machine file expects, if so. Reuses the results of `findPairs`. */
+  /**
+   * Explains why the searches would test fewer writes than the machine file expects, if so. Reuses the
+   * results of `findPairs`.
+   */
   searchShortfall(subject: string, options?: SurveyOptions): Promise<string | undefined>;
   /** The job of a scenario, or why the system cannot be searched. */
   jobOf(registry: Registry, subject: string, scenario: TrialScenario): Promise<Job | string>;
-  /** Yields the seeds of request pairs with suspected bugs. After each run, calls `onSearched` with why it tested nothing, or null. */
+  /**
+   * Yields the seeds of request pairs with suspected bugs. After each run, calls `onSearched` with why it
+   * tested nothing, or null.
+   */
   suspects(registry: Registry, job: Job, onSearched: (why: Untested | null) => void): AsyncIterable<number>;
-  /** Builds a minimal plan for one pair, to confirm a suspected failure. @throws RangeError for a seed that has no pair */
+  /**
+   * Builds a minimal plan for one pair, to confirm a suspected failure. @throws RangeError for a seed that
+   * has no pair
+   */
   pairPlan(subject: TrialSubject, catalog: TrialCatalog, seed: number, suspect?: SuspectTrial): Plan;
 }
 
@@ -36,7 +48,10 @@ export interface TrialSubject {
 /** All request pairs worth testing in a system, as plain data. The pair at index 0 has seed 1. */
 export interface TrialCatalog extends Omit<Trials, "pairs" | "isSearch"> {
   readonly scenario: TrialScenario;
-  /** When the system's first startup is complete. Set only if tests skip that startup by using its saved state. */
+  /**
+   * When the system's first startup is complete. Set only if tests skip that startup by using its saved
+   * state.
+   */
   readonly firstReadyMs?: number;
   readonly operations: readonly PlanOperation[];
   readonly pairs: readonly CatalogPair[];
@@ -50,9 +65,14 @@ export interface TrialCatalog extends Omit<Trials, "pairs" | "isSearch"> {
   readonly uncaptured?: readonly string[];
   /** The routes that read and change a stored amount, but never reached a limit when repeated. */
   readonly untestedLimits?: readonly string[];
-  /** The routes that read a row and then write it, and so must be tested for races. Set only for recorded sessions. */
+  /**
+   * The routes that read a row and then write it, and so must be tested for races. Set only for recorded
+   * sessions.
+   */
   readonly obligations?: readonly CatalogObligation[];
-  /** Why the search could not start. If set, the catalog has no pairs, and its first seed reports an error. */
+  /**
+   * Why the search could not start. If set, the catalog has no pairs, and its first seed reports an error.
+   */
   readonly failure?: string;
   /** Set if operations or pairs were left out because the time budget ran out. */
   readonly isCut?: boolean;
@@ -60,11 +80,16 @@ export interface TrialCatalog extends Omit<Trials, "pairs" | "isSearch"> {
   readonly firstCount?: number;
   /** Set if only the likeliest races were listed, as requested by `onlyFirstPairs`. */
   readonly isFirstStage?: boolean;
-  /** Fingerprints of the user's code. If set, a search records each passing pair with the code that it ran. */
+  /**
+   * Fingerprints of the user's code. If set, a search records each passing pair with the code that it ran.
+   */
   readonly code?: CatalogCode;
 }
 
-/** A route that reads a row of a table and then writes it, and so must be raced against another request for that row. */
+/**
+ * A route that reads a row of a table and then writes it, and so must be raced against another request for
+ * that row.
+ */
 export interface CatalogObligation {
   readonly request: string;
   readonly table: string;
@@ -85,7 +110,10 @@ export interface SurveyedRequests {
   readonly effective?: readonly string[];
 }
 
-/** Fingerprints of the user code that ran while the request pairs were listed, used to detect later changes to that code. */
+/**
+ * Fingerprints of the user code that ran while the request pairs were listed, used to detect later changes to
+ * that code.
+ */
 export interface CatalogCode {
   /** A hash of the machines, their databases and their variables. */
   readonly system: string;
@@ -105,7 +133,9 @@ export interface SurveyOptions {
   readonly onlyFirstPairs?: boolean | undefined;
 }
 
-/** Returned instead of the list of request pairs to test if the system did not start or accepted no request. */
+/**
+ * Returned instead of the list of request pairs to test if the system did not start or accepted no request.
+ */
 export interface FailedSurvey {
   readonly failure: string;
 }

@@ -15,7 +15,10 @@ export interface TrialContext extends Wording {
   readonly variation: Variation;
   readonly isIgnored: (table: string) => boolean;
   readonly requestOf: (id: string) => PlanOperation;
-  /** Whether a read depends only on stored data, so that equal data gives equal responses. Unused when confirming a bug. */
+  /**
+   * Whether a read depends only on stored data, so that equal data gives equal responses. Unused when
+   * confirming a bug.
+   */
   readonly isStoredRead: (read: PlanOperation) => boolean;
   /** Whether no warning with this cause has been described yet in this run. */
   readonly isUndescribed: (cause: string) => boolean;

@@ -11,13 +11,19 @@ import type { PairResult } from "./results.ts";
 export interface Driver {
   /** Starts the operation immediately. Its id must not have been used before. */
   send(operation: PlanOperation, machine: string): SentOperation;
-  /** Injects a fault into a call. Must be called before the message is sent. @param target the call's name in the trace */
+  /**
+   * Injects a fault into a call. Must be called before the message is sent. @param target the call's name in
+   * the trace
+   */
   inject(effect: FaultEffect, target: string, injection: Injection): void;
   /** Lets virtual time pass. @throws AbortedError */
   wait(ms: number): Promise<void>;
 }
 
-/** Lets a search control the run: the search sends the requests, injects the faults, and decides how long to wait. */
+/**
+ * Lets a search control the run: the search sends the requests, injects the faults, and decides how long to
+ * wait.
+ */
 export const trialDriver =
   (search: (driver: Driver) => Promise<readonly PairResult[]>): RunDriver =>
   async (simulation, { isAborted }) => {

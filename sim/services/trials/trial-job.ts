@@ -1,6 +1,6 @@
 /**
- * Builds the jobs for the race, partial-failure and scale-out searches. They have no scenario file: their plans come from the
- * requests that a system accepts.
+ * Builds the jobs for the race, partial-failure and scale-out searches. They have no scenario file: their
+ * plans come from the requests that a system accepts.
  */
 import { TRIAL_SCENARIOS, type TrialScenario } from "../../campaign/trials/trials.ts";
 import type { FailedSurvey, SurveyOptions, TrialCatalog, TrialSearch } from "./trial-catalog.ts";
@@ -15,7 +15,10 @@ import { PAIRS_PER_RUN } from "../../campaign/search/batches.ts";
 export interface SearchOptions extends Pick<SurveyOptions, "tracksCode" | "onlyFirstPairs"> {
   /** An earlier probing failure, to use instead of probing again. */
   readonly failed?: FailedSurvey | undefined;
-  /** Set if other scenarios run too. A search that cannot start is then an error only if its check is set to fail the run. */
+  /**
+   * Set if other scenarios run too. A search that cannot start is then an error only if its check is set to
+   * fail the run.
+   */
   readonly isBesideOthers?: boolean;
 }
 
@@ -45,7 +48,9 @@ export async function trialJobOf(
   return jobOf({ ...nothing, scenario: name, failure });
 }
 
-/** Searches a block of pairs per run, because a separate run for each pair would start the system every time. */
+/**
+ * Searches a block of pairs per run, because a separate run for each pair would start the system every time.
+ */
 export const suspects: TrialSearch["suspects"] = async function* (registry, job, onSearched) {
   const catalog = job.trials as TrialCatalog;
   const subject = { system: systemOf(registry, { system: job.system as string }), policy: job.policy };

@@ -1,6 +1,6 @@
 /**
- * Builds the plans for the race, partial-failure and scale-out searches. They contain no random choices: a seed is just the
- * number of a request pair.
+ * Builds the plans for the race, partial-failure and scale-out searches. They contain no random choices: a
+ * seed is just the number of a request pair.
  */
 import { type Plan, PLAN_FORMAT, PLAN_VERSION } from "../../engine/contract/plan.ts";
 import type { SystemMachines } from "../../engine/contract/system.ts";
@@ -16,7 +16,10 @@ import type { TrialCatalog, TrialSubject } from "./trial-catalog.ts";
 
 /** A request without a response after this time counts as hung. */
 const DEADLINE_MS = 30_000;
-/** A nominal end time, since a search stops when it is done. It only tells the checks that no final verification phase follows. */
+/**
+ * A nominal end time, since a search stops when it is done. It only tells the checks that no final
+ * verification phase follows.
+ */
 const END_MS = 86_400_000;
 
 export const TRIAL_CLIENTS = ["setup", "A", "B", "reader"] as const;
@@ -42,7 +45,8 @@ export function pairPlan(
 export function searchPlan(subject: TrialSubject, catalog: TrialCatalog, first: number, last: number): Plan {
   const listed = catalog.pairs.slice(first - 1, last).filter(({ isUnchanged }) => isUnchanged !== true);
   const all = listed.map(({ pair }) => pair);
-  // A test of the service's first startup gets its own run, so that the other tests can skip that slow startup.
+  // A test of the service's first startup gets its own run, so that the other tests can skip that slow
+  // startup.
   const pairs = catalog.firstReadyMs !== undefined && triesFirstStart(all) ? all.slice(0, 1) : all;
   const setup = catalog.setup.filter((id) => listed.some((each) => each.setup.includes(id)));
   const { storedReads } = catalog;
@@ -73,7 +77,8 @@ export function trialPlan(
   trials: Pick<Trials, "setup" | "pairs" | "storedReads" | "isSearch"> = { setup: [], pairs: [] },
 ): Plan {
   const { services, outside = [], clients, addedInstance } = system.machines as SystemMachines;
-  // Keep only this scenario's checks. Other invariants cannot evaluate a history in which state is rolled back.
+  // Keep only this scenario's checks. Other invariants cannot evaluate a history in which state is rolled
+  // back.
   const invariants = checkedIn(scenario, system.invariants?.map(({ name }) => name) ?? []);
   const used = new Set([...trials.setup, ...trials.pairs.flatMap(requestsOfPair)]);
   const added = scenario === SCALE_OUT && addedInstance !== undefined ? [addedInstance] : [];

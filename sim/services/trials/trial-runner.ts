@@ -48,7 +48,10 @@ export class TrialRunner {
   keepsSetup = false;
   /** Set only if the requests come from a recorded session. */
   recording: Trials["recording"];
-  /** True if nothing has been tested since the latest start, so that the programs' memory is as the setup left it. */
+  /**
+   * True if nothing has been tested since the latest start, so that the programs' memory is as the setup left
+   * it.
+   */
   isFresh = true;
   readonly site: Site;
   readonly effects: SystemEffects;
@@ -57,7 +60,10 @@ export class TrialRunner {
   private entries: Entry[] = [];
   /** The `stateId` after each request of `before`. */
   private stateIds: number[] = [];
-  /** The first result of each request that prepares a test's state. `results` holds the results since the last restart. */
+  /**
+   * The first result of each request that prepares a test's state. `results` holds the results since the last
+   * restart.
+   */
   private readonly firstResults = new Map<PlanOperation, unknown>();
   private readonly results = new Map<PlanOperation, unknown>();
   private aliases: Aliases = new Map();
@@ -113,7 +119,10 @@ export class TrialRunner {
     return this.effects.take();
   }
 
-  /** Waits like `idle`, but attributes the changes to the latest request, so that they are undone together with it. */
+  /**
+   * Waits like `idle`, but attributes the changes to the latest request, so that they are undone together
+   * with it.
+   */
   async settle(ms: number): Promise<Effect[]> {
     const effects = await this.idle(ms);
     const last = this.entries.at(-1);
@@ -121,7 +130,10 @@ export class TrialRunner {
     return effects;
   }
 
-  /** Runs `work` with a different wait after the setup. Restarts before and after, so that the setup is redone with each wait. */
+  /**
+   * Runs `work` with a different wait after the setup. Restarts before and after, so that the setup is redone
+   * with each wait.
+   */
   async withSetupSettled<T>(ms: number, work: () => Promise<T>): Promise<T> {
     const usualMs = this.setupSettleMs;
     this.setupSettleMs = ms;
@@ -137,7 +149,10 @@ export class TrialRunner {
     this.needsRestart = true;
   }
 
-  /** Schedules a restart of the programs before the next test, because their memory no longer matches the stored state. */
+  /**
+   * Schedules a restart of the programs before the next test, because their memory no longer matches the
+   * stored state.
+   */
   requireEmptyMemory(): void {
     this.needsEmptyMemory = true;
   }
@@ -150,12 +165,18 @@ export class TrialRunner {
     if (!this.isFresh) this.requireRestart();
   }
 
-  /** Identifies the stored rows that a test begins with. Resending a preparatory request creates new rows, and so a new id. */
+  /**
+   * Identifies the stored rows that a test begins with. Resending a preparatory request creates new rows, and
+   * so a new id.
+   */
   get stateId(): number {
     return this.stateIds.at(-1) ?? 0;
   }
 
-  /** Rolls data back to the setup and restarts only the programs. False if the rollback fails or startup changes the data. */
+  /**
+   * Rolls data back to the setup and restarts only the programs. False if the rollback fails or startup
+   * changes the data.
+   */
   async restartPrograms(): Promise<boolean> {
     if (!(await this.rewind(0))) return false;
     await this.effects.restartPrograms();
@@ -165,11 +186,15 @@ export class TrialRunner {
     return (await this.effects.take()).every(({ isTemporary }) => isTemporary);
   }
 
-  /** Brings the system to the state after the setup and these requests. Each test then rolls back to this state. */
+  /**
+   * Brings the system to the state after the setup and these requests. Each test then rolls back to this
+   * state.
+   */
   async enter(before: readonly PlanOperation[]): Promise<void> {
     const sent = await this.moveTo(before);
     if (sent === null) return;
-    // If a recorded request that worked before is rejected, stale in-memory data may be the cause. Restart and retry.
+    // If a recorded request that worked before is rejected, stale in-memory data may be the cause. Restart
+    // and retry.
     if (!this.isFresh && sent.some(isRejectedReplay)) {
       this.requireRestart();
       await this.moveTo(before);
@@ -178,7 +203,10 @@ export class TrialRunner {
     if (before.some(({ f }) => f !== LOAD_STATE)) await this.settle(this.setupSettleMs);
   }
 
-  /** Sends a recorded request for the first time, `waitMs` after the requests in `before`. Call `enter` before the next test. */
+  /**
+   * Sends a recorded request for the first time, `waitMs` after the requests in `before`. Call `enter` before
+   * the next test.
+   */
   async replay(before: readonly PlanOperation[], request: PlanOperation, waitMs: number): Promise<Entry> {
     await this.moveTo(before);
     if (waitMs > 0) await this.settle(waitMs);
@@ -191,7 +219,10 @@ export class TrialRunner {
     return !this.entries.some(isRejectedReplay);
   }
 
-  /** The requests that led to the current state, excluding logins. Generated values are renamed as in observations. */
+  /**
+   * The requests that led to the current state, excluding logins. Generated values are renamed as in
+   * observations.
+   */
   get earlierSteps(): EarlierStep[] {
     const known = <T extends Data>(data: T): T =>
       this.aliases.size === 0 ? data : renamed(data, this.aliases);
@@ -224,7 +255,10 @@ export class TrialRunner {
     return at < 0 ? before.length : at;
   }
 
-  /** Rolls back to the last shared state, and sends the remaining requests. @returns those requests, or null if already there */
+  /**
+   * Rolls back to the last shared state, and sends the remaining requests. @returns those requests, or null
+   * if already there
+   */
   private async moveTo(before: readonly PlanOperation[]): Promise<Entry[] | null> {
     const isThere =
       before.length === this.before.length && before.every((each, at) => each === this.before[at]);
@@ -239,7 +273,8 @@ export class TrialRunner {
       this.before = before;
       this.stateIds = [...this.stateIds.slice(0, count), ...before.slice(count).map(() => ++this.entryCount)];
     }
-    // Restart if an unsent request needs its original ids, since nothing else resets the database's id sequences.
+    // Restart if an unsent request needs its original ids, since nothing else resets the database's id
+    // sequences.
     const unsent = before.slice(forgets ? 0 : Math.min(count, this.entries.length));
     if (this.hasSeparateIds && unsent.some(this.needsOriginalIds)) this.requireRestart();
     if (!this.needsRestart && forgets) {
@@ -289,14 +324,20 @@ export class TrialRunner {
     this.hasSeparateIds = true;
   }
 
-  /** Like `enter`, but restarts the system first. @param whileStarting runs while the programs start, before the setup */
+  /**
+   * Like `enter`, but restarts the system first. @param whileStarting runs while the programs start, before
+   * the setup
+   */
   async enterAfterStart(before: readonly PlanOperation[], whileStarting: () => Promise<void>): Promise<void> {
     this.needsEmptyMemory = false;
     await this.restart(undefined, whileStarting);
     await this.enter(before);
   }
 
-  /** Like `enter`, for tests that restart the programs. It also clears their memory of the setup, so that all begin alike. */
+  /**
+   * Like `enter`, for tests that restart the programs. It also clears their memory of the setup, so that all
+   * begin alike.
+   */
   async enterAfterRestart(before: readonly PlanOperation[]): Promise<void> {
     await this.enter(before);
     if (!this.keepsSetup || !this.remembersSetup) return;
@@ -305,8 +346,8 @@ export class TrialRunner {
   }
 
   /**
-   * Sends the requests and reads of one test, and rolls them back. A test that hits a rate limit is repeated once the limit has
-   * passed.
+   * Sends the requests and reads of one test, and rolls them back. A test that hits a rate limit is repeated
+   * once the limit has passed.
    */
   async observe(trial: Trial): Promise<Observation> {
     const wasFresh = this.isFresh;
@@ -373,7 +414,10 @@ export class TrialRunner {
     });
   }
 
-  /** Replaces values that change with a restart, such as the setup's UUIDs, with their values from the first start. */
+  /**
+   * Replaces values that change with a restart, such as the setup's UUIDs, with their values from the first
+   * start.
+   */
   asAtFirst(seen: Omit<Observation, "aliases">): Observation {
     const { aliases } = this;
     if (aliases.size === 0) return { ...seen, aliases };
@@ -391,7 +435,10 @@ export class TrialRunner {
     };
   }
 
-  /** Describes the first program exit after the first `endingCount` exits, with its last output. Null if there is none. */
+  /**
+   * Describes the first program exit after the first `endingCount` exits, with its last output. Null if there
+   * is none.
+   */
   crashSince(endingCount: number): string | null {
     const ending = this.site.endings()[endingCount];
     return ending === undefined ? null : `${ending.machine} ended ${ending.how}: ${ending.lastWords}`;
@@ -429,7 +476,10 @@ export class TrialRunner {
     return { answer, effects };
   }
 
-  /** Loads a recorded test's state. Clocks shift by whole seconds, so that they stay aligned with the run's. @throws StateError */
+  /**
+   * Loads a recorded test's state. Clocks shift by whole seconds, so that they stay aligned with the
+   * run's. @throws StateError
+   */
   private async load(tests: RecordedTests, { input }: PlanOperation): Promise<Effect[]> {
     const { atMs, clockMs, ...state } = tests.stateBefore(input);
     const nowUs = this.site.nowUs();
@@ -444,7 +494,10 @@ export class TrialRunner {
     return this.effects.take();
   }
 
-  /** Restarts the system and repeats the setup. Call `enter` afterwards. @param atUs the programs stay down until then */
+  /**
+   * Restarts the system and repeats the setup. Call `enter` afterwards. @param atUs the programs stay down
+   * until then
+   */
   async restart(atUs?: number, whileStarting?: () => Promise<void>): Promise<void> {
     await this.effects.reboot(atUs);
     this.entries = [];

@@ -1,4 +1,7 @@
-/** Verifies that a finding is fixed: reruns its plan, then all current pairs and fault points of its operations, then other routes. */
+/**
+ * Verifies that a finding is fixed: reruns its plan, then all current pairs and fault points of its
+ * operations, then other routes.
+ */
 import { counted } from "../../engine/check/wording.ts";
 import { type Violation, warningsOf } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -81,17 +84,22 @@ export async function verifyTrials(runs: VerificationRuns): Promise<Conclusion> 
 
   const same = await search(runs, own);
   if (same.end !== null) return same.end;
-  // A saved fault point that no longer exists can be replaced by newly found ones. A saved race or redelivery cannot.
+  // A saved fault point that no longer exists can be replaced by newly found ones. A saved race or redelivery
+  // cannot.
   const hasCall = saved.trials?.pairs.every(({ fault }) => fault !== undefined && "at" in fault) === true;
   if (gaps.isUntested && (!hasCall || same.plan === null))
     return { verdict: "not-tested", reason: gaps.phrases.join("; ") };
-  // Check for both races and partial failures: a lock that fixes a race may leak after a fault, and a duplicate check may race.
+  // Check for both races and partial failures: a lock that fixes a race may leak after a fault, and a
+  // duplicate check may race.
   const other = await search(runs, own === RACES ? PARTIAL_FAILURES : RACES);
   if (other.end !== null) return other.end;
   return { verdict: "repaired", plan: gaps.phrases.length === 0 ? saved : (same.plan ?? saved) };
 }
 
-/** The sorted operation names of a pair. A test of startup or of a killed job has no operation, and uses its own name. */
+/**
+ * The sorted operation names of a pair. A test of startup or of a killed job has no operation, and uses its
+ * own name.
+ */
 function kindsOf(pair: TrialPair, { operations }: Pick<TrialCatalog, "operations">): string[] {
   const own = ownNameOf(pair);
   if (own !== undefined) return [`(${own})`];
@@ -134,8 +142,9 @@ function sharesCause({ regression }: Plan, { cause = "" }: Violation): boolean {
 }
 
 /**
- * Searches many pairs per run, and confirms each suspect with its own plan. Any failure of the finding's operations counts. The
- * scenario's other pairs come last, and count only if they fail with the finding's cause.
+ * Searches many pairs per run, and confirms each suspect with its own plan. Any failure of the finding's
+ * operations counts. The scenario's other pairs come last, and count only if they fail with the finding's
+ * cause.
  */
 async function search(runs: VerificationRuns, scenario: TrialScenario): Promise<Search> {
   const { saved, options, notes, tried } = runs;

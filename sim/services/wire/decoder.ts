@@ -31,7 +31,10 @@ export interface Request extends CallMessage {
   readonly stream?: number;
 }
 
-/** A call in progress. When the decoder reports a message, the current position of its `Input` is taken as the message's end. */
+/**
+ * A call in progress. When the decoder reports a message, the current position of its `Input` is taken as the
+ * message's end.
+ */
 export interface PendingCall {
   /** Reports that more of the request was written. */
   extend(request: Request): void;
@@ -49,8 +52,9 @@ interface Substitute {
 }
 
 /**
- * Makes a database call fail by replacing its request with one that raises an error. The server ends up in the same state as after
- * a real error: PostgreSQL aborts the transaction, MySQL only the statement, and pipelined responses keep their order.
+ * Makes a database call fail by replacing its request with one that raises an error. The server ends up in
+ * the same state as after a real error: PostgreSQL aborts the transaction, MySQL only the statement, and
+ * pipelined responses keep their order.
  *
  * @param bytes end with the request's last message
  * @returns null if `bytes` holds only part of the request
@@ -60,13 +64,17 @@ export type Substituter = (bytes: Buffer, error: BackendError, request: Request)
 export interface Conversation extends Readonly<Record<Side, Input>> {
   readonly secrets: Secrets;
   /**
-   * False if calls are decoded only to trigger faults. That needs just a call's kind, so bodies, headers and rows are skipped. A
-   * decoder must detect the same secrets in both modes, because secrets are removed from the names by which faults select calls.
+   * False if calls are decoded only to trigger faults. That needs just a call's kind, so bodies, headers and
+   * rows are skipped. A decoder must detect the same secrets in both modes, because secrets are removed from
+   * the names by which faults select calls.
    */
   readonly needsContent: boolean;
   /** Database decoders set this function to support error injection. */
   substituter?: Substituter;
-  /** A decoder that unmasks or decompresses messages adds them here, so that they can be selected by their content. */
+  /**
+   * A decoder that unmasks or decompresses messages adds them here, so that they can be selected by their
+   * content.
+   */
   payloads?: Buffer[];
   /** Reports that the client has written a request, or at least its head. */
   ask(request: Request): PendingCall;
@@ -74,7 +82,10 @@ export interface Conversation extends Readonly<Record<Side, Input>> {
   oneWay(from: Side, message: Request): void;
 }
 
-/** Creates a parser for each side of a connection. If either parser throws, the rest of the connection is shown as raw bytes. */
+/**
+ * Creates a parser for each side of a connection. If either parser throws, the rest of the connection is
+ * shown as raw bytes.
+ */
 export type Decoder = (conversation: Conversation) => Readonly<Record<Side, Reading>>;
 
 export const housekeeping = (protocol: CallProtocol, kind: string, summary = kind): Request => ({

@@ -1,7 +1,10 @@
 /** Collects the body of an HTTP message. */
 import zlib from "node:zlib";
 
-/** The zlib function for each encoding. These are names rather than imports because older Node versions lack zstd. */
+/**
+ * The zlib function for each encoding. These are names rather than imports because older Node versions lack
+ * zstd.
+ */
 const DECOMPRESS: Readonly<Record<string, string>> = {
   gzip: "unzipSync",
   deflate: "unzipSync",

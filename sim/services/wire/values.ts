@@ -16,7 +16,10 @@ export function asText(bytes: Buffer): string | null {
   return !CONTROL.test(text) && (!text.includes("\ufffd") || isUtf8(bytes.subarray(0, end))) ? text : null;
 }
 
-/** Returns text unchanged, and escapes only unprintable bytes in binary data. A hex dump would let secrets escape redaction. */
+/**
+ * Returns text unchanged, and escapes only unprintable bytes in binary data. A hex dump would let secrets
+ * escape redaction.
+ */
 export function bytesText(bytes: Buffer): string {
   const escape = (byte: string): string => `\\x${byte.charCodeAt(0).toString(16).padStart(2, "0")}`;
   return asText(bytes) ?? bytes.toString("latin1", 0, KEPT_BYTES).replaceAll(/[^ -~\r\n]/g, escape);

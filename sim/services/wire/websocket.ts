@@ -1,4 +1,7 @@
-/** Parses the messages in one direction of a WebSocket (RFC 6455), with support for permessage-deflate (RFC 7692). */
+/**
+ * Parses the messages in one direction of a WebSocket (RFC 6455), with support for permessage-deflate (RFC
+ * 7692).
+ */
 import { constants, inflateRawSync } from "node:zlib";
 import type { Input, Reading } from "../../engine/wire/input.ts";
 

@@ -1,14 +1,23 @@
-/** Determines which writes persist in a run without faults. After faults, the final check requires only those writes to persist. */
+/**
+ * Determines which writes persist in a run without faults. After faults, the final check requires only those
+ * writes to persist.
+ */
 import { pushTo } from "../../engine/kernel/collections.ts";
 import { waitUntilListening } from "./listening.ts";
 import { type ExpectedResource, type RetryPolicy, readBack, type Reading } from "./read-back.ts";
 
 type Reader = RetryPolicy & { readonly machine: string };
 
-/** This wait outlasts the built-in scenarios, so a resource that expires during one also expires in the fault-free run. */
+/**
+ * This wait outlasts the built-in scenarios, so a resource that expires during one also expires in the
+ * fault-free run.
+ */
 const EXPIRY_WAIT_MS = 30_000;
 
-/** Lets short-lived resources expire. Background work may end the program meanwhile, so this also waits for its restart. */
+/**
+ * Lets short-lived resources expire. Background work may end the program meanwhile, so this also waits for
+ * its restart.
+ */
 export async function waitForExpiry(reader: Reader, port: number, hasResources: boolean): Promise<void> {
   const { client, machine } = reader;
   if (hasResources) await client.sleep(EXPIRY_WAIT_MS);
@@ -16,15 +25,18 @@ export async function waitForExpiry(reader: Reader, port: number, hasResources: 
 }
 
 interface LastingWrites<Sent, Write> {
-  /** The writes whose resources were read back correctly at least once and never incorrectly, each with one such read. */
+  /**
+   * The writes whose resources were read back correctly at least once and never incorrectly, each with one
+   * such read.
+   */
   readonly writes: ReadonlyMap<Write, Reading<Sent>>;
   /** The read responses that showed that the other writes do not persist. */
   readonly exceptions: readonly Sent[];
 }
 
 /**
- * Determines which creations and deletions persist. Reads use a single machine, so that diverging replicas are still reported
- * later.
+ * Determines which creations and deletions persist. Reads use a single machine, so that diverging replicas
+ * are still reported later.
  *
  * @param writeOf returns the route or recorded step that wrote the resource
  * @param isHidden whether a resource was never readable, such as a draft

@@ -1,6 +1,6 @@
 /**
- * A cookie jar that follows RFC 6265. `Domain` and `Secure` are ignored, since there is only one service. Stored cookies never
- * expire: the service decides when a session ends.
+ * A cookie jar that follows RFC 6265. `Domain` and `Secure` are ignored, since there is only one service.
+ * Stored cookies never expire: the service decides when a session ends.
  */
 
 export type Fields = Readonly<Record<string, string>>;
@@ -16,9 +16,13 @@ interface Cookie {
 /** Cookies keyed by path and name, oldest first. */
 export type CookieJar = Map<string, Cookie & { readonly path: string }>;
 
-/** Parses the cookies in response headers, whose names must be in lower case. HAR files join several cookies with line breaks. */
+/**
+ * Parses the cookies in response headers, whose names must be in lower case. HAR files join several cookies
+ * with line breaks.
+ */
 export function cookiesIn(headers: readonly (readonly [string, string])[]): Cookie[] {
-  // Use the `Date` header, as the service's clock may be off. Without the header, only dates before 2000 count as expired.
+  // Use the `Date` header, as the service's clock may be off. Without the header, only dates before 2000
+  // count as expired.
   const nowMs = Date.parse(headers.find(([name]) => name === "date")?.[1] ?? "") || Date.UTC(2000, 0);
   const lines = headers.flatMap(([name, value]) => (name === "set-cookie" ? value.split("\n") : []));
   return lines.flatMap((line) => {
@@ -62,20 +66,26 @@ export const cookieHeader = (jar: CookieJar, target?: string): string =>
     .map(({ name, value }) => `${name}=${value}`)
     .join("; ");
 
-/** The key of a function that filters cookies by path. It is a global symbol, because this module may be loaded twice. */
+/**
+ * The key of a function that filters cookies by path. It is a global symbol, because this module may be
+ * loaded twice.
+ */
 const BY_TARGET = Symbol.for("cache-sim.cookies");
 type CookieOf = (target?: string) => string;
 
 /**
- * Creates headers whose `cookie` `headersFor` can narrow to a request's path. User code sees plain headers with all cookies.
- * `cookieOf` is stored on the prototype, because `fetch` rejects headers with a symbol key.
+ * Creates headers whose `cookie` `headersFor` can narrow to a request's path. User code sees plain headers
+ * with all cookies. `cookieOf` is stored on the prototype, because `fetch` rejects headers with a symbol key.
  */
 export function withCookies(headers: Fields, cookieOf: CookieOf): Fields {
   const cookie = cookieOf();
   return Object.assign(Object.create({ [BY_TARGET]: cookieOf }) as Fields, headers, cookie && { cookie });
 }
 
-/** Returns a function from request path to `cookie` header. If the user has changed the header, it is sent unchanged to every path. */
+/**
+ * Returns a function from request path to `cookie` header. If the user has changed the header, it is sent
+ * unchanged to every path.
+ */
 export function cookiesOf(headers: object): CookieOf {
   const cookie = String(Object.entries(headers).find(([name]) => /^cookie$/i.test(name))?.[1] ?? "");
   const cookieOf = Reflect.get(headers, BY_TARGET) as CookieOf | undefined;

@@ -1,37 +1,60 @@
-/** The functions that a machine file uses in `operations` to declare a generated workload. They do not read or load anything. */
+/**
+ * The functions that a machine file uses in `operations` to declare a generated workload. They do not read or
+ * load anything.
+ */
 
 /**
- * A template for a JSON value. `"string"`, `"text"` (longer), `"integer"`, `"boolean"`, `"email"`, `"url"`, `"uuid"`, `"date"`
- * and `"date-time"` generate random values. `"low|high"` picks one of the words, and any other value is sent as it is.
+ * A template for a JSON value. `"string"`, `"text"` (longer), `"integer"`, `"boolean"`, `"email"`, `"url"`,
+ * `"uuid"`, `"date"` and `"date-time"` generate random values. `"low|high"` picks one of the words, and any
+ * other value is sent as it is.
  *
- * `"string(3..20)"`, `"integer(1..)"` and `"string(/^[A-Z]{3}$/)"` add constraints. `{ $anyOf: [a, b] }` picks one of the shapes,
- * and `{ $schema: { ... } }` is a JSON Schema. In an object, `$optional` holds the fields that are sent only sometimes. In a
- * request's top-level object, `$query` holds the query parameters.
+ * `"string(3..20)"`, `"integer(1..)"` and `"string(/^[A-Z]{3}$/)"` add constraints. `{ $anyOf: [a, b] }`
+ * picks one of the shapes, and `{ $schema: { ... } }` is a JSON Schema. In an object, `$optional` holds the
+ * fields that are sent only sometimes. In a request's top-level object, `$query` holds the query parameters.
  */
 export type Shape = null | string | number | boolean | readonly Shape[] | { readonly [field: string]: Shape };
 
 export interface OpenapiSettings {
   /**
-   * Returns the headers that authorize requests. It is called before the first request and after a 401, and must log in to the
-   * same account each time for a `user`. `url` is the origin of a live machine, such as `http://api:3000`.
+   * Returns the headers that authorize requests. It is called before the first request and after a 401, and
+   * must log in to the same account each time for a `user`. `url` is the origin of a live machine, such as
+   * `http://api:3000`.
    */
   readonly login?: (call: {
     readonly url: string;
     readonly signal: AbortSignal;
-    /** Like the global `fetch` of the machine file. In place of a URL it also takes an operation such as `mutation login`. */
+    /**
+     * Like the global `fetch` of the machine file. In place of a URL it also takes an operation such as
+     * `mutation login`.
+     */
     readonly fetch: typeof fetch;
-    /** Set to 2 when the race search needs a second user. Ignore it to use a single account, or throw if there is no second user. */
+    /**
+     * Set to 2 when the race search needs a second user. Ignore it to use a single account, or throw if there
+     * is no second user.
+     */
     readonly user?: number;
   }) => Readonly<Record<string, string>> | Promise<Readonly<Record<string, string>>>;
   /** The service's port. Default: `PORT` in the `env` of the first service, or else 80. */
   readonly port?: number;
-  /** A prefix for every path, such as `/api`. Default: the path of the first server in the OpenAPI description. */
+  /**
+   * A prefix for every path, such as `/api`. Default: the path of the first server in the OpenAPI
+   * description.
+   */
   readonly basePath?: string;
-  /** Additional routes that the description lacks, in the format of `routes()`. `basePath` does not apply to them. */
+  /**
+   * Additional routes that the description lacks, in the format of `routes()`. `basePath` does not apply to
+   * them.
+   */
   readonly routes?: Readonly<Record<string, Shape>>;
-  /** Overrides the described request bodies, in the format of `routes()`: `{ "POST /notes": { title: "string(10..)" } }`. */
+  /**
+   * Overrides the described request bodies, in the format of `routes()`:
+   * `{ "POST /notes": { title: "string(10..)" } }`.
+   */
   readonly bodies?: Readonly<Record<string, Shape>>;
-  /** Overrides which operation supplies the ids for a parameter or field: `{ "PUT /edit/:id": { id: "POST /add" } }`. */
+  /**
+   * Overrides which operation supplies the ids for a parameter or field:
+   * `{ "PUT /edit/:id": { id: "POST /add" } }`.
+   */
   readonly ids?: Readonly<Record<string, Readonly<Record<string, string>>>>;
   /** Operations to leave out, by `operationId` or as `POST /logout`. A `*` matches any text. */
   readonly exclude?: readonly string[];
@@ -49,14 +72,18 @@ export const OPENAPI_CHECKS = [
 ] as const;
 export type OpenapiCheck = (typeof OPENAPI_CHECKS)[number];
 
-/** A placeholder for operations whose names are known only once the system is loaded. Spread it to add your own operations. */
+/**
+ * A placeholder for operations whose names are known only once the system is loaded. Spread it to add your
+ * own operations.
+ */
 export type GeneratedOperations = Readonly<Record<`$${string}`, never>>;
 
 /**
- * Generates operations and checks from an OpenAPI 3 or Swagger 2 description. See `docs/simulator/openapi.md`.
+ * Generates operations and checks from an OpenAPI 3 or Swagger 2 description. See
+ * `docs/simulator/openapi.md`.
  *
- * @param description a YAML or JSON file, relative to the machine file; the description itself; or the request that fetches it
- * from the first service, such as `GET /docs-json`
+ * @param description a YAML or JSON file, relative to the machine file; the description itself; or the
+ * request that fetches it from the first service, such as `GET /docs-json`
  */
 export function openapi(description: string | object, settings: OpenapiSettings = {}): GeneratedOperations {
   return { $openapi: { ...settings, description } as never };
@@ -69,7 +96,10 @@ export interface TestsSettings {
   readonly config?: string | false;
   /** Files to load before each test file. Default: the setup files of the configuration. */
   readonly setup?: readonly string[];
-  /** Extra environment variables. Tests also get the first service's `env`, and its origin in `SERVICE_URL` and `BASE_URL`. */
+  /**
+   * Extra environment variables. Tests also get the first service's `env`, and its origin in `SERVICE_URL`
+   * and `BASE_URL`.
+   */
   readonly env?: Readonly<Record<string, string | number | boolean>>;
   /** The service's port. Default: `PORT` in the `env` of the first service, or else 80. */
   readonly port?: number;
@@ -87,13 +117,19 @@ export function tests(files: string | readonly string[], settings: TestsSettings
 export const RECORDED_CHECKS = ["created-stays-readable", "deleted-stays-deleted", "no-lasting-5xx"] as const;
 
 export interface RecordedSettings {
-  /** The service's host in the recording, such as `api.example.com`. Default: the host with the most distinct write requests. */
+  /**
+   * The service's host in the recording, such as `api.example.com`. Default: the host with the most distinct
+   * write requests.
+   */
   readonly host?: string;
   /** The service's port. Default: `PORT` in the `env` of the first service, or else 80. */
   readonly port?: number;
   /** A prefix for every recorded path, such as `/api`. */
   readonly basePath?: string;
-  /** Values for `{{env.NAME}}` placeholders. Default: the first service's `env`, and then the command's environment. */
+  /**
+   * Values for `{{env.NAME}}` placeholders. Default: the first service's `env`, and then the command's
+   * environment.
+   */
   readonly variables?: Readonly<Record<string, string | undefined>>;
   /** A function that replaces the recorded sign-in. It works like the `login` option of `openapi()`. */
   readonly login?: OpenapiSettings["login"];
@@ -104,10 +140,11 @@ export interface RecordedSettings {
 }
 
 /**
- * Generates operations and checks from recorded requests. Nothing is sent to the recorded host. See `docs/simulator/recorded.md`.
+ * Generates operations and checks from recorded requests. Nothing is sent to the recorded host. See
+ * `docs/simulator/recorded.md`.
  *
- * @param source a file, relative to the machine file: HAR, `curl` commands, a Postman collection, or the output of `init --from`.
- * Pass `tests(FILES)` to use the requests that those tests send
+ * @param source a file, relative to the machine file: HAR, `curl` commands, a Postman collection, or the
+ * output of `init --from`. Pass `tests(FILES)` to use the requests that those tests send
  */
 export function recorded(
   source: string | GeneratedOperations,

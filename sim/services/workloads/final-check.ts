@@ -1,15 +1,26 @@
-/** The last operation of a run. It signs in, reads back created and deleted resources, and repeats each request that worked before. */
+/**
+ * The last operation of a run. It signs in, reads back created and deleted resources, and repeats each
+ * request that worked before.
+ */
 import { type Client, TIMEOUT_MS_MIN, TIMEOUTS } from "./generated-workload.ts";
 import type { Problem } from "./problem-invariants.ts";
 import { type ExpectedResource, isServerFailure, type RetryPolicy, readBack, retried } from "./read-back.ts";
 
-/** Matches field names that suggest expiry. A resource with such a field may legitimately be gone by the end of the run. */
+/**
+ * Matches field names that suggest expiry. A resource with such a field may legitimately be gone by the end
+ * of the run.
+ */
 export const EXPIRY = /[eE]xpir|^ttl|_ttl|Ttl|TTL/;
 
-/** The minimum length of a string that identifies a resource in a response. Shorter strings may appear by chance. */
+/**
+ * The minimum length of a string that identifies a resource in a response. Shorter strings may appear by
+ * chance.
+ */
 export const MARK_LENGTH_MIN = 8;
 
-/** Whether a request that got this status may still take effect. Status 0 means that there was no response. */
+/**
+ * Whether a request that got this status may still take effect. Status 0 means that there was no response.
+ */
 export const isUndecided = (status: number): boolean => [0, 202, 408].includes(status) || status >= 500;
 
 export interface Checked {
@@ -22,18 +33,26 @@ export interface Checked {
 
 export type LostEntry<Sent> = Readonly<Record<"post" | "listing", Sent>>;
 
-/** What the final check needs from a workload. `Sent` is the workload's type for a request with its response. */
+/**
+ * What the final check needs from a workload. `Sent` is the workload's type for a request with its response.
+ */
 export interface CheckTarget<Sent> {
   readonly machines: readonly string[];
   readonly isSequential?: boolean;
   readonly quote: (sent: Sent) => Quoted;
   /** Starts a new session, if that worked in the fault-free run. Returns the failed request, if any. */
   readonly signIn: () => Promise<Sent | undefined>;
-  /** Returns the resources to read back. It is called after signing in, which may have switched to another account. */
+  /**
+   * Returns the resources to read back. It is called after signing in, which may have switched to another
+   * account.
+   */
   readonly resources: () => readonly ExpectedResource<Sent>[];
   /** Finds entries that are missing from a list, for collections whose items cannot be read individually. */
   readonly lostEntries?: () => AsyncIterable<LostEntry<Sent>>;
-  /** Functions that resend the requests that never failed in the fault-free run. Each may depend on the results of earlier ones. */
+  /**
+   * Functions that resend the requests that never failed in the fault-free run. Each may depend on the
+   * results of earlier ones.
+   */
   readonly probes: () => Iterable<(attempt: number) => Promise<Sent>>;
 }
 
@@ -44,9 +63,11 @@ export async function runFinalCheck<Sent>(
   targetOf: (retries: RetryPolicy) => CheckTarget<Sent>,
 ): Promise<Checked> {
   const checked: Checked = { reads: 0, calls: 0, isComplete: false, problems: [] };
-  // Cap the request timeout at a sixth of the deadline, because plans saved by older versions allow only six timeouts.
+  // Cap the request timeout at a sixth of the deadline, because plans saved by older versions allow only six
+  // timeouts.
   const timeoutMs = Math.min(deadlineMs / 6, Math.max(TIMEOUT_MS_MIN, deadlineMs / TIMEOUTS));
-  // Allow time to recover: database drivers drop a dead connection only after 30 or 60 s, and the service then works again.
+  // Allow time to recover: database drivers drop a dead connection only after 30 or 60 s, and the service
+  // then works again.
   const recoveredAtMs = client.nowMs() + deadlineMs - 6 * timeoutMs;
   const retries = { client, timeoutMs, recoveredAtMs };
   const target = targetOf(retries);
@@ -92,7 +113,8 @@ async function checkResources<Sent>(
       const { label } = writeOf(reading);
       if (!failed.has(label)) checked.problems.push(lastingFailure(quote(response)));
       failed.add(label);
-      // In sequential mode, stop here, because retrying this failed read has used up the time for the remaining reads.
+      // In sequential mode, stop here, because retrying this failed read has used up the time for the
+      // remaining reads.
       if (retries.isSequential === true) return;
     }
     checked.reads++;
@@ -122,10 +144,16 @@ const READ_RESULTS = {
   unlisted: "does not list it",
 };
 
-/** The texts of a problem are recorded in the trace. Rewording one makes the traces that users have saved fail to replay. */
+/**
+ * The texts of a problem are recorded in the trace. Rewording one makes the traces that users have saved fail
+ * to replay.
+ */
 const responseNote = (response: string): string => `The last answer: ${response}`;
 
-/** @param write the lost creation or deletion. For a deletion, `creator` is the operation that created the resource */
+/**
+ * @param write the lost creation or deletion. For a deletion, `creator` is the operation that created the
+ * resource
+ */
 function lostWrite(
   write: Quoted,
   read: Quoted,

@@ -1,4 +1,7 @@
-/** Workloads that are generated from a project's API description, recordings or tests, instead of being written by hand. */
+/**
+ * Workloads that are generated from a project's API description, recordings or tests, instead of being
+ * written by hand.
+ */
 import type { z } from "zod";
 import { shortList } from "../../engine/check/wording.ts";
 import type { Data } from "../../engine/contract/history.ts";
@@ -23,7 +26,10 @@ export class WorkloadError extends Error {
 /** The simulated machine that sends the workload's requests during one run. */
 export interface Client {
   readonly instance: StartedInstance;
-  /** The machine file's `operations`, evaluated on this machine so that its functions use the simulated network. */
+  /**
+   * The machine file's `operations`, evaluated on this machine so that its functions use the simulated
+   * network.
+   */
   readonly declared: object;
   readonly fetch: typeof fetch;
   readonly sleep: (ms: number) => Promise<void>;
@@ -36,7 +42,10 @@ export interface Client {
   /** Observes changes to stored data. Available only in fault-free runs. */
   readonly watchChanges?: WatchChanges | undefined;
   readonly watchQueries?: WatchQueries;
-  /** Gives each table its own id range. Available only in fault-free runs. Resolves to false if a database rejected that. */
+  /**
+   * Gives each table its own id range. Available only in fault-free runs. Resolves to false if a database
+   * rejected that.
+   */
   readonly separateIds?: () => Promise<boolean>;
 }
 
@@ -67,16 +76,19 @@ export interface WorkloadContext {
   /** The names of the system's variants, or `[""]` if it has none. */
   readonly variants: readonly [string, ...string[]];
   /**
-   * Starts the system, and calls `work` once the first service is ready. No faults are injected, not even at external providers.
+   * Starts the system, and calls `work` once the first service is ready. No faults are injected, not even at
+   * external providers.
    *
    * @param watch instruments the first service's program
    * @throws WorkloadError
    */
   withoutFaults<T>(variant: string, work: (client: Client) => Promise<T>, watch?: Watch): Promise<T>;
   /**
-   * Stores the result of `work` on disk for later commands, if it is plain data. `work` must have no side effects that matter.
+   * Stores the result of `work` on disk for later commands, if it is plain data. `work` must have no side
+   * effects that matter.
    *
-   * @param key the result's inputs, besides the system and the files that were read through `nodejs/files/inputs.ts`
+   * @param key the result's inputs, besides the system and the files that were read through
+   * `nodejs/files/inputs.ts`
    * @param shared the caller's objects that the result may refer to
    */
   readonly once?: <T>(
@@ -106,15 +118,24 @@ export function onceWithoutFaults<T>(
 export interface Outcome {
   /** The operation's label, such as `POST /notes`. */
   readonly label: string;
-  /** If omitted, this is inferred from the label: from the method, and from whether the path is a sign-in or a search. */
+  /**
+   * If omitted, this is inferred from the label: from the method, and from whether the path is a sign-in or a
+   * search.
+   */
   readonly isWrite?: boolean;
   /** The rejection, if the operation never succeeded. Status 0 means that there was no response. */
   readonly refusal?: { readonly status: number; readonly text: string };
   /** True if the request was accepted, but no change was observed. */
   readonly isWithoutEffect?: boolean;
-  /** True for a write that succeeds only once per account, so runs with random faults send it while signing in. */
+  /**
+   * True for a write that succeeds only once per account, so runs with random faults send it while signing
+   * in.
+   */
   readonly isSentAtSignIn?: boolean;
-  /** True for a request of the recorded sign-in sequence. Such requests get an outcome only if they were rejected. */
+  /**
+   * True for a request of the recorded sign-in sequence. Such requests get an outcome only if they were
+   * rejected.
+   */
   readonly isSignIn?: boolean;
   /** True if the machine file's `exclude` option leaves the operation out. */
   readonly isExcluded?: boolean;
@@ -122,7 +143,10 @@ export interface Outcome {
   readonly hasNoRequest?: boolean;
 }
 
-/** A data dependency between recorded requests: field `slot` of request `step` is at `path` in the response to `source`. */
+/**
+ * A data dependency between recorded requests: field `slot` of request `step` is at `path` in the response to
+ * `source`.
+ */
 export interface LearnedLink {
   readonly step: string;
   readonly slot: string;
@@ -132,9 +156,15 @@ export interface LearnedLink {
 }
 
 export interface GeneratedWorkload {
-  /** The dependencies between requests that the fault-free run discovered and the request file does not declare. */
+  /**
+   * The dependencies between requests that the fault-free run discovered and the request file does not
+   * declare.
+   */
   readonly learnedLinks?: () => LearnedLink[];
-  /** The outcome of every known operation in the first variant, even if it is never sent. Labels match `trials.labels`. */
+  /**
+   * The outcome of every known operation in the first variant, even if it is never sent. Labels match
+   * `trials.labels`.
+   */
   readonly outcomes?: readonly Outcome[];
   /** The outcomes of one variant. Omitted if all variants have the same outcomes. */
   readonly outcomesOf?: (variant: string) => readonly Outcome[];
@@ -146,7 +176,9 @@ export interface GeneratedWorkload {
   readonly invariants: readonly Invariant[];
   /** The names of the invariants that have nothing to check, according to the fault-free run. */
   readonly idleChecks: (variant: string) => readonly string[];
-  /** Lets race and fault tests send single requests. Omitted if the operations cannot be sent individually. */
+  /**
+   * Lets race and fault tests send single requests. Omitted if the operations cannot be sent individually.
+   */
   readonly trials?: {
     /** Maps each operation's name to its label, such as `POST /notes`. */
     readonly labels: ReadonlyMap<string, string>;
@@ -157,7 +189,8 @@ export interface GeneratedWorkload {
   readonly notes: readonly string[];
   readonly planning: Pick<Workload, "complete" | "shrinkInput">;
   /**
-   * Called each time the client machine starts. The returned function runs one operation, and throws if its result is unknown.
+   * Called each time the client machine starts. The returned function runs one operation, and throws if its
+   * result is unknown.
    *
    * @param memory an initially empty object that persists for the whole run
    */
@@ -207,7 +240,10 @@ export const wildcardOf = (pattern: string): RegExp =>
 export const noteOf = (text: string, names: readonly string[]): string[] =>
   names.length === 0 ? [] : [`${text}: ${shortList(names)}`];
 
-/** Merges the notes of all variants. A note that applies to only some variants is prefixed with the variant's name. */
+/**
+ * Merges the notes of all variants. A note that applies to only some variants is prefixed with the variant's
+ * name.
+ */
 export function notesOf<T>(
   baselines: ReadonlyMap<string, T>,
   notesIn: (baseline: T) => readonly string[],
@@ -227,6 +263,8 @@ export function settingsOf<T>(schema: z.ZodType<T>, given: unknown): T {
   throw new WorkloadError(path.length === 0 ? message : `${path.join(".")}: ${message}`);
 }
 
-/** Describes what the final check covers. An argument is null if no creation (or no deletion) can be checked. */
+/**
+ * Describes what the final check covers. An argument is null if no creation (or no deletion) can be checked.
+ */
 export const finalCheckNote = (created: string | null, deleted: string | null): string =>
   `runs with random faults ${created === null ? "cannot check that created data survives" : `check that ${created} survives`}; they ${deleted === null ? "cannot check that deleted data stays deleted" : `check that deleted data stays deleted (${deleted})`}`;

@@ -4,7 +4,10 @@ import type { Client } from "./generated-workload.ts";
 /** The startup timeout is long because the first start may run database migrations. */
 export const STARTUP_MS = 300_000;
 export const RESTART_MS = 30_000;
-/** Stop waiting after this many program starts: a crash-looping program reloads all its modules each time, which is slow. */
+/**
+ * Stop waiting after this many program starts: a crash-looping program reloads all its modules each time,
+ * which is slow.
+ */
 export const STARTS_MAX = 40;
 
 /** Polls `isReady` with growing pauses. Returns false on timeout, or if programs keep crashing. */

@@ -63,7 +63,8 @@ export function createLoginVisit(
     if ((status === 307 || status === 308) && !hasMoved) return send(target, fields, isForm, true);
     const body = jsonOf(text);
     const isRedirect = status >= 301 && status <= 303;
-    // Follow the redirect if no cookie was set, because the token can then only come from the redirect's target.
+    // Follow the redirect if no cookie was set, because the token can then only come from the redirect's
+    // target.
     if (isRedirect && cookies.size === 0 && !hasMoved && !LOGIN_PAGE.test(target))
       return send(target, undefined, false, true);
     return {
@@ -97,11 +98,17 @@ export function createLoginVisit(
   return { headers, send, fetchCsrf };
 }
 
-/** Whether the response is the usual redirect after a form submission. It does not show whether the form was accepted. */
+/**
+ * Whether the response is the usual redirect after a form submission. It does not show whether the form was
+ * accepted.
+ */
 export const isFormRedirect = ({ status, location = "" }: Omit<Served, "text">): boolean =>
   (status === 302 || status === 303) && !LOGIN_PAGE.test(location);
 
-/** Resolves a URL against `base` and returns its path and query. The host is dropped, since it is the production host. */
+/**
+ * Resolves a URL against `base` and returns its path and query. The host is dropped, since it is the
+ * production host.
+ */
 export function targetOf(link: string, base: string): string {
   const { pathname, search } = new URL(URL.canParse(link, base) ? link : "/", base);
   return pathname + search;

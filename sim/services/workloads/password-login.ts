@@ -1,31 +1,49 @@
-/** Implements the most common `login`: post a password, then send the response's token or cookies with later requests. */
+/**
+ * Implements the most common `login`: post a password, then send the response's token or cookies with later
+ * requests.
+ */
 import { cookiesOf, withCookies } from "./cookies.ts";
 import type { OpenapiSettings } from "./declarations.ts";
 import { createLoginVisit, type LoginResponse, type LoginVisit, targetOf } from "./login-visit.ts";
 import { fieldsOf, isObject, leavesOf, listOf, textOf } from "./openapi/json.ts";
 
 export interface PasswordLoginSettings {
-  /** The path to post to, and the JSON body. With `graphql()` and `trpc()`, the path may be an operation like `mutation login`. */
+  /**
+   * The path to post to, and the JSON body. With `graphql()` and `trpc()`, the path may be an operation like
+   * `mutation login`.
+   */
   readonly signIn: readonly [path: string, body: object];
-  /** The request that creates the account if signing in fails. Without it, seed the account in the database's `setup`. */
+  /**
+   * The request that creates the account if signing in fails. Without it, seed the account in the database's
+   * `setup`.
+   */
   readonly signUp?: readonly [path: string, body: object];
   /** Confirms the email address after `signUp`, using the latest email sent to that address. */
   readonly confirm?: {
     /** The host and the `mailboxPort` of an `smtp()` machine, such as `mail:8025`. */
     readonly mailbox: string;
     /**
-     * The confirmation request: a path to GET, or a path and a body to POST. `*` is replaced with the token or code from the
-     * email. By default, the path of the email's link is requested from the service.
+     * The confirmation request: a path to GET, or a path and a body to POST. `*` is replaced with the token
+     * or code from the email. By default, the path of the email's link is requested from the service.
      */
     readonly request?: readonly [path: string, body?: object];
   };
-  /** The sign-in body for a second user. If `signUp` is set, it defaults to the first user's body with another address or name. */
+  /**
+   * The sign-in body for a second user. If `signUp` is set, it defaults to the first user's body with another
+   * address or name.
+   */
   readonly secondUser?: object;
-  /** The header that carries the token, with `*` as the placeholder, such as `cookie: jwt=*`. Default: `authorization: Bearer *`. */
+  /**
+   * The header that carries the token, with `*` as the placeholder, such as `cookie: jwt=*`. Default:
+   * `authorization: Bearer *`.
+   */
   readonly header?: string;
   /** Headers to send with every request, including the login requests. */
   readonly headers?: Readonly<Record<string, string>>;
-  /** The path that returns a CSRF token, in JSON, a form or a cookie. It is requested before and after signing in. */
+  /**
+   * The path that returns a CSRF token, in JSON, a form or a cookie. It is requested before and after signing
+   * in.
+   */
   readonly csrf?: string;
   /** Posts the bodies as forms instead of JSON. */
   readonly isForm?: boolean;
@@ -137,7 +155,10 @@ const idIn = ({ body }: LoginResponse): string | undefined =>
       name === "id" && !/user|account/i.test(path) && value.length >= TOKEN_LENGTH_MIN,
   )?.value;
 
-/** All strings and numbers in the body with their field names, outermost first. Objects named `refresh…` are skipped. */
+/**
+ * All strings and numbers in the body with their field names, outermost first. Objects named `refresh…` are
+ * skipped.
+ */
 function namedLeaves(body: unknown): { names: string[]; value: string }[] {
   const all = [{ outer: "", name: "", value: body }];
   for (const { outer, name, value } of all) {

@@ -1,4 +1,7 @@
-/** Invariants that report failed checks of generated workloads. The client runs the checks and lists failures in its output. */
+/**
+ * Invariants that report failed checks of generated workloads. The client runs the checks and lists failures
+ * in its output.
+ */
 import type { Invariant, Violation } from "../../engine/contract/invariant.ts";
 import type { OpenapiCheck } from "./declarations.ts";
 import { fieldsOf, listOf } from "./openapi/json.ts";

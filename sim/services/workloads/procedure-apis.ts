@@ -5,12 +5,16 @@ import { routes } from "./route-table.ts";
 export type TrpcSettings = Omit<OpenapiSettings, "basePath">;
 
 export interface GraphqlSettings extends TrpcSettings {
-  /** SDL files, or one introspection JSON file, relative to the machine file. Default: the schema is read from the running service. */
+  /**
+   * SDL files, or one introspection JSON file, relative to the machine file. Default: the schema is read from
+   * the running service.
+   */
   readonly schema?: string | readonly string[];
 }
 
 /**
- * Generates an operation for each query and mutation of a GraphQL API. See `docs/simulator/graphql-and-trpc.md`.
+ * Generates an operation for each query and mutation of a GraphQL API. See
+ * `docs/simulator/graphql-and-trpc.md`.
  *
  * @param path the endpoint's path, such as `/graphql`
  */
@@ -23,7 +27,8 @@ export function graphql(
 }
 
 /**
- * Generates an operation for each query and mutation of a tRPC router. See `docs/simulator/graphql-and-trpc.md`.
+ * Generates an operation for each query and mutation of a tRPC router. See
+ * `docs/simulator/graphql-and-trpc.md`.
  *
  * @param path where the router is mounted, such as `/trpc`
  */

@@ -1,4 +1,7 @@
-/** Reads resources back to see whether they still exist. The fault-free run and the final check share these rules. */
+/**
+ * Reads resources back to see whether they still exist. The fault-free run and the final check share these
+ * rules.
+ */
 import type { Client } from "./generated-workload.ts";
 import { fieldsOf, leavesOf } from "./openapi/json.ts";
 
@@ -8,11 +11,17 @@ export interface RetryPolicy {
   readonly timeoutMs: number;
   /** Requests that get a 5xx or no response are also retried until the client's clock reaches this time. */
   readonly recoveredAtMs?: number;
-  /** If true, requests are sent one at a time, with a pause before every retry. Needed to replay saved runs of recordings. */
+  /**
+   * If true, requests are sent one at a time, with a pause before every retry. Needed to replay saved runs of
+   * recordings.
+   */
   readonly isSequential?: boolean;
 }
 
-/** Calls `attempt` until `isGood` or time runs out, because a pool may still hold broken connections and a replica may lag. */
+/**
+ * Calls `attempt` until `isGood` or time runs out, because a pool may still hold broken connections and a
+ * replica may lag.
+ */
 export async function retried<T>(
   { client: { nowMs, sleep }, timeoutMs, recoveredAtMs = 0, isSequential = false }: RetryPolicy,
   attempt: (count: number) => Promise<T>,
@@ -31,8 +40,8 @@ export async function retried<T>(
 export const isServerFailure = (status: number): boolean => status === 0 || status >= 500;
 
 /**
- * `other` is a successful response that does not contain the resource, and `empty` is an empty list. `unknown` is a rejection
- * that says nothing about the resource, such as 403 or 429.
+ * `other` is a successful response that does not contain the resource, and `empty` is an empty list.
+ * `unknown` is a rejection that says nothing about the resource, such as 403 or 429.
  */
 export type ReadResult = "shown" | "other" | "empty" | "missing" | "failed" | "unknown";
 
@@ -50,15 +59,23 @@ export function resultOfRead(
   return showsResource() ? "shown" : "other";
 }
 
-/** A resource that must exist, or must be gone. `Sent` is the workload's type for a request with its response. */
+/**
+ * A resource that must exist, or must be gone. `Sent` is the workload's type for a request with its response.
+ */
 export interface ExpectedResource<Sent> {
   readonly creation: Sent;
   /** The request that deleted the resource. If absent, the resource must exist. */
   readonly deletion?: Sent | undefined;
-  /** False if the response need not contain the resource itself, as when the read lists the resource's comments. */
+  /**
+   * False if the response need not contain the resource itself, as when the read lists the resource's
+   * comments.
+   */
   readonly mustBeShown: boolean;
   readonly read: (machine: string) => Promise<{ readonly response: Sent; readonly result: ReadResult }>;
-  /** Resolves to false if the resource is unreadable for a harmless reason, such as being a draft. It may send requests. */
+  /**
+   * Resolves to false if the resource is unreadable for a harmless reason, such as being a draft. It may send
+   * requests.
+   */
   readonly confirmLoss?: () => Promise<boolean>;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Guesses a request's purpose from its name. The guesses are used only where nothing has been observed yet: to choose what to try
- * first, and to classify a route that has never worked.
+ * Guesses a request's purpose from its name. The guesses are used only where nothing has been observed yet:
+ * to choose what to try first, and to classify a route that has never worked.
  */
 import { isPostedRead, WRITING_GET } from "../calls/procedure-calls.ts";
 import { wordsOf } from "./openapi/json.ts";
@@ -15,7 +15,9 @@ const WORDS = {
   "sign-up": new RegExp(UP),
 };
 
-/** Whether a name mentions the action. `userlogin` and `logIn` match "sign-in", but `catalog/index` does not. */
+/**
+ * Whether a name mentions the action. `userlogin` and `logIn` match "sign-in", but `catalog/index` does not.
+ */
 export function says(what: keyof typeof WORDS, name: string): boolean {
   return wordsOf(name).some((word, at, words) => {
     const pair = `${word}-${words[at + 1]}`;
@@ -23,7 +25,10 @@ export function says(what: keyof typeof WORDS, name: string): boolean {
   });
 }
 
-/** Whether a name suggests a sign-up. Like `suggestsSignIn`, use it only for requests that carry a password or an account name. */
+/**
+ * Whether a name suggests a sign-up. Like `suggestsSignIn`, use it only for requests that carry a password or
+ * an account name.
+ */
 export const suggestsSignUp = (name: string): boolean =>
   says("sign-up", name) || /\bjoin\b|\bsetup(?![a-z])|\binstall|create.?(?:admin|account|user)/i.test(name);
 export const suggestsSignIn = (name: string): boolean =>
@@ -62,7 +67,10 @@ export const SET_UP_PATHS = [
   ),
 ];
 
-/** Session paths, which do not count as writes. Ambiguous names are omitted: `POST /sessions` may book an appointment. */
+/**
+ * Session paths, which do not count as writes. Ambiguous names are omitted: `POST /sessions` may book an
+ * appointment.
+ */
 const ABOUT_SESSION = endingIn(
   `(?:${IN}|${OUT}|sign[-_]?up)(?:[-_]?(?:action|submit))?`,
   "register|authenticate|auth|token|refresh(?:[-_]?token)?",

@@ -1,4 +1,7 @@
-/** The interface that supplies requests for race and fault experiments. A source can vary a request so that two conflict. */
+/**
+ * The interface that supplies requests for race and fault experiments. A source can vary a request so that
+ * two conflict.
+ */
 import type { Data } from "../../engine/contract/history.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import type { Effect } from "../stores/effect.ts";
@@ -11,7 +14,10 @@ export interface RequestChoice {
   /** `user` sends the request, and `owner` owns the resources that it refers to. */
   readonly user: 1 | 2;
   readonly owner: 1 | 2;
-  /** Selects the main resource: 0 or 1 for the two created during setup, or 2 for one that the service created by itself. */
+  /**
+   * Selects the main resource: 0 or 1 for the two created during setup, or 2 for one that the service created
+   * by itself.
+   */
   readonly resource: 0 | 1 | 2;
   /** The seed for generated strings: equal seeds give equal strings. */
   readonly values: number;
@@ -19,15 +25,24 @@ export interface RequestChoice {
   readonly amount: number;
   /** The field that `amount` replaces in a recorded request. It must be listed by `numbersOf`. */
   readonly amountField?: string | undefined;
-  /** An offset that is added to recorded numbers. Default: `values` if the request has no string to vary, otherwise 0. */
+  /**
+   * An offset that is added to recorded numbers. Default: `values` if the request has no string to vary,
+   * otherwise 0.
+   */
   readonly offset?: number;
   /** Applies `offset` only to this field from `numbersOf`. The offset then defaults to `values`. */
   readonly offsetField?: string;
-  /** Selects which half of its fields an update sends. For a POST, the halves differ only in fields such as the name. */
+  /**
+   * Selects which half of its fields an update sends. For a POST, the halves differ only in fields such as
+   * the name.
+   */
   readonly half?: 0 | 1;
   /** Adds an `Idempotency-Key` header. Requests with the same `values` seed get the same key. */
   readonly hasKey?: boolean;
-  /** Selects one of `styleCount` strategies for filling in the request. They are tried in turn until the service accepts one. */
+  /**
+   * Selects one of `styleCount` strategies for filling in the request. They are tried in turn until the
+   * service accepts one.
+   */
   readonly style: number;
   /** The id of another recorded request of the same kind, to use in place of the default one. */
   readonly recorded?: string;
@@ -35,16 +50,25 @@ export interface RequestChoice {
   readonly before?: readonly PlanOperation[];
   /** The ids of earlier requests whose resources this request must use, overriding `owner` and `resource`. */
   readonly shares?: readonly string[] | undefined;
-  /** Whether recreating a resource also repeats writes that yield no id, such as an approval. Default: if a second user needs them. */
+  /**
+   * Whether recreating a resource also repeats writes that yield no id, such as an approval. Default: if a
+   * second user needs them.
+   */
   readonly repeatsWrites?: boolean;
   /** Another account from the recording, which swaps roles with the recorded sender. */
   readonly sender?: string;
 }
 
-/** The operation that calls `login`. Its output contains the service's responses, so that later requests can refer to them. */
+/**
+ * The operation that calls `login`. Its output contains the service's responses, so that later requests can
+ * refer to them.
+ */
 export const LOG_IN = "log-in-user";
 
-/** The operation that restores the stored state and the clock from before a recorded test request. Its input is that request's id. */
+/**
+ * The operation that restores the stored state and the clock from before a recorded test request. Its input
+ * is that request's id.
+ */
 export const LOAD_STATE = "load-test-state";
 
 export const USUAL_CHOICE: RequestChoice = { user: 1, owner: 1, resource: 0, values: 0, amount: 1, style: 0 };
@@ -73,12 +97,18 @@ export interface SessionReplay {
   readonly requests: readonly PlanOperation[];
   /** The number of requests that were rejected, plus the number of writes that stored nothing. */
   readonly missCount: number;
-  /** Makes later tests use this replay: each request is then tested in the state that preceded it in this replay. */
+  /**
+   * Makes later tests use this replay: each request is then tested in the state that preceded it in this
+   * replay.
+   */
   adopt(): void;
 }
 
 export interface RecordedSession {
-  /** Sends the requests in recorded order. Reads with no effect and no dependents are dropped, unless `keepsReads` is set. */
+  /**
+   * Sends the requests in recorded order. Reads with no effect and no dependents are dropped, unless
+   * `keepsReads` is set.
+   */
   replay(send: Replay, options: { readonly keepsReads: boolean }): Promise<SessionReplay>;
   /**
    * Creates the resources that `choice` needs and the recording lacks, such as the second user's.
@@ -91,11 +121,17 @@ export interface RecordedSession {
   accountsOf(f: string): string[];
   /** Whether the service accepted the operation during the replay. */
   hasWorked(f: string): boolean;
-  /** All recorded requests that this operation represents, including itself. Empty for the sign-in and the logout. */
+  /**
+   * All recorded requests that this operation represents, including itself. Empty for the sign-in and the
+   * logout.
+   */
   repeatsOf(f: string): string[];
 }
 
-/** Whether a planned request belongs to the replay of a recording. The state after each such request can be restored. */
+/**
+ * Whether a planned request belongs to the replay of a recording. The state after each such request can be
+ * restored.
+ */
 export const isReplayed = ({ client }: PlanOperation): boolean => client === "setup";
 
 /** A recorded request that has the same route and fields as an earlier one, and changes the same tables. */
@@ -103,30 +139,54 @@ export interface Repeat {
   /** The operation name of the earliest request that this one repeats. */
   readonly first: string;
   readonly isRead: boolean;
-  /** True if the request changes the same row as a different kind of write, and no earlier request like it did. */
+  /**
+   * True if the request changes the same row as a different kind of write, and no earlier request like it
+   * did.
+   */
   readonly hasNewConflict?: boolean;
 }
 
 export interface RequestSource {
   /** The names of the source's operations. Operations known to be read-only come first. */
   readonly operations: readonly string[];
-  /** Operations that only the race search sends, such as a login. Each maps to the status with which it must be rejected, or null. */
+  /**
+   * Operations that only the race search sends, such as a login. Each maps to the status with which it must
+   * be rejected, or null.
+   */
   readonly onlyForRaces?: ReadonlyMap<string, number | null>;
-  /** Repeated recorded requests that `operations` omits, by name. Reads, and writes that behave differently, are added later. */
+  /**
+   * Repeated recorded requests that `operations` omits, by name. Reads, and writes that behave differently,
+   * are added later.
+   */
   readonly repeats?: ReadonlyMap<string, Repeat>;
-  /** Operations that keep a connection open, such as a WebSocket. Received messages count as effects on the client machine. */
+  /**
+   * Operations that keep a connection open, such as a WebSocket. Received messages count as effects on the
+   * client machine.
+   */
   readonly listeners?: readonly string[];
   readonly styleCount: number;
-  /** For recordings: the states from which to search an operation, best first. Each state is given as the requests that lead to it. */
+  /**
+   * For recordings: the states from which to search an operation, best first. Each state is given as the
+   * requests that lead to it.
+   */
   readonly checkpointsOf?: (f: string) => (readonly (TrialRequest | PlanOperation)[])[];
   readonly session?: RecordedSession;
-  /** Set only if the requests come from recorded tests. A request's id then serves as both its input and its operation name. */
+  /**
+   * Set only if the requests come from recorded tests. A request's id then serves as both its input and its
+   * operation name.
+   */
   readonly ofTests?: {
     readsAfter(id: string): TrialRequest[];
-    /** Lists of request pairs from one test, each sent in the state before its first request. One pair per list is enough. */
+    /**
+     * Lists of request pairs from one test, each sent in the state before its first request. One pair per
+     * list is enough.
+     */
     readonly pairs: readonly (readonly (readonly [TrialRequest, TrialRequest])[])[];
   };
-  /** True if the service must accept the requests of `prepare`. Otherwise `prepare` keeps whichever requests work. */
+  /**
+   * True if the service must accept the requests of `prepare`. Otherwise `prepare` keeps whichever requests
+   * work.
+   */
   readonly needsSetup?: boolean;
   /**
    * Logs users in, and creates resources.
@@ -155,7 +215,10 @@ export function withFieldSet(data: Data, { path: [name, ...path], value }: BodyF
     : { ...(data as Record<string, Data>), [name]: inner };
 }
 
-/** Requests that create resources during setup use seeds from this number up, so that their strings differ from later ones. */
+/**
+ * Requests that create resources during setup use seeds from this number up, so that their strings differ
+ * from later ones.
+ */
 export const SETUP_VALUES = 1000;
 
 /** Logs in both users and returns the results. There is only one if the `login` function ignores `user`. */

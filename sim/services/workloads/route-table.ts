@@ -11,14 +11,16 @@ const TABLE = Symbol.for("cache-sim.routes");
 export const REQUEST = new RegExp(
   String.raw`^(GET|POST|PUT|PATCH|DELETE|${SOCKET_METHODS.join("|")}) (/[^\s?]*)(?:\?(\S+))?$`,
 );
-/** Matches path parameters such as `:id`, but not after `#`, where a socket event's name may contain a colon. */
+/**
+ * Matches path parameters such as `:id`, but not after `#`, where a socket event's name may contain a colon.
+ */
 const PARAMETER = /:(?<!#.*)(\w+)/g;
 
 /**
  * Generates the same operations and checks as `openapi()`, for a service without an OpenAPI description.
  *
- * @param table maps each request to its body's shape, or null: `{ "POST /notes": { title: "string" }, "GET /notes/:id": null }`.
- * Query parameters take shapes too: `GET /notes?page=integer`
+ * @param table maps each request to its body's shape, or null: `{ "POST /notes": { title: "string" }, "GET
+ * /notes/:id": null }`. Query parameters take shapes too: `GET /notes?page=integer`
  */
 export function routes(
   table: Readonly<Record<string, Shape>>,

@@ -29,7 +29,10 @@ export const jsonRequest = (target: string, body?: object): EncodedRequest =>
     ? { method: "GET", target, headers: {}, body: null }
     : { method: "POST", target, headers: { "content-type": "application/json" }, body: JSON.stringify(body) };
 
-/** Sends a request without following redirects, because their cookies would be lost. Rejects if there is no response. */
+/**
+ * Sends a request without following redirects, because their cookies would be lost. Rejects if there is no
+ * response.
+ */
 export async function sendRequest(
   { url, fetch, signal }: Connection,
   { method, target, headers: own, body }: EncodedRequest,

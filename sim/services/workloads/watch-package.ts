@@ -35,8 +35,8 @@ export function allOf(promises: readonly (Promise<unknown> | undefined)[]): Prom
 }
 
 /**
- * Loads and patches a package before the program does, in both its `import` and `require` builds if they differ. Does nothing if
- * the package is missing or `patch` throws.
+ * Loads and patches a package before the program does, in both its `import` and `require` builds if they
+ * differ. Does nothing if the package is missing or `patch` throws.
  */
 export function watchPackage(
   modules: Modules,

@@ -17,8 +17,8 @@ import {
 export type FailureKind = CacheErrorCode | "unexpected";
 
 /**
- * The counters that nearly every operation updates. They are merged into the node's immutable state only when it is read, because
- * each update of that state copies it.
+ * The counters that nearly every operation updates. They are merged into the node's immutable state only when
+ * it is read, because each update of that state copies it.
  */
 export class FrequentCounts {
   hits = 0;

@@ -1,6 +1,6 @@
 /**
- * The events in a cache's audit log. Every `started` event has exactly one end: `hit`, `miss` or `error` for a get, and
- * `completed` or `error` for everything else.
+ * The events in a cache's audit log. Every `started` event has exactly one end: `hit`, `miss` or `error` for
+ * a get, and `completed` or `error` for everything else.
  */
 import type { FailureKind } from "./counting.ts";
 import type { NodeStatus } from "../state.ts";

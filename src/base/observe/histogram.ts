@@ -1,9 +1,9 @@
 /**
- * A latency histogram whose buckets are at most 1/32 as wide as their values, like G. Tene's HdrHistogram with six significant
- * bits.
+ * A latency histogram whose buckets are at most 1/32 as wide as their values, like G. Tene's HdrHistogram
+ * with six significant bits.
  *
- * A quantile is reported as its bucket's upper bound, so it is never too low, and too high by less than 1/32 or 1 µs. Durations
- * are capped at 35 minutes (2^31 µs).
+ * A quantile is reported as its bucket's upper bound, so it is never too low, and too high by less than 1/32
+ * or 1 µs. Durations are capped at 35 minutes (2^31 µs).
  */
 export class Histogram {
   count = 0;
@@ -11,7 +11,10 @@ export class Histogram {
   private readonly buckets = new Float64Array(BUCKET_COUNT);
   private maxMicros = 0;
 
-  /** @param recentMax the count at which all buckets are halved, so that old samples fade. By default they never fade. */
+  /**
+   * @param recentMax the count at which all buckets are halved, so that old samples fade. By default they
+   * never fade.
+   */
   constructor(recentMax: number = Number.POSITIVE_INFINITY) {
     this.recentMax = recentMax;
   }
@@ -26,7 +29,9 @@ export class Histogram {
     if (this.count >= this.recentMax) this.fade();
   }
 
-  /** Returns the duration at `quantile` (0 to 1) in milliseconds, or 0 if nothing was recorded. O(buckets). */
+  /**
+   * Returns the duration at `quantile` (0 to 1) in milliseconds, or 0 if nothing was recorded. O(buckets).
+   */
   quantileMs(quantile: number): number {
     const rank = Math.max(1, Math.ceil(quantile * this.count));
     if (rank > this.count) return 0;

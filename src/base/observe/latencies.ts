@@ -20,7 +20,10 @@ export type LatencyReports = Readonly<Partial<Record<OperationKind, LatencyRepor
 
 const BUCKET_BOUNDS_MS = [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10_000];
 
-/** The durations of one kind of operation. The histogram gives quantiles, but its buckets do not end at round numbers. */
+/**
+ * The durations of one kind of operation. The histogram gives quantiles, but its buckets do not end at round
+ * numbers.
+ */
 class Durations {
   readonly histogram = new Histogram();
   /** One count for each bound, and one for all longer durations. */

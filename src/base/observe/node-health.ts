@@ -7,11 +7,14 @@ export interface HealthThresholds {
   readonly degradedAfter: number;
   /** The number of failed pings after which a node is unhealthy. */
   readonly unhealthyAfter: number;
-  /** The number of failed pings after which a node is suspected to be down, so that another node takes over its keys. */
+  /**
+   * The number of failed pings after which a node is suspected to be down, so that another node takes over
+   * its keys.
+   */
   readonly suspectedAfter: number;
   /**
-   * The number of successful pings after which a node is healthy again. With a value above 1, a node that loses every other ping
-   * stays unhealthy.
+   * The number of successful pings after which a node is healthy again. With a value above 1, a node that
+   * loses every other ping stays unhealthy.
    */
   readonly healthyAfter: number;
 }

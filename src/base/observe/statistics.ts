@@ -23,7 +23,8 @@ export interface Discard {
    * - `damaged-log`: the write-ahead log was damaged, so its values may have been outdated.
    * - `lost-majority`: too few replicas kept their data to know the latest values.
    * - `superseded`: the cluster went on without this incarnation of the node.
-   * - `fenced`: the node missed several membership changes, so the others may have forgotten what replaced its records.
+   * - `fenced`: the node missed several membership changes, so the others may have forgotten what replaced
+   *   its records.
    * - `other-cluster`: the data belonged to another cluster.
    * - `outdated-log`: the write-ahead log was an older copy of the node's own log.
    */
@@ -93,7 +94,9 @@ export interface Statistics {
   readonly lastDiscard?: Discard | undefined;
   /** Compare-and-sets that did not find the expected version. Absent until there is one. */
   readonly conflicts?: number | undefined;
-  /** Unexpected exceptions from the policy, in a request handler or an operation. Absent until there is one. */
+  /**
+   * Unexpected exceptions from the policy, in a request handler or an operation. Absent until there is one.
+   */
   readonly policyErrors?: number | undefined;
   /** The failover counters. Absent until a key has been taken over. */
   readonly failover?: FailoverCounts | undefined;

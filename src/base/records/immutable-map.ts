@@ -1,7 +1,8 @@
 /**
- * A base class that makes its subclass an Immutable.js `Map`, which is the public type of the state's records. That library
- * derives all its methods from `get`, `set`, `remove` and three internal ones, so this file depends on its exact version. Bulk
- * methods such as `filter` and `withMutations` take O(size) and return an ordinary `Map`.
+ * A base class that makes its subclass an Immutable.js `Map`, which is the public type of the state's
+ * records. That library derives all its methods from `get`, `set`, `remove` and three internal ones, so this
+ * file depends on its exact version. Bulk methods such as `filter` and `withMutations` take O(size) and
+ * return an ordinary `Map`.
  */
 import { Map, Seq } from "immutable";
 
@@ -9,7 +10,10 @@ interface Listed {
   pairs(): Iterable<[unknown, unknown]>;
 }
 
-/** A stand-in for the constructor of the library's immutable `Map`, which returns a shared empty map and so cannot be extended. */
+/**
+ * A stand-in for the constructor of the library's immutable `Map`, which returns a shared empty map and so
+ * cannot be extended.
+ */
 function Base(): void {}
 
 /** Calls the library's implementation on an equivalent collection. */
@@ -42,5 +46,8 @@ Base.prototype = Object.assign(Object.create(Object.getPrototypeOf(Map()) as obj
   },
 });
 
-/** A subclass implements `size`, `get`, `set`, `remove`, `delete` and `pairs`. The inherited methods have no types here: see `RecordMap`. */
+/**
+ * A subclass implements `size`, `get`, `set`, `remove`, `delete` and `pairs`. The inherited methods have no
+ * types here: see `RecordMap`.
+ */
 export const ImmutableMap = Base as unknown as new () => object;

@@ -8,7 +8,10 @@ const OVERHEAD_BYTES = 96;
 /** Up to this length a loop is faster than a call into Node. */
 const SHORT_TEXT = 24;
 
-/** Returns the UTF-8 size of the key and value, or 0 if there is no value. `limits.bytesMax` counts these bytes. */
+/**
+ * Returns the UTF-8 size of the key and value, or 0 if there is no value. `limits.bytesMax` counts these
+ * bytes.
+ */
 export function bytesOf(record: Content | undefined): number {
   return record === undefined || record.value === null
     ? 0
@@ -32,7 +35,10 @@ function utf8Length(text: string): number {
   return text.length;
 }
 
-/** Whether writing this deletes data: it is a tombstone, or the new generation that clears a namespace or a tag. */
+/**
+ * Whether writing this deletes data: it is a tombstone, or the new generation that clears a namespace or a
+ * tag.
+ */
 export function isDeletion({ key, value }: Content): boolean {
   return value === null || isGenerationKey(key);
 }

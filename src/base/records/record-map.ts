@@ -1,11 +1,14 @@
 /**
- * The records of a node: an immutable map in the order of the keys' hashes. All nodes share that order, so a hash is a cursor for
- * listings, a range of hashes is a branch of a Merkle tree, and long work can pause anywhere without keeping old records alive.
+ * The records of a node: an immutable map in the order of the keys' hashes. All nodes share that order, so a
+ * hash is a cursor for listings, a range of hashes is a branch of a Merkle tree, and long work can pause
+ * anywhere without keeping old records alive.
  *
- * A large map packs its records (`packing.ts`), so two reads may return equal objects that are not the same. Compare versions.
+ * A large map packs its records (`packing.ts`), so two reads may return equal objects that are not the same.
+ * Compare versions.
  *
- * Each key also has a mutable mark, which is no part of the map's value: its slot in the eviction order, and whether the node has
- * voted for the record. A `Map` by key would take more memory for these than the record does. Only the latest map's marks count.
+ * Each key also has a mutable mark, which is no part of the map's value: its slot in the eviction order, and
+ * whether the node has voted for the record. A `Map` by key would take more memory for these than the record
+ * does. Only the latest map's marks count.
  */
 import { Map, Set } from "immutable";
 import { hashText } from "../hash.ts";
@@ -35,15 +38,25 @@ interface Lineage {
 
 /** Describes the records that readers no longer see, but that `sweep` has not freed yet. */
 interface Hidden {
-  /** The filters of pending `keepOnly` calls. A key that is written after such a call is exempt from its filter. */
+  /**
+   * The filters of pending `keepOnly` calls. A key that is written after such a call is exempt from its
+   * filter.
+   */
   readonly rules: readonly { readonly isKept: (key: string) => boolean; readonly exempt: Set<string> }[];
-  /** The key hash at which `sweep` continues. All hidden records with lower hashes have already been freed. */
+  /**
+   * The key hash at which `sweep` continues. All hidden records with lower hashes have already been freed.
+   */
   readonly from: number;
 }
 
-/** Maps of this size or more pack their records. Smaller ones keep objects, which are faster to read, and copy on write. */
+/**
+ * Maps of this size or more pack their records. Smaller ones keep objects, which are faster to read, and copy
+ * on write.
+ */
 const PACKED_FROM = 1024;
-/** An old version of the map keeps an undo log alive. The log is limited to this share of the records' bytes. */
+/**
+ * An old version of the map keeps an undo log alive. The log is limited to this share of the records' bytes.
+ */
 const UNDO_SHARE = 0.5;
 /** An absolute limit on the undo log, which also bounds the time for the first read of an old map. */
 const UNDO_BYTES_MAX = 16_777_216;
@@ -51,14 +64,14 @@ const NO_ENTRIES = new TrieVersion();
 const SWEPT_TOGETHER = 1024;
 const ITERATED_TOGETHER = 128;
 /**
- * A bit mask for the number that is stored with each key. The lowest bit is set if the node cast a Paxos vote for the record. The
- * other bits hold the key's eviction slot.
+ * A bit mask for the number that is stored with each key. The lowest bit is set if the node cast a Paxos vote
+ * for the record. The other bits hold the key's eviction slot.
  */
 const VOTED = 1;
 
 /**
- * An intersection, so that the type checker knows at once that this is a `Map` of Immutable.js. For a subclass of `Map`, it would
- * compare a hundred generic methods, which takes seconds in each project.
+ * An intersection, so that the type checker knows at once that this is a `Map` of Immutable.js. For a
+ * subclass of `Map`, it would compare a hundred generic methods, which takes seconds in each project.
  */
 export type RecordMap = TrieMap & Map<string, CacheRecord>;
 
@@ -66,7 +79,10 @@ export type RecordMap = TrieMap & Map<string, CacheRecord>;
 const asRecordMap = (map: unknown): RecordMap => map as RecordMap;
 
 class TrieMap extends ImmutableMap {
-  /** The number of records. Like the other totals, it includes records that `keepOnly` has hidden and `sweep` has not freed yet. */
+  /**
+   * The number of records. Like the other totals, it includes records that `keepOnly` has hidden and `sweep`
+   * has not freed yet.
+   */
   size = 0;
   #valueCount = 0;
   #bytes = 0;
@@ -142,7 +158,10 @@ class TrieMap extends ImmutableMap {
     return this.#hidden !== null;
   }
 
-  /** Sets a callback that is told how many records are looked up or scanned, in this map and in all maps derived from it. */
+  /**
+   * Sets a callback that is told how many records are looked up or scanned, in this map and in all maps
+   * derived from it.
+   */
   meter(onWork: Lineage["onWork"]): void {
     this.#lineage.onWork = onWork;
   }
@@ -192,8 +211,9 @@ class TrieMap extends ImmutableMap {
     if (before !== undefined) next.#count(before, -1);
     next.#count(record, 1);
     next.#counterMax = Math.max(this.#counterMax, version.counter);
-    // If a pending `keepOnly` filter would hide this key, exempt the key so that the new record stays visible. Do so even if the
-    // sweep has already passed the key, because a new filter would restart the sweep.
+    // If a pending `keepOnly` filter would hide this key, exempt the key so that the new record stays
+    // visible. Do so even if the sweep has already passed the key, because a new filter would restart the
+    // sweep.
     if (this.#isHidden(key, HASH_MAX)) {
       const { rules, from } = this.#hidden as Hidden;
       next.#hidden = {
@@ -209,8 +229,8 @@ class TrieMap extends ImmutableMap {
   }
 
   set(key: string, record: CacheRecord): this {
-    // Callers may call `set` on their snapshot of this map with any value. If it is not a valid record for the key, return an
-    // ordinary `Map` instead.
+    // Callers may call `set` on their snapshot of this map with any value. If it is not a valid record for
+    // the key, return an ordinary `Map` instead.
     if (record?.key === key && record.version !== undefined) return this.put(record);
     return (asRecordMap(this) as Map<string, CacheRecord>).withMutations((draft) =>
       draft.set(key, record),
@@ -229,7 +249,10 @@ class TrieMap extends ImmutableMap {
     return this.remove(key);
   }
 
-  /** Returns a page of `countMax` selected records, or slightly more so that records with the same hash stay together. */
+  /**
+   * Returns a page of `countMax` selected records, or slightly more so that records with the same hash stay
+   * together.
+   */
   page(selection: Partial<Selection>, countMax = Infinity): RecordPage {
     return this.#page(selection, countMax, false);
   }
@@ -278,7 +301,10 @@ class TrieMap extends ImmutableMap {
     return { swept: asRecordMap(swept), dropped };
   }
 
-  /** Whether this version is stored and marked as voted for. The mark is cleared when the record is replaced or removed. */
+  /**
+   * Whether this version is stored and marked as voted for. The mark is cleared when the record is replaced
+   * or removed.
+   */
   isVoted({ key, version }: CacheRecord): boolean {
     if ((this.#markOf(key) & VOTED) === 0) return false;
     const held = this.get(key);
@@ -294,7 +320,10 @@ class TrieMap extends ImmutableMap {
     return key === this.#key ? this.#hash : hashText(key);
   }
 
-  /** Returns the key's eviction slot, or 0 if it has none. A key keeps its slot until it is removed, even while it is hidden. */
+  /**
+   * Returns the key's eviction slot, or 0 if it has none. A key keeps its slot until it is removed, even
+   * while it is hidden.
+   */
   slotOf(key: string): number {
     return this.#markOf(key) >> 1;
   }

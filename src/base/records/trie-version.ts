@@ -1,20 +1,23 @@
 /**
- * A persistent trie that is updated in place. The previous version keeps an undo list, and rebuilds its own trie only if it is
- * read again (after H. Baker, "Shallow binding makes functional arrays fast", 1991). Path copying would triple the garbage
- * collector's work. A batch of writes makes one version, with one undo list.
+ * A persistent trie that is updated in place. The previous version keeps an undo list, and rebuilds its own
+ * trie only if it is read again (after H. Baker, "Shallow binding makes functional arrays fast", 1991). Path
+ * copying would triple the garbage collector's work. A batch of writes makes one version, with one undo list.
  */
 import { type Entry, keyOf, lengthOf } from "./packing.ts";
 import { changed, EMPTY, ENTRY, leafAt, MARK, placeIn, type TrieNode } from "./trie.ts";
 
 /**
- * Consecutive trie versions that share their nodes. Holding one version keeps all later undo lists alive, so their total size is
- * limited.
+ * Consecutive trie versions that share their nodes. Holding one version keeps all later undo lists alive, so
+ * their total size is limited.
  */
 interface Series {
   undoBytesLeft: number;
 }
 
-/** The heap size of a trie version with an empty undo list, and of each change in that list, excluding the record's text. */
+/**
+ * The heap size of a trie version with an empty undo list, and of each change in that list, excluding the
+ * record's text.
+ */
 const OVERHEAD_BYTES = { version: 104, change: 48 };
 /** In an undo list, this value in place of a mark means that the change added the entry. */
 const ADDED = -1;
@@ -25,7 +28,10 @@ export class TrieVersion {
   private nodes: TrieNode | null;
   private readonly series: Series;
   private next: TrieVersion | null = null;
-  /** The undo list: the `hash, entry, mark` triple of each cell that the `next` version has replaced, earliest first. */
+  /**
+   * The undo list: the `hash, entry, mark` triple of each cell that the `next` version has replaced, earliest
+   * first.
+   */
   private undo: (number | Entry)[] | null = null;
 
   constructor(nodes: TrieNode = EMPTY, series: Series = { undoBytesLeft: 0 }) {
@@ -33,15 +39,18 @@ export class TrieVersion {
     this.series = series;
   }
 
-  /** The root, valid until the next change. The first read of an old version rebuilds it in O(changes since then). */
+  /**
+   * The root, valid until the next change. The first read of an old version rebuilds it in O(changes since
+   * then).
+   */
   get root(): TrieNode {
     return this.nodes ?? this.restore();
   }
 
   /**
    * Returns the next version, in which one entry is changed; see `changed` for the arguments.
-   * @param undoBytesMax the size limit of the undo log, if this change starts a new series of versions that share their nodes.
-   * With 0, each change copies the nodes from the root to its leaf.
+   * @param undoBytesMax the size limit of the undo log, if this change starts a new series of versions that
+   * share their nodes. With 0, each change copies the nodes from the root to its leaf.
    */
   with(hash: number, place: number, entry: Entry | null, mark: number, undoBytesMax: number): TrieVersion {
     const { root } = this;
@@ -54,8 +63,8 @@ export class TrieVersion {
   }
 
   /**
-   * Changes this version in place, which is allowed only before other code has a reference to it. Returns false, and changes
-   * nothing, if the change cannot be recorded in the undo list of `previous`.
+   * Changes this version in place, which is allowed only before other code has a reference to it. Returns
+   * false, and changes nothing, if the change cannot be recorded in the undo list of `previous`.
    */
   amend(previous: TrieVersion, hash: number, place: number, entry: Entry, mark: number): boolean {
     const { nodes, series } = this;

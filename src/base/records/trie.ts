@@ -1,8 +1,8 @@
 /**
  * A trie of entries, ordered by key hash. A change touches one path, and nothing is ever rehashed.
  *
- * Each node stores the earliest expiry below it, separately for values and tombstones, so a scan for expired entries skips the
- * rest.
+ * Each node stores the earliest expiry below it, separately for values and tombstones, so a scan for expired
+ * entries skips the rest.
  */
 import { BRANCHES, DEPTH_MAX } from "../tree-path.ts";
 import { endOf, type Entry, hasKey, hasValue } from "./packing.ts";
@@ -10,7 +10,10 @@ import { endOf, type Entry, hasKey, hasValue } from "./packing.ts";
 export interface TrieNode {
   /** The child nodes, or null for a leaf. */
   readonly children: TrieNode[] | null;
-  /** A leaf's `hash, entry, mark` triples, in ascending hash order. Hashes are stored signed, so that V8 does not box them. */
+  /**
+   * A leaf's `hash, entry, mark` triples, in ascending hash order. Hashes are stored signed, so that V8 does
+   * not box them.
+   */
   cells: Cell[];
   /** The earliest expiry of any value below this node, or Infinity if there is none. */
   valueEndMs: number;
@@ -46,7 +49,8 @@ export function leafAt(root: TrieNode, hash: number): TrieNode {
 
 /** Returns the key's offset in the leaf or, if it is absent, the complement (`~`) of its insertion point. */
 export function placeIn({ cells, depth }: TrieNode, hash: number, key: string): number {
-  // Hashes are evenly distributed, so start the search at the expected position. It then reads only one or two CPU cache lines.
+  // Hashes are evenly distributed, so start the search at the expected position. It then reads only one or
+  // two CPU cache lines.
   const share = ((hash << (4 * depth)) >>> 16) / 65_536;
   let place = STRIDE * Math.floor((share * cells.length) / STRIDE);
   while (place > 0 && (cells[place - STRIDE] as number) >>> 0 >= hash) place -= STRIDE;
@@ -92,7 +96,9 @@ export function changed(
   return own;
 }
 
-/** Visits the selected entries in hash order until `visit` returns false. Returns whether it reached the end. */
+/**
+ * Visits the selected entries in hash order until `visit` returns false. Returns whether it reached the end.
+ */
 export function walk(
   node: TrieNode,
   selection: Selection,

@@ -24,7 +24,9 @@ export interface NodeConnection {
 export class ReplyError extends Error {}
 
 const SILENCE_MS_MAX = 60_000;
-/** Maps wildcard bind addresses to loopback, because these commands may be run with the node's own settings. */
+/**
+ * Maps wildcard bind addresses to loopback, because these commands may be run with the node's own settings.
+ */
 const LOOPBACK_FOR: Readonly<Record<string, string>> = { "0.0.0.0": "127.0.0.1", "::": "::1" };
 
 /** @throws UsageError if the node cannot be reached, or rejects the password */
@@ -96,7 +98,8 @@ async function openSocket(
   endpoint: { host: string; port: number },
   { tlsCert, tlsCa }: Settings,
 ): Promise<Socket> {
-  // A node's certificate rarely names the loopback address, so the given certificate is pinned instead of checked by name.
+  // A node's certificate rarely names the loopback address, so the given certificate is pinned instead of
+  // checked by name.
   const pinned = tlsCert === undefined ? undefined : new X509Certificate(readPem("--tls-cert", tlsCert));
   const ca = tlsCa === undefined ? undefined : readPem("--tls-ca", tlsCa);
   const secure =

@@ -1,7 +1,8 @@
 /**
- * `recover` turns a stopped node's write-ahead log into a snapshot, and moves the log aside. The node then starts like a new one, founds a
- * cluster with other empty nodes, and imports the snapshot (`recovered-values.ts`). No vote or term of the old cluster carries over,
- * and the snapshot's header names the identity that the node must not join again (`src/cluster/recovery.ts`).
+ * `recover` turns a stopped node's write-ahead log into a snapshot, and moves the log aside. The node then
+ * starts like a new one, founds a cluster with other empty nodes, and imports the snapshot
+ * (`recovered-values.ts`). No vote or term of the old cluster carries over, and the snapshot's header names
+ * the identity that the node must not join again (`src/cluster/recovery.ts`).
  */
 import { join } from "node:path";
 import type { Clock } from "@phyxius/clock";
@@ -88,7 +89,10 @@ export async function runRecover(
   );
 }
 
-/** Rejects `recover` while an earlier recovery is incomplete, because the new cluster's logs then have only some of the values. */
+/**
+ * Rejects `recover` while an earlier recovery is incomplete, because the new cluster's logs then have only
+ * some of the values.
+ */
 async function requireNoRecovery(
   computer: Computer,
   folder: string,
@@ -107,8 +111,8 @@ async function requireNoRecovery(
   const isInterrupted =
     life !== null &&
     (await readOwnRecovery(computer, folder))?.leftClusterId === (life.cluster?.id ?? null) &&
-    // Trust matching cluster ids only if the node was part of a cluster. A standalone server has no id before or after a
-    // recovery, so its ids always match.
+    // Trust matching cluster ids only if the node was part of a cluster. A standalone server has no id before
+    // or after a recovery, so its ids always match.
     (life.cluster !== undefined || (life.membership?.configuration.members.length ?? 1) > 1);
   if (isInterrupted) return;
   throw new UsageError(
@@ -143,8 +147,8 @@ function risksOf({ node, isWhole, membership }: IncarnationState, replication: n
 }
 
 /**
- * Yields the live values among a write-ahead log's records. No other nodes can be asked here, so these same records decide which
- * namespaces and tags count as cleared.
+ * Yields the live values among a write-ahead log's records. No other nodes can be asked here, so these same
+ * records decide which namespaces and tags count as cleared.
  */
 function liveValues(records: RecordMap, clock: Clock): AsyncGenerator<SnapshotEntry> {
   const generationOf: GenerationLookup = async (group) => {

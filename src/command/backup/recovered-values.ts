@@ -18,16 +18,19 @@ interface ImportContext {
   readonly signal: AbortSignal | undefined;
 }
 
-/** A missing value that would expire within this time counts as expired, because the clocks of the nodes may differ. */
+/**
+ * A missing value that would expire within this time counts as expired, because the clocks of the nodes may
+ * differ.
+ */
 const EXPIRY_MARGIN_MS = 5000;
 const CONFLICT =
   'If "recover" ran on several nodes, those keys may now have outdated values: see docs/cache/runbooks.md#lost-majority';
 
 /**
- * Imports the snapshot that the `recover` command left in the folder. The file is deleted only when all values are stored, so the
- * next start resumes an interrupted import.
- * @throws Error if some values were not imported. The node must not become ready then, because the operator takes readiness to
- * mean that the recovery is complete.
+ * Imports the snapshot that the `recover` command left in the folder. The file is deleted only when all
+ * values are stored, so the next start resumes an interrupted import.
+ * @throws Error if some values were not imported. The node must not become ready then, because the operator
+ * takes readiness to mean that the recovery is complete.
  */
 export async function importRecovered(
   platform: Platform,
@@ -42,8 +45,8 @@ export async function importRecovered(
   if (replica === null) return;
   const message = "importing the values that were recovered from the previous cluster";
   log("info", message, { file });
-  // Report the import as the current problem, or /readyz would keep showing earlier advice, such as to empty the other nodes'
-  // folders.
+  // Report the import as the current problem, or /readyz would keep showing earlier advice, such as to empty
+  // the other nodes' folders.
   onProblem({ code: "waiting", address: null, message: `this node is ${message}` });
   const importBatch = async (entries: readonly SnapshotEntry[]): Promise<readonly ImportResult[]> => {
     signal?.throwIfAborted();
@@ -64,8 +67,8 @@ export async function importRecovered(
   };
   try {
     const counts = await importAll();
-    // Peers may have less memory and evict imported values, which this node would not notice. So run a second pass, which reads
-    // every value back.
+    // Peers may have less memory and evict imported values, which this node would not notice. So run a second
+    // pass, which reads every value back.
     if (replica.hasPeers()) await importAll();
     await computer.rm(file);
     await syncFolder(computer, folder);

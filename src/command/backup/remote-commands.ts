@@ -16,7 +16,10 @@ import {
   summaryOf,
 } from "./restore-snapshot.ts";
 
-/** A backup never replaces a file with this many times more values, which after a data loss may be the only copy. */
+/**
+ * A backup never replaces a file with this many times more values, which after a data loss may be the only
+ * copy.
+ */
 const SHRINK_FACTOR_MAX = 10;
 
 export async function runBackup(
@@ -26,7 +29,8 @@ export async function runBackup(
 ): Promise<string> {
   const node = await connectToNode(settings, platform);
   try {
-    // Use a unique temporary name. Otherwise one of two concurrent backups could install the other's unfinished file.
+    // Use a unique temporary name. Otherwise one of two concurrent backups could install the other's
+    // unfinished file.
     const suffix = `.${platform.computer.drawDigits()}.partial`;
     const values = clusterValues(platform, node, file);
     return `Saved ${await writeSnapshot(snapshotsOn(platform.computer), file, suffix, values)} values to ${file}.`;

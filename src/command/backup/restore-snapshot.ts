@@ -12,7 +12,10 @@ export const RETRY_PAUSES_MS: readonly number[] = [250, 1000, 4000];
 type ImportBatch = (entries: readonly SnapshotEntry[]) => Promise<readonly ImportResult[]>;
 export type Counts = Record<"total" | "stored" | "present" | "expired" | "superseded" | "removed", number>;
 
-/** Some values of the snapshot are not in the cluster, although no write has failed. Each caller adds its own advice. */
+/**
+ * Some values of the snapshot are not in the cluster, although no write has failed. Each caller adds its own
+ * advice.
+ */
 export class MissingValuesError extends Error {}
 
 const BATCH_ENTRIES_MAX = 256;
@@ -20,7 +23,8 @@ const UNDECIDABLE =
   "the cluster no longer remembers all of its deletes, so restoring could bring back deleted keys. Restore into a new cluster, or pass --overwrite to accept that and to replace newer values";
 
 /**
- * @throws InvalidArgumentError for a damaged file, before anything is sent; Error if a value could not be stored
+ * @throws InvalidArgumentError for a damaged file, before anything is sent; Error if a value could not be
+ * stored
  */
 export async function restoreSnapshot(
   { computer, clock }: Platform,
@@ -39,8 +43,8 @@ export async function restoreSnapshot(
   ): Promise<void> {
     const results = await importBatch(entries);
     for (const result of results) {
-      // On a retry, count a key that is already present as stored, because the earlier write that timed out may have taken
-      // effect.
+      // On a retry, count a key that is already present as stored, because the earlier write that timed out
+      // may have taken effect.
       if (result === "present" && isRetry) counts.stored++;
       else if (typeof result === "string" && result !== "undecidable") counts[result]++;
     }

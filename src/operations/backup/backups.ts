@@ -42,7 +42,9 @@ export function createBackups(
   let recentBatches = 0;
   let releaseTombstones: (() => void) | undefined;
 
-  /** Keeps the cluster from dropping tombstones during and between batches. `import-entry.ts` explains why. */
+  /**
+   * Keeps the cluster from dropping tombstones during and between batches. `import-entry.ts` explains why.
+   */
   async function keepingTombstones<T>(batch: () => Promise<T>): Promise<T> {
     if (recentBatches++ === 0) releaseTombstones = node.underWay.begin(node.clock.now().monoMs);
     try {

@@ -1,9 +1,10 @@
 /**
  * Reads the values of the whole cluster for a backup, page by page, in the order of the keys' hashes.
  *
- * One node's store is not enough: it may have missed acknowledged writes and deletes, or own only some keys. So all members report the
- * versions of their values. If all responding replicas of a key have this node's version, the local record is used, which leaves the LRU
- * order alone. Every other key is read through the policy, as a client would read it.
+ * One node's store is not enough: it may have missed acknowledged writes and deletes, or own only some keys.
+ * So all members report the versions of their values. If all responding replicas of a key have this node's
+ * version, the local record is used, which leaves the LRU order alone. Every other key is read through the
+ * policy, as a client would read it.
  */
 import { hashText } from "../../base/hash.ts";
 import { namedKeyOf } from "../../base/key-names.ts";

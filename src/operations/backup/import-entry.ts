@@ -1,11 +1,13 @@
 /**
  * Stores one value of a snapshot in the cluster.
  *
- * An import must not bring back a value that was replaced or deleted after the export. So a key is written only if the cluster has neither
- * a value nor a tombstone for it. Once the cluster has dropped any tombstone, it cannot tell, and the key is left out too.
+ * An import must not bring back a value that was replaced or deleted after the export. So a key is written
+ * only if the cluster has neither a value nor a tombstone for it. Once the cluster has dropped any tombstone,
+ * it cannot tell, and the key is left out too.
  *
- * A node that is short of capacity drops tombstones as soon as all older work has ended. Callers therefore register their whole import
- * with `underWay`. Otherwise one delete or expiry in the middle of a large import would make it leave out all remaining values.
+ * A node that is short of capacity drops tombstones as soon as all older work has ended. Callers therefore
+ * register their whole import with `underWay`. Otherwise one delete or expiry in the middle of a large import
+ * would make it leave out all remaining values.
  */
 import { requireKey } from "../../base/arguments.ts";
 import { NotSupportedError } from "../../base/errors.ts";
@@ -20,12 +22,16 @@ import { NO_GROUP, tagsNow } from "../held-values.ts";
 import type { OperationHost } from "../host.ts";
 import type { PageSource } from "./cluster-values.ts";
 
-/** `keep-newer` skips keys that the cluster has written or deleted. `overwrite` always stores the value, like a `set`. */
+/**
+ * `keep-newer` skips keys that the cluster has written or deleted. `overwrite` always stores the value, like
+ * a `set`.
+ */
 export type ImportMode = "keep-newer" | "overwrite";
 
 /**
- * `present`: the key already has this value. `superseded`: the key was changed in this cluster. `removed`: it was deleted, cleared or
- * evicted there. `undecidable`: the cluster has dropped tombstones, so it cannot tell whether the key was deleted.
+ * `present`: the key already has this value. `superseded`: the key was changed in this cluster. `removed`: it
+ * was deleted, cleared or evicted there. `undecidable`: the cluster has dropped tombstones, so it cannot tell
+ * whether the key was deleted.
  */
 export type ImportOutcome = "stored" | "present" | "expired" | "superseded" | "removed" | "undecidable";
 
@@ -114,7 +120,10 @@ async function overwrite(
   return "stored";
 }
 
-/** Whether the namespace or tag was cleared after the export. An empty name means that this cluster has never cleared it. */
+/**
+ * Whether the namespace or tag was cleared after the export. An empty name means that this cluster has never
+ * cleared it.
+ */
 function isEndedSince(exported: string, { name }: NamedGeneration): boolean {
   return name !== "" && name !== exported;
 }

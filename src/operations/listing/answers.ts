@@ -1,4 +1,7 @@
-/** A node's responses to requests that list or count keys. Requests without `isIndexed` come from earlier releases. */
+/**
+ * A node's responses to requests that list or count keys. Requests without `isIndexed` come from earlier
+ * releases.
+ */
 import { hashText } from "../../base/hash.ts";
 import type { Json } from "../../base/messages.ts";
 import type { Version } from "../../base/version.ts";
@@ -71,8 +74,8 @@ export function answerListings(node: OperationHost, generations: Generations, de
   }
 
   /**
-   * Counts the local keys for a peer that runs an earlier release. Keys are grouped by which of the requested nodes come before
-   * this one in their replica list. Takes O(records).
+   * Counts the local keys for a peer that runs an earlier release. Keys are grouped by which of the requested
+   * nodes come before this one in their replica list. Takes O(records).
    */
   async function countByReplicas(held: HeldKeys, question: Question) {
     const nodes = namesIn(question["nodes"]);
@@ -101,13 +104,17 @@ export function answerListings(node: OperationHost, generations: Generations, de
   });
 }
 
-/** Returns one page of keys. The requester has validated the cursor and count, so invalid ones just get defaults. */
+/**
+ * Returns one page of keys. The requester has validated the cursor and count, so invalid ones just get
+ * defaults.
+ */
 async function pageOf(held: HeldKeys, question: Question): Promise<KeyPage> {
   const from = isCount(question["from"]) ? question["from"] : 0;
   const count = isCount(question["count"]) ? question["count"] : COUNT_MAX;
   if (question["isEvicted"] === true) return held.evictedPage(from, count);
   if (question["isIndexed"] === true || held.prefix === "") return held.page(from, count);
-  // Earlier releases order a namespace by the hashes of its keys without their prefix. That takes O(records) for each page.
+  // Earlier releases order a namespace by the hashes of its keys without their prefix. That takes O(records)
+  // for each page.
   const found = (await held.all())
     .map(([, key]): HashedKey => [hashText(key), key])
     .filter(([hash]) => hash >= from);

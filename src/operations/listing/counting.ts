@@ -1,8 +1,8 @@
 /**
  * Counts the cluster's keys from its nodes' counters, in constant time.
  *
- * Replicas with the same count and digest hold the same keys. If they differ, either writes are in progress, and any count
- * between theirs is acceptable, or a replica has missed writes, and the keys must be listed.
+ * Replicas with the same count and digest hold the same keys. If they differ, either writes are in progress,
+ * and any count between theirs is acceptable, or a replica has missed writes, and the keys must be listed.
  */
 import { ms } from "@phyxius/clock";
 import type { KeyGroup } from "../../replication/key-counts.ts";
@@ -12,7 +12,10 @@ import { COUNT, type CountAnswer } from "./answers.ts";
 import { listPage } from "./pages.ts";
 import type { Survey } from "./survey.ts";
 
-/** This many keys fit into one page of a listing. Writes in progress do not make replicas differ by more than that. */
+/**
+ * This many keys fit into one page of a listing. Writes in progress do not make replicas differ by more than
+ * that.
+ */
 const KEYS_PER_PAGE = 2048;
 const PAUSE_MS = ms(20);
 
@@ -55,7 +58,10 @@ async function countByListing(node: OperationHost, survey: Survey, onProgress: (
   return count;
 }
 
-/** For each replica set, returns the count of each replica in ascending order. Returns null if a node has no exact count. */
+/**
+ * For each replica set, returns the count of each replica in ascending order. Returns null if a node has no
+ * exact count.
+ */
 function viewsOf(answers: ReadonlyMap<string, CountAnswer>): KeyGroup[][] | null {
   const byReplicas = new Map<string, Map<string, KeyGroup>>();
   for (const [name, { groups }] of answers) {
@@ -79,8 +85,8 @@ function viewsOf(answers: ReadonlyMap<string, CountAnswer>): KeyGroup[][] | null
 }
 
 /**
- * How many replicas must agree on a count: usually a majority. If a membership change adds two or more replicas, all must agree,
- * because the new ones could outvote those that hold the keys.
+ * How many replicas must agree on a count: usually a majority. If a membership change adds two or more
+ * replicas, all must agree, because the new ones could outvote those that hold the keys.
  */
 function quorumOf(view: readonly KeyGroup[], replication: number): number {
   const replicas = medianOf(view)[0].length;

@@ -1,6 +1,7 @@
 /**
- * Checks whether evicted keys are really gone before a key listing omits them. A replica that did not respond to the listing may
- * still have their values. A client that deletes all listed keys would then see those keys reappear when the replica returns.
+ * Checks whether evicted keys are really gone before a key listing omits them. A replica that did not respond
+ * to the listing may still have their values. A client that deletes all listed keys would then see those keys
+ * reappear when the replica returns.
  */
 import { explainEnd, isPolicyBug } from "../../replication/operation.ts";
 import type { OperationHost } from "../host.ts";
@@ -9,8 +10,8 @@ import type { Survey } from "./survey.ts";
 const READS_AT_ONCE = 64;
 
 /**
- * Reads the keys through the replication policy, so that a key found missing cannot reappear. Returns the keys that were found or
- * could not be read in time.
+ * Reads the keys through the replication policy, so that a key found missing cannot reappear. Returns the
+ * keys that were found or could not be read in time.
  */
 export async function possiblyPresent(
   { operations, policy }: OperationHost,

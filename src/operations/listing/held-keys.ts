@@ -21,7 +21,10 @@ export type HashedKey = readonly [hash: number, key: string];
 
 /** How many records are checked concurrently. Each may need a lookup of its tags' generations. */
 const BATCH_SIZE = 64;
-/** The time limit for subtracting expired keys from a count, so that the requester gets a response within its deadline. */
+/**
+ * The time limit for subtracting expired keys from a count, so that the requester gets a response within its
+ * deadline.
+ */
 const SUBTRACT_MS_MAX = 200;
 
 export class HeldKeys {
@@ -63,7 +66,10 @@ export class HeldKeys {
     return areLive;
   }
 
-  /** Returns a page of keys, ordered by the hash of the full key. The page ends early if it scans many keys of other namespaces. */
+  /**
+   * Returns a page of keys, ordered by the hash of the full key. The page ends early if it scans many keys of
+   * other namespaces.
+   */
   async page(from: number, count: number): Promise<KeyPage> {
     const { counts, state, hooks } = this.node;
     const recordsMax = sizeOf(hooks, "recordsPerStep");
@@ -89,7 +95,10 @@ export class HeldKeys {
     return (await this.find(0, Infinity, Infinity)).found;
   }
 
-  /** Makes a page from the first keys of `found`, which is sorted by hash. @param next the cursor that follows all of `found` */
+  /**
+   * Makes a page from the first keys of `found`, which is sorted by hash. @param next the cursor that follows
+   * all of `found`
+   */
   cut(found: readonly HashedKey[], count: number, next: number | null): KeyPage {
     const bytesMax = sizeOf(this.node.hooks, "bytesPerKeyPage");
     const keys: string[] = [];
@@ -104,7 +113,10 @@ export class HeldKeys {
     return { keys, next };
   }
 
-  /** Counts the keys. Returns null while a large store rebuilds its counts, or has many expired values to free. */
+  /**
+   * Counts the keys. Returns null while a large store rebuilds its counts, or has many expired values to
+   * free.
+   */
   async tally(): Promise<KeyTally | null> {
     const { counts, state, hooks, membership } = this.node;
     const records = recordsOf(state);
@@ -119,8 +131,8 @@ export class HeldKeys {
   }
 
   /**
-   * Subtracts expired values from the key count. There are usually few, because the store frees them within seconds. Returns
-   * false if there are too many to subtract in time.
+   * Subtracts expired values from the key count. There are usually few, because the store frees them within
+   * seconds. Returns false if there are too many to subtract in time.
    */
   private async subtractExpired(tally: KeyTally, records: RecordMap): Promise<boolean> {
     const { ttl, clock, membership, store, steps } = this.node;

@@ -9,8 +9,8 @@ import { jsonBytesOf, type KeyPage } from "./held-keys.ts";
 import type { Survey } from "./survey.ts";
 
 /**
- * A cursor has this offset added if the listing uses the key order of earlier releases. That order is used when some node runs
- * such a release.
+ * A cursor has this offset added if the listing uses the key order of earlier releases. That order is used
+ * when some node runs such a release.
  */
 const EARLIER_ORDER = 4_294_967_296;
 /** The maximum size of one key's version in a response. */
@@ -18,7 +18,10 @@ const VERSION_BYTES = 256;
 /** Checking an evicted key costs a write, so a page covers at most this many evicted keys from each node. */
 const EVICTED_MAX = 500;
 
-/** @param checksEvicted whether to read keys that an unresponsive replica may still hold: see `evicted-keys.ts` */
+/**
+ * @param checksEvicted whether to read keys that an unresponsive replica may still hold: see
+ * `evicted-keys.ts`
+ */
 export async function listPage(
   node: OperationHost,
   survey: Survey,
@@ -76,14 +79,15 @@ export async function listPage(
 }
 
 /**
- * Returns the keys whose newest version is a deletion. A replica that lacks a key has either missed its write or seen its
- * deletion.
+ * Returns the keys whose newest version is a deletion. A replica that lacks a key has either missed its write
+ * or seen its deletion.
  */
 async function deletedAmong(survey: Survey, keys: readonly string[]): Promise<string[]> {
   const answers = [...(await survey.ask<VersionsAnswer>(LIST, { keys })).values()];
   return keys.filter((_, place) => {
     const held = answers.map(({ versions }) => versions?.[place] ?? null).filter((each) => each !== null);
-    // If two replicas report the same version, prefer the one with a value, because the other may have evicted it.
+    // If two replicas report the same version, prefer the one with a value, because the other may have
+    // evicted it.
     const [newest] = held.sort(
       (one, other) => compareVersions(other[0], one[0]) || Number(other[1]) - Number(one[1]),
     );

@@ -1,4 +1,7 @@
-/** Sends the requests of one `listKeys` or `countKeys` call to all members. A node that has timed out once is not awaited again. */
+/**
+ * Sends the requests of one `listKeys` or `countKeys` call to all members. A node that has timed out once is
+ * not awaited again.
+ */
 import { nodesOf } from "../../base/configuration.ts";
 import { UnavailableError } from "../../base/errors.ts";
 import { majorityOf } from "../../replication/membership/placement.ts";
@@ -9,7 +12,10 @@ import type { TimerHandle } from "@phyxius/clock";
 import { after } from "../../base/timers.ts";
 import { requireDeadline } from "../../base/arguments.ts";
 
-/** The share of the deadline to wait for a node whose response is not essential. The rest is kept for follow-up requests. */
+/**
+ * The share of the deadline to wait for a node whose response is not essential. The rest is kept for
+ * follow-up requests.
+ */
 const WAIT_SHARE = 0.75;
 
 export class Survey {
@@ -44,15 +50,16 @@ export class Survey {
     const { membership } = this.node;
     const all = this.members();
     const suspects = all.filter((name) => this.isSuspected(name));
-    // Skip no member if the suspected ones could include all replicas of a key. Also skip none if the unsuspected ones are not a
-    // majority, because this node may then be the one that is cut off.
+    // Skip no member if the suspected ones could include all replicas of a key. Also skip none if the
+    // unsuspected ones are not a majority, because this node may then be the one that is cut off.
     if (suspects.length >= membership.replication || all.length - suspects.length < majorityOf(all.length))
       return;
     for (const name of suspects) this.silent.add(name);
   }
 
   /**
-   * Returns the response of each member. Repeats the request until all responses are from the epoch in which it was sent.
+   * Returns the response of each member. Repeats the request until all responses are from the epoch in which
+   * it was sent.
    *
    * @throws UnavailableError if the responding members may lack some keys, or the membership keeps changing
    */
@@ -110,8 +117,9 @@ export class Survey {
   }
 
   /**
-   * Whether the listing can do without these nodes. If fewer than a majority acknowledge a write, an unresponsive node may hold
-   * the only copy of a key. Once it is suspected, reads proceed without it, and so do listings.
+   * Whether the listing can do without these nodes. If fewer than a majority acknowledge a write, an
+   * unresponsive node may hold the only copy of a key. Once it is suspected, reads proceed without it, and so
+   * do listings.
    */
   private maySpare(silent: readonly string[]): boolean {
     const { membership, acknowledgedBy } = this.node;
@@ -123,7 +131,10 @@ export class Survey {
     return this.node.state.deref().nodes.get(name)?.isSuspected === true;
   }
 
-  /** The members, and the nodes that are leaving. Until the change has ended, a leaving node may hold the only copy of a key. */
+  /**
+   * The members, and the nodes that are leaving. Until the change has ended, a leaving node may hold the only
+   * copy of a key.
+   */
   private members(): readonly string[] {
     return nodesOf(this.node.membership.configuration);
   }

@@ -5,16 +5,20 @@ import { after } from "../../base/timers.ts";
 export interface Lock {
   readonly key: string;
   /**
-   * The fencing token, which is higher than that of every earlier holder. Send it with each action under the lock, to a service
-   * that rejects tokens below the highest it has seen, because a paused process does not know that it has lost the lock.
+   * The fencing token, which is higher than that of every earlier holder. Send it with each action under the
+   * lock, to a service that rejects tokens below the highest it has seen, because a paused process does not
+   * know that it has lost the lock.
    */
   readonly token: number;
-  /** Aborts when the lock is released or lost. A loss is signalled a tenth of the TTL before anyone else can acquire the lock. */
+  /**
+   * Aborts when the lock is released or lost. A loss is signalled a tenth of the TTL before anyone else can
+   * acquire the lock.
+   */
   readonly signal: AbortSignal;
   isHeld(): boolean;
   /**
-   * Resolves when others can acquire the lock. It does nothing if the lock was lost. It throws as `delete` does, and can be
-   * retried.
+   * Resolves when others can acquire the lock. It does nothing if the lock was lost. It throws as `delete`
+   * does, and can be retried.
    */
   release(): Promise<void>;
 }
@@ -32,14 +36,19 @@ export interface HeldLockOptions {
   readonly release: () => Promise<void>;
 }
 
-/** The holder gives up the lock this share of its lease early, so that work under the lock has time to stop. */
+/**
+ * The holder gives up the lock this share of its lease early, so that work under the lock has time to stop.
+ */
 const SAFETY_MARGIN = 1 / 10;
-/** The share of the lease after which the lock is renewed. `RETRY_AFTER` is the share to wait after a failed renewal. */
+/**
+ * The share of the lease after which the lock is renewed. `RETRY_AFTER` is the share to wait after a failed
+ * renewal.
+ */
 const RENEW_AFTER = 1 / 3;
 const RETRY_AFTER = 1 / 20;
 /**
- * The fraction of the lease by which a renewal starts at the latest. This matters after a slow response, because the lease counts
- * from when the request was sent.
+ * The fraction of the lease by which a renewal starts at the latest. This matters after a slow response,
+ * because the lease counts from when the request was sent.
  */
 const RENEW_BY = 1 / 2;
 

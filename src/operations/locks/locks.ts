@@ -1,14 +1,14 @@
 /**
- * Distributed locks. A lock has one holder at a time, despite clock skew and process pauses, and is available while a majority of
- * its key's replicas can communicate.
+ * Distributed locks. A lock has one holder at a time, despite clock skew and process pauses, and is available
+ * while a majority of its key's replicas can communicate.
  *
- * The holder renews the lock periodically. A contender may take it once it has seen the same renewal for a whole TTL on its own
- * monotonic clock. The holder measures the TTL from before it requested the renewal, so it has given up by then. Wall clocks do
- * not matter unless one is wrong by an hour. This follows C. Gray and D. Cheriton, "Leases", SOSP 1989, except that the contender
- * waits.
+ * The holder renews the lock periodically. A contender may take it once it has seen the same renewal for a
+ * whole TTL on its own monotonic clock. The holder measures the TTL from before it requested the renewal, so
+ * it has given up by then. Wall clocks do not matter unless one is wrong by an hour. This follows C. Gray and
+ * D. Cheriton, "Leases", SOSP 1989, except that the contender waits.
  *
- * The fencing token is the version counter of the write that took the lock. Replicas never accept a lower counter for a key, even
- * after they have dropped its record, so tokens only grow.
+ * The fencing token is the version counter of the write that took the lock. Replicas never accept a lower
+ * counter for a key, even after they have dropped its record, so tokens only grow.
  */
 import { inBackground } from "@phyxius/clock";
 import { EffectInterruptedError } from "@phyxius/effect";
@@ -27,7 +27,10 @@ import type { OperationHost, OperationSettings } from "../host.ts";
 import { resultOf } from "../key-calls.ts";
 
 export interface LockOptions {
-  /** How long the lock stays taken after its holder has died. A live holder renews it automatically. Default: 10 s. */
+  /**
+   * How long the lock stays taken after its holder has died. A live holder renews it automatically. Default:
+   * 10 s.
+   */
   readonly ttlMs?: number | undefined;
   /** How long to wait while another holder has the lock. Default: 0. */
   readonly waitMs?: number | undefined;
@@ -129,8 +132,8 @@ class Locks {
       text === null || this.seen.isOver(key, text) ? { ...put(counter, 0), result: counter } : leave(null),
     );
     if (token === null) return null;
-    // Do not return the lock if the node has stopped meanwhile, because it could neither renew the lock nor tell the holder that
-    // it is lost.
+    // Do not return the lock if the node has stopped meanwhile, because it could neither renew the lock nor
+    // tell the holder that it is lost.
     if (this.hasEnded) throw new StoppedError();
     let renewals = 0;
     const lock = new HeldLock({
@@ -141,8 +144,8 @@ class Locks {
       heldMs: ttlMs * slowestRate(this.settings.clockDriftPpm),
       sinceMs,
       renew: (leftMs) => {
-        // Every attempt gets a new renewal number, even after a failure. A contender may have seen the failed attempt's record,
-        // and would treat an identical record as not renewed.
+        // Every attempt gets a new renewal number, even after a failure. A contender may have seen the failed
+        // attempt's record, and would treat an identical record as not renewed.
         const renewal = ++renewals;
         return this.change<boolean>(key, Math.min(deadlineMs, leftMs), (text) =>
           text !== null && readLock(text).token === token

@@ -4,7 +4,10 @@ import { readLock } from "../../base/lock-record.ts";
 
 /** Tracks how long this node has seen each lock of another holder without a renewal. */
 export interface SeenLocks {
-  /** Whether this node has seen the same lock record (`text`) for a whole TTL, so that its holder must have given it up. */
+  /**
+   * Whether this node has seen the same lock record (`text`) for a whole TTL, so that its holder must have
+   * given it up.
+   */
   isOver(key: string, text: string): boolean;
 }
 
@@ -16,11 +19,17 @@ interface Seen {
   askedMs: number;
 }
 
-/** @param locksMax how many locks are tracked at a time. Further locks wait until a tracked one is no longer requested */
+/**
+ * @param locksMax how many locks are tracked at a time. Further locks wait until a tracked one is no longer
+ * requested
+ */
 export function createSeenLocks(clock: Clock, locksMax: number = SIZES.locksSeen): SeenLocks {
   const seen = new Map<string, Seen>();
 
-  /** Stops tracking the first lock that no caller has requested for a whole TTL. Returns false if there is none. */
+  /**
+   * Stops tracking the first lock that no caller has requested for a whole TTL. Returns false if there is
+   * none.
+   */
   function dropIdleLock(monoMs: number): boolean {
     for (const [key, { askedMs, ttlMs }] of seen) if (monoMs >= askedMs + ttlMs) return seen.delete(key);
     return false;

@@ -97,8 +97,8 @@ export class ChainCoordinator implements Coordinator {
       if (value !== null && ttl.isServable(record, ttl.nowMs())) return { ...record, value };
       hooks.sometimes(value === null ? "deleted-read" : "expired-read");
       if (!ttl.isServable(record, askedMs)) return null;
-      // The value expired during the read, so read again. It may have been replaced before it expired, and then reporting a miss
-      // would be wrong.
+      // The value expired during the read, so read again. It may have been replaced before it expired, and
+      // then reporting a miss would be wrong.
       hooks.sometimes("read-again");
     }
   }
@@ -131,20 +131,23 @@ export class ChainCoordinator implements Coordinator {
       if (held.isCommitted && held.record !== null)
         messages.send(self, { kind: "commit", key, body: [formatVersion(held.record.version)] });
     }
-    // The loaded value's version must sort below every later write, and any replica may supply that write's counter. So read the
-    // counters of all replicas.
+    // The loaded value's version must sort below every later write, and any replica may supply that write's
+    // counter. So read the counters of all replicas.
     if (held.record === null && held.counter > 0 && operation.precedesLoad === true) {
       held = newestOf(await this.requests.ask(operation, "get", "all"));
     }
-    // Commit the record before returning it. The chain's tail may not know that it is committed, if it arrived through repair or
-    // the tail has restarted.
+    // Commit the record before returning it. The chain's tail may not know that it is committed, if it
+    // arrived through repair or the tail has restarted.
     if (held.record !== null && !held.isCommitted) await this.requests.commit(operation, held.record);
     operation.seen = held.record?.version ?? null;
     if (held.record === null) operation.forgotten = held.counter;
     return held.record;
   }
 
-  /** Reads a replica's state, which includes every committed write. Rejects a value that does not fit, before anything is stored. */
+  /**
+   * Reads a replica's state, which includes every committed write. Rejects a value that does not fit, before
+   * anything is stored.
+   */
   private async prepare(
     operation: Operation,
     kind: "get" | "version",
@@ -161,8 +164,8 @@ export class ChainCoordinator implements Coordinator {
 }
 
 /**
- * Picks the response with the newest record. If none has a record, picks the one with the lowest `counter`, which is then the
- * highest version counter that its replica has dropped.
+ * Picks the response with the newest record. If none has a record, picks the one with the lowest `counter`,
+ * which is then the highest version counter that its replica has dropped.
  */
 function newestOf(answers: readonly KeyStatus[]): KeyStatus {
   return answers.reduce((best, each) => {

@@ -1,8 +1,10 @@
 /**
- * Leases on the configuration. Without them, a tail that was cut off and removed would go on serving old values.
+ * Leases on the configuration. Without them, a tail that was cut off and removed would go on serving old
+ * values.
  *
- * A node serves reads alone only if a majority of the members has recently confirmed that it has accepted no next configuration.
- * So no lease begins after a change is decided. The new chains wait until all old members have moved on, or their leases expire.
+ * A node serves reads alone only if a majority of the members has recently confirmed that it has accepted no
+ * next configuration. So no lease begins after a change is decided. The new chains wait until all old members
+ * have moved on, or their leases expire.
  */
 import type { TimerHandle } from "@phyxius/clock";
 import { includes } from "../../base/configuration.ts";
@@ -13,19 +15,22 @@ import { listOf } from "../../replication/policy-bodies.ts";
 
 const LEASE_MS = 1000;
 /**
- * How long other nodes wait for a lease to expire. It allows for a holder whose clock is 20 % slow, and a waiting node whose
- * clock is 20 % fast.
+ * How long other nodes wait for a lease to expire. It allows for a holder whose clock is 20 % slow, and a
+ * waiting node whose clock is 20 % fast.
  */
 export const EXPIRY_MS = 1.5 * LEASE_MS + 1;
 
 export interface Leases {
-  /** Whether this node holds a lease. Calling this also renews the lease when due, so an idle node sends nothing. */
+  /**
+   * Whether this node holds a lease. Calling this also renews the lease when due, so an idle node sends
+   * nothing.
+   */
   readonly isHeld: () => boolean;
   /** Whether all leases of earlier configurations have ended, so that no node serves reads in them. */
   readonly haveOldEnded: () => boolean;
   /**
-   * Calls back once this node has held a lease at some time since this call. The callback is dropped if the operation deadline
-   * passes or the epoch changes first.
+   * Calls back once this node has held a lease at some time since this call. The callback is dropped if the
+   * operation deadline passes or the epoch changes first.
    */
   readonly wait: (resume: () => void) => void;
   readonly receive: (from: string, request: PolicyRequest) => void;
@@ -101,7 +106,8 @@ export function createLeases(kit: PolicyKit): Leases {
   }
 
   membership.onMove(enterEpoch);
-  // Drop the lease before the configuration changes, because `onMove` listeners restart requests and may run before `enterEpoch`.
+  // Drop the lease before the configuration changes, because `onMove` listeners restart requests and may run
+  // before `enterEpoch`.
   membership.onLeave(({ previous }) => {
     untilMs = -Infinity;
     grantedMs.clear();
@@ -121,7 +127,8 @@ export function createLeases(kit: PolicyKit): Leases {
       if (kind === "lease" && mayGrant()) messages.send(from, { kind: "grant", body });
       else if (kind === "grant") noteGrant(from, request);
       else if (kind === "revoke") messages.send(from, { kind: "revoked" });
-      // Any message in the current epoch shows that its sender has dropped its lease on the previous configuration.
+      // Any message in the current epoch shows that its sender has dropped its lease on the previous
+      // configuration.
       if (holders.delete(from) && holders.size === 0) endOld();
     },
   };

@@ -4,7 +4,10 @@ import type { CacheRecord } from "../../base/record.ts";
 import type { Placement } from "../../replication/membership/placement.ts";
 import { isCount, listOf } from "../../replication/policy-bodies.ts";
 
-/** Returns the key's replicas in chain order, head first. During a membership change, these are the new replicas. */
+/**
+ * Returns the key's replicas in chain order, head first. During a membership change, these are the new
+ * replicas.
+ */
 export function chainOf(placement: Placement, key: string): readonly string[] {
   const { nodes, groups } = placement.quorumsOf(key);
   return groups[1]?.map((place) => nodes[place] as string) ?? nodes;
@@ -17,12 +20,15 @@ export interface KeyStatus {
   /** Whether the record is known to be committed. True if there is no record. */
   readonly isCommitted: boolean;
   /**
-   * In a response to `version`, the counter that a write must exceed. In a response to `get`, the highest counter that the
-   * replica has garbage collected.
+   * In a response to `version`, the counter that a write must exceed. In a response to `get`, the highest
+   * counter that the replica has garbage collected.
    */
   readonly counter: number;
   readonly isFull: boolean;
-  /** Whether the replica has all writes of earlier epochs, so that its response suffices alone. See `state-transfer.ts`. */
+  /**
+   * Whether the replica has all writes of earlier epochs, so that its response suffices alone. See
+   * `state-transfer.ts`.
+   */
   readonly isWhole: boolean;
 }
 
@@ -45,7 +51,10 @@ export function readStatus(reply: ReplyMessage | null): KeyStatus | null {
 }
 
 export interface ChainWrite {
-  /** The name of the node that coordinates the write. The next two fields are that node's incarnation and its request number. */
+  /**
+   * The name of the node that coordinates the write. The next two fields are that node's incarnation and its
+   * request number.
+   */
   readonly origin: string;
   readonly incarnation: number;
   readonly request: number;

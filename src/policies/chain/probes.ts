@@ -1,6 +1,7 @@
 /**
- * Finds out which replica to blame in a timeout error. Only the tail acknowledges a write, and a replica without a lease serves
- * no read, so a missing response does not identify the faulty node. A retried call therefore probes each replica directly.
+ * Finds out which replica to blame in a timeout error. Only the tail acknowledges a write, and a replica
+ * without a lease serves no read, so a missing response does not identify the faulty node. A retried call
+ * therefore probes each replica directly.
  */
 import type { PolicyRequest } from "../../base/messages.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";

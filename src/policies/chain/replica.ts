@@ -1,4 +1,7 @@
-/** The replica side of `chain`: stores writes, passes them on, and serves reads. Any message may be duplicated, delayed or lost. */
+/**
+ * The replica side of `chain`: stores writes, passes them on, and serves reads. Any message may be
+ * duplicated, delayed or lost.
+ */
 import type { PolicyReply, PolicyRequest } from "../../base/messages.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import { recordsOf } from "../../base/state.ts";
@@ -24,8 +27,8 @@ export class Replica {
   private readonly onEnd: Requests["onEnd"];
   private readonly isWhole: () => boolean;
   /**
-   * For each key, a version that is known to be committed. If an entry is lost, the next read sends the record through the chain
-   * again.
+   * For each key, a version that is known to be committed. If an entry is lost, the next read sends the
+   * record through the chain again.
    */
   private readonly committed = new Map<string, string>();
   private sweep: Iterator<string, undefined>;
@@ -128,13 +131,16 @@ export class Replica {
     else this.kit.keep(record, kept);
   }
 
-  /** Forwards this node's current record. Forwarding an older one could resurrect it after its tombstone is collected. */
+  /**
+   * Forwards this node's current record. Forwarding an older one could resurrect it after its tombstone is
+   * collected.
+   */
   private passOn({ key, version }: CacheRecord, write: ChainWrite): void {
     const { hooks, self, membership, store, rpc, messages } = this.kit;
     hooks.crashpoint(write.origin === self ? "after-own-store" : "before-confirm");
     const chain = chainOf(membership, key);
-    // Assert that this node is the next replica in the chain. A write must visit every replica in order, so that only the tail
-    // acknowledges it, once all have stored it.
+    // Assert that this node is the next replica in the chain. A write must visit every replica in order, so
+    // that only the tail acknowledges it, once all have stored it.
     const isInOrder = this.kit.failStop.holds(
       chain[write.passed.length] === self,
       () =>
@@ -142,8 +148,8 @@ export class Replica {
     );
     if (!isInOrder) return;
     const record = store.get(key);
-    // If an earlier replica in the chain has restarted, it may have lost the write, and copied this node's records before the
-    // write arrived here.
+    // If an earlier replica in the chain has restarted, it may have lost the write, and copied this node's
+    // records before the write arrived here.
     const isLost = write.passed.some(
       (incarnation, place) => incarnation < this.kit.incarnations.latestOf(chain[place] as string),
     );

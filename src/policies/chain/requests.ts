@@ -1,6 +1,6 @@
 /**
- * The two steps of an operation in chain replication: reading from replicas, and committing a record. Either step starts over
- * when the membership epoch changes.
+ * The two steps of an operation in chain replication: reading from replicas, and committing a record. Either
+ * step starts over when the membership epoch changes.
  */
 import type { CacheRecord } from "../../base/record.ts";
 import { majorityOf } from "../../replication/membership/placement.ts";
@@ -23,8 +23,9 @@ export type Choose = (chain: readonly string[]) => string;
 
 export interface Requests {
   /**
-   * Reads the key's status from the replica that `choose` picks, or from all replicas. Reads from a majority instead during a
-   * membership change, or if the chosen replica is still copying earlier writes from its peers.
+   * Reads the key's status from the replica that `choose` picks, or from all replicas. Reads from a majority
+   * instead during a membership change, or if the chosen replica is still copying earlier writes from its
+   * peers.
    */
   readonly ask: (
     operation: Operation,
@@ -63,8 +64,9 @@ export function createRequests(kit: PolicyKit, { diagnose }: Probes): Requests {
         if (targets === undefined) assertQuorum(kit, operation, call, needed);
         const answers = call.replies.flatMap((reply) => readStatus(reply) ?? []);
         if (isChanging && kind === "get") {
-          // During a membership change, a new replica may not yet know which records the old ones have purged. So take the lowest
-          // counter among the old replicas and the lowest among the new ones, and use the higher of the two.
+          // During a membership change, a new replica may not yet know which records the old ones have
+          // purged. So take the lowest counter among the old replicas and the lowest among the new ones, and
+          // use the higher of the two.
           const counter = call.leastOf((reply) => readStatus(reply)?.counter ?? 0);
           return answers.map((held) => ({ ...held, counter }));
         }

@@ -1,12 +1,16 @@
 /**
- * Lets a replica fetch the writes that it missed in a membership change. A change completes once a majority of each key's new
- * replicas has its records, so that a dying node cannot block it. The other replicas may lack committed writes, so until they
- * have copied the records from a majority, they can be relied on only as part of a majority.
+ * Lets a replica fetch the writes that it missed in a membership change. A change completes once a majority
+ * of each key's new replicas has its records, so that a dying node cannot block it. The other replicas may
+ * lack committed writes, so until they have copied the records from a majority, they can be relied on only as
+ * part of a majority.
  */
 import { majorityOf } from "../../replication/membership/placement.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
 
-/** Returns a function that says whether this node has all writes of earlier epochs, and starts to copy them if not. */
+/**
+ * Returns a function that says whether this node has all writes of earlier epochs, and starts to copy them if
+ * not.
+ */
 export function createStateTransfer(kit: PolicyKit): () => boolean {
   const { membership, catchUp, clock } = kit;
   const spare = membership.replication - majorityOf(membership.replication);

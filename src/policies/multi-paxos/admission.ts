@@ -1,4 +1,7 @@
-/** Admission control. A write that no quorum can store would block all later ones, so the leader checks capacity before it appends. */
+/**
+ * Admission control. A write that no quorum can store would block all later ones, so the leader checks
+ * capacity before it appends.
+ */
 import type { CacheRecord } from "../../base/record.ts";
 import { bytesOf, type Content, isLarger } from "../../base/records/record-bytes.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
@@ -7,12 +10,15 @@ import type { Command, CurrentRecords, Job } from "./commands.ts";
 import type { Log } from "./log.ts";
 
 /**
- * - `ask-quorum`, `ask-all`: the followers' status may be out of date, so refresh it before rejecting the write.
+ * - `ask-quorum`, `ask-all`: the followers' status may be out of date, so refresh it before rejecting the
+ *   write.
  * - `hand-over`: only the leader lacks capacity, so another replica should lead.
  */
 type Admission = "admit" | "reject" | "ask-quorum" | "ask-all" | "hand-over";
 
-/** A transaction entry has space for `perKey` client sessions for each key, plus `extra` that all keys share. */
+/**
+ * A transaction entry has space for `perKey` client sessions for each key, plus `extra` that all keys share.
+ */
 const ENTRY_SESSIONS = { perKey: 4, extra: 1024 };
 
 export function admitWrite(
@@ -23,16 +29,16 @@ export function admitWrite(
   current: CacheRecord | null,
 ): Admission {
   const { store, membership } = kit;
-  // Treat the leader as full only if nodes hold different keys. Otherwise they all fill up together, and another leader would not
-  // help.
+  // Treat the leader as full only if nodes hold different keys. Otherwise they all fill up together, and
+  // another leader would not help.
   const isLeaderFull =
     membership.commonOwners === null && store.isFull() && store.fits(record) && !store.hasRoomFor(record);
   const isOnlyLeaderFull = isLeaderFull && log.followers.haveCapacityWithoutLeader();
   const areFollowersFull = followersLackCapacity(log, record, current);
   if (job.hasFreshStatus !== true && (isLeaderFull || areFollowersFull))
     return isLeaderFull && !isOnlyLeaderFull ? "ask-all" : "ask-quorum";
-  // If only the leader is full, it first uses the reserve capacity beyond its limits, as a full follower would. Once that is used
-  // up, another replica should lead.
+  // If only the leader is full, it first uses the reserve capacity beyond its limits, as a full follower
+  // would. Once that is used up, another replica should lead.
   if (isOnlyLeaderFull) return store.wants(record) ? "admit" : "hand-over";
   if (job.command.kind === "expire") return "admit";
   const fits = record.value === null ? store.wants(record) : !areFollowersFull && hasCapacity(kit, record);
@@ -74,7 +80,10 @@ function followersLackCapacity({ followers }: Log, record: Content, current: Cac
   return followers.lackCapacityFor("larger-value") && isLarger(record, current);
 }
 
-/** Whether the store can take the record. While the store is not full, a size check is enough, which avoids looking up the key. */
+/**
+ * Whether the store can take the record. While the store is not full, a size check is enough, which avoids
+ * looking up the key.
+ */
 function hasCapacity({ store }: PolicyKit, record: Content): boolean {
   return store.isFull() ? store.hasRoomFor(record) : store.fits(record);
 }

@@ -1,8 +1,9 @@
 /**
- * A leader's appends: the records of one turn of the event loop form a batch, several batches are in flight, and they commit in order.
- * An empty batch is the heartbeat that confirms the leadership for reads.
+ * A leader's appends: the records of one turn of the event loop form a batch, several batches are in flight,
+ * and they commit in order. An empty batch is the heartbeat that confirms the leadership for reads.
  *
- * A batch with a transaction is in flight alone, and takes two rounds: first as one entry of the log, then as records. See `entries.ts`.
+ * A batch with a transaction is in flight alone, and takes two rounds: first as one entry of the log, then as
+ * records. See `entries.ts`.
  */
 import type { CacheRecord } from "../../base/record.ts";
 import { isLarge } from "../transaction.ts";
@@ -23,7 +24,10 @@ interface Batch {
   readonly waiting: (() => void)[];
   readonly beganMs: number;
   characters: number;
-  /** Whether the batch is a transaction entry. `committed` means that the entry has committed, and its records are next. */
+  /**
+   * Whether the batch is a transaction entry. `committed` means that the entry has committed, and its records
+   * are next.
+   */
   entry: "none" | "new" | "repeated" | "committed";
 }
 
@@ -45,13 +49,13 @@ export class Appends {
   }
 
   /**
-   * Adds the record, if any, to a batch that has not been sent yet. Calls `done` once that batch and all earlier ones have
-   * committed.
+   * Adds the record, if any, to a batch that has not been sent yet. Calls `done` once that batch and all
+   * earlier ones have committed.
    */
   add(record: CacheRecord | null, done: (() => void) | null): void {
     const characters = record === null ? 0 : charactersOf(record);
-    // An ordinary batch needs only one free character, because its last record may exceed the size limit. A transaction entry
-    // needs space for the whole record, because it can take twice the bytes of its records.
+    // An ordinary batch needs only one free character, because its last record may exceed the size limit. A
+    // transaction entry needs space for the whole record, because it can take twice the bytes of its records.
     const needed = this.unsent.at(-1)?.entry === "none" ? 1 : characters;
     const batch = this.batchWithSpaceFor(this.isFillingEntry ? -Infinity : needed);
     if (done !== null) batch.waiting.push(done);
@@ -60,7 +64,10 @@ export class Appends {
     batch.characters += characters;
   }
 
-  /** Puts all records that `add` appends into one entry of the replicated log, so that they take effect atomically. */
+  /**
+   * Puts all records that `add` appends into one entry of the replicated log, so that they take effect
+   * atomically.
+   */
   inOneEntry(characters: number, entry: "new" | "repeated", add: () => void): void {
     const batch = this.batchWithSpaceFor(characters);
     if (batch.entry === "none") {
@@ -161,8 +168,8 @@ export class Appends {
         this.group.pace.end("entry");
       }
       this.owner.onCommit(first.batch.records, first.round);
-      // `splice` empties the list of callbacks, because the batch stays referenced for a while and would otherwise keep their
-      // commands in memory.
+      // `splice` empties the list of callbacks, because the batch stays referenced for a while and would
+      // otherwise keep their commands in memory.
       for (const done of first.batch.waiting.splice(0)) done();
     }
     this.schedule();

@@ -1,8 +1,9 @@
 /**
  * Turns this node's operations into commands for the leader.
  *
- * A function cannot be sent, so a change that depends on the value is computed here, and the leader appends it only if the key is
- * unchanged (optimistic concurrency control). A replica bases its first attempt on its own record.
+ * A function cannot be sent, so a change that depends on the value is computed here, and the leader appends
+ * it only if the key is unchanged (optimistic concurrency control). A replica bases its first attempt on its
+ * own record.
  */
 import { IndeterminateError } from "../../base/errors.ts";
 import type { CacheRecord } from "../../base/record.ts";
@@ -33,8 +34,8 @@ export class Client implements TransactionHost {
   readonly kit: PolicyKit;
   readonly groups: Groups;
   /**
-   * A queue of operations for each key. Duplicate detection (`sessions.ts`) requires that a node makes one write of a key at a
-   * time.
+   * A queue of operations for each key. Duplicate detection (`sessions.ts`) requires that a node makes one
+   * write of a key at a time.
    */
   readonly turns: Turns;
   readonly transactions: PolicyTransactions;
@@ -61,7 +62,10 @@ export class Client implements TransactionHost {
     return this.write(operation, { next: next(), result: undefined }, null).then(this.beforeAcknowledge);
   }
 
-  /** @param toOutcome gets the committed record, and must be synchronous. If the record has a value, that value is live. */
+  /**
+   * @param toOutcome gets the committed record, and must be synchronous. If the record has a value, that
+   * value is live.
+   */
   async read<Outcome>(
     operation: Operation,
     toOutcome: (record: CacheRecord | null) => Outcome,
@@ -79,8 +83,8 @@ export class Client implements TransactionHost {
   }
 
   /**
-   * A read-modify-write, which is retried until no other write intervenes. The version passed to `decide` is not the one that the
-   * write gets. For an `update`, it is still above the versions of all earlier writes.
+   * A read-modify-write, which is retried until no other write intervenes. The version passed to `decide` is
+   * not the one that the write gets. For an `update`, it is still above the versions of all earlier writes.
    */
   async change<Outcome>(operation: Operation, decide: Decide<Outcome>): Promise<ChangeResult<Outcome>> {
     const { store } = this.kit;
@@ -93,8 +97,8 @@ export class Client implements TransactionHost {
       const change = decide(record, this.versionAt(counter + 1));
       const { next, result } = change;
       if (latest === guess && (next === null || !store.fits({ key: operation.key, value: next.value }))) {
-        // The result is based on this node's local record, which may be stale. Only a write would make the leader verify it, and
-        // nothing is written here. So fetch the leader's record and decide again.
+        // The result is based on this node's local record, which may be stale. Only a write would make the
+        // leader verify it, and nothing is written here. So fetch the leader's record and decide again.
         latest = await this.submit(operation, this.commandOf("reserve", operation));
       } else if (next !== null) {
         requireFit(store, operation, next.value);
@@ -191,7 +195,10 @@ export class Client implements TransactionHost {
     });
   }
 
-  /** Commits the deletion of an expired or evicted value, so that no node uses the value after this one has reported a miss. */
+  /**
+   * Commits the deletion of an expired or evicted value, so that no node uses the value after this one has
+   * reported a miss.
+   */
   private expire(operation: Operation, record: CacheRecord | null): Promise<Result> {
     this.kit.hooks.sometimes("expired-read");
     return this.submit(operation, this.commandOf("expire", operation, baseOf(record)));
@@ -200,8 +207,9 @@ export class Client implements TransactionHost {
   private guessFromLocalRecord({ key, kind }: Operation): Result | null {
     if (!this.kit.membership.mayHold(key)) return null;
     const record = this.localRecord(key);
-    // Do not guess for an update of a key without a local record. The update may take a lock, whose fencing token must exceed the
-    // version counters of garbage-collected records, and only a confirmed leader knows such a counter.
+    // Do not guess for an update of a key without a local record. The update may take a lock, whose fencing
+    // token must exceed the version counters of garbage-collected records, and only a confirmed leader knows
+    // such a counter.
     if (record === null && kind === "update") return null;
     return { outcome: "holds", record, counter: record?.version.counter ?? 0 };
   }

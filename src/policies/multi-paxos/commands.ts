@@ -1,4 +1,6 @@
-/** The commands that a node sends to a leader, their results, and the encoding of both as rows of a message. */
+/**
+ * The commands that a node sends to a leader, their results, and the encoding of both as rows of a message.
+ */
 import type { Json } from "../../base/messages.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import { formatVersion } from "../../base/version.ts";
@@ -11,7 +13,10 @@ import { isLarge, KEY_BYTES } from "../transaction.ts";
  */
 const KINDS = ["read", "reserve", "release", "write", "touch", "expire"] as const;
 const OUTCOMES = ["holds", "written", "full", "unknown", "declined", "disk-full"] as const;
-/** An offset that is added to the kind code of each command within a transaction, so that earlier releases skip these commands. */
+/**
+ * An offset that is added to the kind code of each command within a transaction, so that earlier releases
+ * skip these commands.
+ */
 const PART = 16;
 
 export interface Command extends Pick<CacheRecord, "key" | "value" | "expireAtMs" | "operation"> {
@@ -21,19 +26,19 @@ export interface Command extends Pick<CacheRecord, "key" | "value" | "expireAtMs
   /** The sequence number that identifies duplicates of this write. See `sessions.ts`. */
   readonly sequence: number;
   /**
-   * The state that the key must still have (see `baseOf`), or null for any state. On a mismatch, the leader returns the current
-   * record and reserves the key for the sender.
+   * The state that the key must still have (see `baseOf`), or null for any state. On a mismatch, the leader
+   * returns the current record and reserves the key for the sender.
    */
   readonly base: string | null;
   readonly keepsEnd: boolean;
   /**
-   * The term in which the write was first sent, if that is earlier than the current term. Earlier releases neither send nor read
-   * it.
+   * The term in which the write was first sent, if that is earlier than the current term. Earlier releases
+   * neither send nor read it.
    */
   readonly firstTerm?: number | undefined;
   /**
-   * The commands of a transaction, one per key, applied atomically. Even its reads have a `base`, the state that their key must
-   * still be in. The enclosing command's other fields are copied from the first write.
+   * The commands of a transaction, one per key, applied atomically. Even its reads have a `base`, the state
+   * that their key must still be in. The enclosing command's other fields are copied from the first write.
    */
   readonly parts?: readonly Command[] | undefined;
 }
@@ -42,13 +47,19 @@ export interface Result {
   readonly outcome: (typeof OUTCOMES)[number];
   /** The committed record, if the outcome is `holds`. */
   readonly record: CacheRecord | null;
-  /** The log position of the write if the outcome is `written`. Otherwise an upper bound for the key's earlier writes. */
+  /**
+   * The log position of the write if the outcome is `written`. Otherwise an upper bound for the key's earlier
+   * writes.
+   */
   readonly counter: number;
-  /** For a read that finds no record, the highest counter that the leader has forgotten, if any. Earlier releases neither send nor read it. */
+  /**
+   * For a read that finds no record, the highest counter that the leader has forgotten, if any. Earlier
+   * releases neither send nor read it.
+   */
   readonly forgotten?: number | undefined;
   /**
-   * For a transaction with the outcome `holds`: the committed records that are not in the state (`base`) that the transaction
-   * expected, each with the index of its command in `parts`.
+   * For a transaction with the outcome `holds`: the committed records that are not in the state (`base`) that
+   * the transaction expected, each with the index of its command in `parts`.
    */
   readonly differing?: readonly (readonly [place: number, record: CacheRecord | null])[];
   /** False if `differing` was truncated to fit into a message. */
@@ -60,13 +71,19 @@ export interface Job {
   /** Increases with each command of a node. */
   readonly id: number;
   readonly done: (result: Result) => void;
-  /** True if the sender was still a follower in this term, and forms a quorum with the leader. A read then needs no heartbeat. */
+  /**
+   * True if the sender was still a follower in this term, and forms a quorum with the leader. A read then
+   * needs no heartbeat.
+   */
   readonly confirmsLeader?: boolean | undefined;
-  /** True if the leader has already asked its followers, on behalf of this job, how much free capacity they have. */
+  /**
+   * True if the leader has already asked its followers, on behalf of this job, how much free capacity they
+   * have.
+   */
   readonly hasFreshStatus?: boolean;
   /**
-   * The index of the transaction's key that was last found reserved. The next search starts there, or releasing n keys would take
-   * O(n²).
+   * The index of the transaction's key that was last found reserved. The next search starts there, or
+   * releasing n keys would take O(n²).
    */
   blockedAt?: number;
 }
@@ -83,8 +100,8 @@ export interface Row {
 }
 
 /**
- * The size in characters at which a batch is closed. Only its last record crosses this limit. The records before it fit, even as
- * UTF-8, into the room that a frame has beyond its largest record.
+ * The size in characters at which a batch is closed. Only its last record crosses this limit. The records
+ * before it fit, even as UTF-8, into the room that a frame has beyond its largest record.
  */
 export const BATCH_CHARACTERS = 65_536;
 
@@ -109,7 +126,10 @@ export function hasSession({ kind }: Command): boolean {
   return kind === "write" || kind === "touch";
 }
 
-/** Identifies a key's state for conditional writes. The version is not enough, because eviction removes the value and keeps the version. */
+/**
+ * Identifies a key's state for conditional writes. The version is not enough, because eviction removes the
+ * value and keeps the version.
+ */
 export function baseOf(record: CacheRecord | null): string {
   return record === null ? "" : (record.value === null ? "-" : "") + formatVersion(record.version);
 }
@@ -119,8 +139,8 @@ export function matchesBase({ base }: Command, record: CacheRecord | null): bool
 }
 
 /**
- * Returns the records that are no longer in the state (`base`) that the transaction expects. A remote node gets only as many as
- * fit into a message.
+ * Returns the records that are no longer in the state (`base`) that the transaction expects. A remote node
+ * gets only as many as fit into a message.
  */
 export function differingRecords(
   parts: readonly Command[],
@@ -129,8 +149,8 @@ export function differingRecords(
 ): Required<Pick<Result, "differing" | "isWhole">> {
   const differing: [number, CacheRecord | null][] = [];
   let charactersLeft = isLocal ? Infinity : BATCH_CHARACTERS;
-  // The response to a large transaction may use `KEY_BYTES` per key, which the sender has checked to fit into a frame. Smaller
-  // responses would need many rounds, and each round resends all keys.
+  // The response to a large transaction may use `KEY_BYTES` per key, which the sender has checked to fit into
+  // a frame. Smaller responses would need many rounds, and each round resends all keys.
   let bytesLeft = isLarge(parts.length) ? KEY_BYTES * parts.length : 0;
   for (const [index, part] of parts.entries()) {
     const record = records[index] ?? null;
@@ -185,8 +205,8 @@ export function readCommands(
       place++;
     }
     const head = parts.find(hasSession) ?? parts.find(isWrite) ?? command;
-    // `writeCommand` always sends a transaction's first row as a read. Ignore any other kind, which could produce an entry
-    // without records.
+    // `writeCommand` always sends a transaction's first row as a read. Ignore any other kind, which could
+    // produce an entry without records.
     if (parts.length === count && command.kind === "read")
       take(id, { ...head, firstTerm: command.firstTerm, parts });
   }

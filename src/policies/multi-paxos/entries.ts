@@ -1,9 +1,10 @@
 /**
  * An entry of the log: the records of an append that must take effect together, as the value of one record.
  *
- * Replicas copy each other's stores key by key, so a record that is in any store may survive alone. A leader therefore commits the entry
- * first, and sends its records only then. It sends nothing later until they have committed too. So only the last entry can be
- * unfinished, and a later record anywhere proves that it is finished or was never committed.
+ * Replicas copy each other's stores key by key, so a record that is in any store may survive alone. A leader
+ * therefore commits the entry first, and sends its records only then. It sends nothing later until they have
+ * committed too. So only the last entry can be unfinished, and a later record anywhere proves that it is
+ * finished or was never committed.
  */
 import { type Configuration, FLUSH_EPOCHS } from "../../base/configuration.ts";
 import { ENTRY, isFlushable, LOG_KEY } from "../../base/key-names.ts";
@@ -16,7 +17,10 @@ import { FOREVER_MS } from "../../storage/ttl/forever.ts";
 import { isLarge } from "../transaction.ts";
 import type { Json } from "../../base/messages.ts";
 
-/** One record of an entry. `back` is its offset from the entry's position, because short numbers serialize faster. */
+/**
+ * One record of an entry. `back` is its offset from the entry's position, because short numbers serialize
+ * faster.
+ */
 type EntryRow = readonly [
   key: string,
   value: string | null,
@@ -30,14 +34,14 @@ type EntryRow = readonly [
 type EntryContent = readonly [epoch: number, sinceMs: number, rows: readonly EntryRow[]];
 
 /**
- * The number of epochs that one membership change takes. A transaction entry from more epochs ago may have been superseded in
- * replica groups that no longer exist.
+ * The number of epochs that one membership change takes. A transaction entry from more epochs ago may have
+ * been superseded in replica groups that no longer exist.
  */
 const CHANGE_EPOCHS = 2;
 
 /**
- * Whether a transaction can be stored as one log entry. That requires that all keys have the same replicas, and that expiry times
- * mean the same on every node.
+ * Whether a transaction can be stored as one log entry. That requires that all keys have the same replicas,
+ * and that expiry times mean the same on every node.
  */
 export function hasLog({ membership, ttl }: PolicyKit): boolean {
   return membership.commonOwners !== null && !ttl.isRestated;
@@ -72,8 +76,8 @@ export function entryOf(
 }
 
 /**
- * Parses a transaction entry's value, which may come from a peer. Every replica treats a malformed value as an entry without
- * records.
+ * Parses a transaction entry's value, which may come from a peer. Every replica treats a malformed value as
+ * an entry without records.
  */
 function readContent(value: string): EntryContent {
   try {
@@ -117,8 +121,8 @@ interface LargeEntry {
 }
 
 /**
- * The transaction entry at the end of this node's log, if it is so large that a new leader should avoid replicating it again.
- * O(keys).
+ * The transaction entry at the end of this node's log, if it is so large that a new leader should avoid
+ * replicating it again. O(keys).
  */
 export function largeEntryOf(kit: PolicyKit): LargeEntry | null {
   const { entry, last } = tailOf(kit);
@@ -133,9 +137,9 @@ export function largeEntryOf(kit: PolicyKit): LargeEntry | null {
 }
 
 /**
- * Returns the position of the last transaction entry if it is large and the whole quorum has applied it, and otherwise null.
- * Replicas apply an entry's records only after the entry has committed. So if a quorum holds all of them, they are committed too,
- * and need not be appended again.
+ * Returns the position of the last transaction entry if it is large and the whole quorum has applied it, and
+ * otherwise null. Replicas apply an entry's records only after the entry has committed. So if a quorum holds
+ * all of them, they are committed too, and need not be appended again.
  */
 export function finishedPosition(kit: PolicyKit, votes: ReadonlyMap<string, ElectionVote>): number | null {
   const { last } = tailOf(kit);
@@ -148,12 +152,15 @@ interface ElectionVote {
   readonly record: CacheRecord | null;
 }
 
-/** Returns the records that a new leader must append again before anything else, given the votes of a quorum. */
+/**
+ * Returns the records that a new leader must append again before anything else, given the votes of a quorum.
+ */
 export function unfinishedRecords(kit: PolicyKit, votes: ReadonlyMap<string, ElectionVote>): CacheRecord[] {
   let { entry, last } = tailOf(kit);
   for (const [node, { body, record }] of votes) {
     if (node === kit.self) continue;
-    // A voter that runs an earlier release does not report its last log position. It may hold later writes, so assume `Infinity`.
+    // A voter that runs an earlier release does not report its last log position. It may hold later writes,
+    // so assume `Infinity`.
     last = Math.max(last, isCount(body["last"]) ? body["last"] : Infinity);
     if (record !== null && (entry === null || isNewer(record, entry))) entry = record;
   }

@@ -1,8 +1,10 @@
 /**
- * Executes commands at the leader, on top of the consensus rules of `leader.ts`. Every command, local or remote, enters at `execute`.
+ * Executes commands at the leader, on top of the consensus rules of `leader.ts`. Every command, local or
+ * remote, enters at `execute`.
  *
- * A write passes three checks: it is no duplicate (`sessions.ts`), its condition holds, and there is capacity (`admission.ts`). A write of
- * one key is then appended as a record, and a transaction as an entry (`entries.ts`).
+ * A write passes three checks: it is no duplicate (`sessions.ts`), its condition holds, and there is capacity
+ * (`admission.ts`). A write of one key is then appended as a record, and a transaction as an entry
+ * (`entries.ts`).
  */
 import { touchOf } from "../../base/record-changes.ts";
 import type { CacheRecord } from "../../base/record.ts";
@@ -29,8 +31,8 @@ import type { Sessions } from "./sessions.ts";
 import { startOf } from "./terms.ts";
 
 /**
- * After this many rejected writes, the leader starts a new term. Commands are valid in one term only, so it can then forget the
- * rejections.
+ * After this many rejected writes, the leader starts a new term. Commands are valid in one term only, so it
+ * can then forget the rejections.
  */
 const REJECTED_MAX = 65_536;
 
@@ -40,7 +42,10 @@ export class Executor implements StateMachine {
   private readonly log: Log;
   private readonly sessions: Sessions;
   private readonly reservations: Reservations;
-  /** The rejected writes of other nodes. A duplicate must not succeed after the client was told that the write failed. */
+  /**
+   * The rejected writes of other nodes. A duplicate must not succeed after the client was told that the write
+   * failed.
+   */
   private readonly rejected = new Set<string>();
 
   constructor(group: GroupKit, leader: Leader, sessions: Sessions) {
@@ -51,7 +56,10 @@ export class Executor implements StateMachine {
     this.reservations = new Reservations(group, (job) => this.execute(job));
   }
 
-  /** Executes a command. A job that has to wait re-enters this method from the start, because anything may have changed meanwhile. */
+  /**
+   * Executes a command. A job that has to wait re-enters this method from the start, because anything may
+   * have changed meanwhile.
+   */
   execute(job: Job, fromQuorum: QuorumRecords | null = null): void {
     const { leader, reservations } = this;
     const { command } = job;
@@ -88,8 +96,8 @@ export class Executor implements StateMachine {
   }
 
   onWritesAbandoned(): void {
-    // A key's reservation starts to time out only when its holder gets a response. Abandoned writes get no response, so end all
-    // reservations to keep them from lasting forever.
+    // A key's reservation starts to time out only when its holder gets a response. Abandoned writes get no
+    // response, so end all reservations to keep them from lasting forever.
     this.reservations.expireAtNextTick();
   }
 
@@ -119,13 +127,16 @@ export class Executor implements StateMachine {
       return this.rememberRejection(job);
     }
 
-    // The capacity check can free expired values, and a listener may react with a write that takes this log position. If so,
-    // start again.
+    // The capacity check can free expired values, and a listener may react with a write that takes this log
+    // position. If so, start again.
     if (position !== log.lastPosition + 1) return this.execute(job);
     leader.append(record, () => done(resultOf("written", position)));
   }
 
-  /** Responds with the record. Unless the command is a plain read, its node intends to write next, so the key is reserved. */
+  /**
+   * Responds with the record. Unless the command is a plain read, its node intends to write next, so the key
+   * is reserved.
+   */
   private read(job: Job, current: CacheRecord | null): void {
     const isPlainRead = job.command.kind === "read";
     const done = isPlainRead ? job.done : this.reservations.reserve(job, [job.command]);
@@ -134,9 +145,13 @@ export class Executor implements StateMachine {
     this.leader.confirmRead(job, current, (record) => done({ outcome: "holds", record, counter, forgotten }));
   }
 
-  /** Ensures that a write whose condition has failed cannot take effect later. Returns the key's record after that. */
+  /**
+   * Ensures that a write whose condition has failed cannot take effect later. Returns the key's record after
+   * that.
+   */
   private fenceFailedWrite({ key, base }: Command, current: CacheRecord | null): CacheRecord | null {
-    // Evicting or restoring a value keeps its version, so a duplicate of the failed write could still match its condition later.
+    // Evicting or restoring a value keeps its version, so a duplicate of the failed write could still match
+    // its condition later.
     const mayMatchLater =
       current !== null && [null, ""].some((value) => base === baseOf({ ...current, value }));
     return this.log.isFromThisTerm(current) && !mayMatchLater ? current : this.leader.fenceKey(key, current);
@@ -150,11 +165,12 @@ export class Executor implements StateMachine {
     const isSupported = log.followers.supportTransactions();
     if (leader.readOnly !== null && (this.needsAppend(command, current) || !isSupported))
       return leader.readOnly.postpone(command, job.done);
-    // Each key takes at most one log position, and a record that supersedes uncommitted earlier writes takes one more.
+    // Each key takes at most one log position, and a record that supersedes uncommitted earlier writes takes
+    // one more.
     if (log.positionsLeft() <= parts.length + 1) return leader.endTerm("term-exhausted");
 
-    // Detect a retried transaction. It is atomic, so the client session stored with any one of its keys shows whether it was
-    // already applied.
+    // Detect a retried transaction. It is atomic, so the client session stored with any one of its keys shows
+    // whether it was already applied.
     const earlier = hasSession(command)
       ? this.sessions.positionOf(command, current[parts.findIndex(hasSession)] ?? null)
       : null;
@@ -175,8 +191,8 @@ export class Executor implements StateMachine {
       return log.afterCommit(() => this.retryWithFreshStatus(job));
     if (capacity !== "enough") return this.rejectTransaction(job, capacity === "full" ? "full" : "declined");
 
-    // If the transaction commits, the records that it read must be committed too. Append them first, since the entry has no space
-    // for them.
+    // If the transaction commits, the records that it read must be committed too. Append them first, since
+    // the entry has no space for them.
     parts.forEach((part, index) => {
       if (!isWrite(part)) leader.recommitIfNeeded(current[index] ?? null);
     });
@@ -189,8 +205,8 @@ export class Executor implements StateMachine {
   }
 
   /**
-   * Handles a transaction that only reads, or whose condition has failed. Responds with the records that differ from the versions
-   * that the requesting node expected.
+   * Handles a transaction that only reads, or whose condition has failed. Responds with the records that
+   * differ from the versions that the requesting node expected.
    */
   private readTransaction(job: Job, parts: readonly Command[], current: CurrentRecords): void {
     const { leader, log, reservations } = this;
@@ -206,8 +222,8 @@ export class Executor implements StateMachine {
     if (isFailedWrite || !records.every((record) => leader.isCommitted(record))) log.afterCommit(respond);
     else if (job.confirmsLeader === true) respond();
     else log.confirmLeadership(respond);
-    // Release the key reservations only after a complete response. After a partial one, the requesting node still needs them
-    // while it reads the remaining records.
+    // Release the key reservations only after a complete response. After a partial one, the requesting node
+    // still needs them while it reads the remaining records.
     if (isWhole) reservations.release(job, parts);
   }
 
@@ -215,8 +231,8 @@ export class Executor implements StateMachine {
     const { log } = this;
     if (position === "outdated") return;
     if (position === "unknown") return log.afterCommit(() => done(resultOf("unknown")));
-    // Report the transaction as written only if it was certainly applied in full. That is not certain for an entry of an earlier
-    // term if some replica runs a release that lacks transaction entries.
+    // Report the transaction as written only if it was certainly applied in full. That is not certain for an
+    // entry of an earlier term if some replica runs a release that lacks transaction entries.
     const isFinished = log.followers.supportTransactions() || position > startOf(log.term);
     log.afterCommit(() => done(resultOf(isFinished ? "written" : "declined")));
   }
@@ -226,7 +242,10 @@ export class Executor implements StateMachine {
     this.log.afterCommit(() => job.done(resultOf(outcome)));
   }
 
-  /** Ensures that the transaction cannot take effect later, either from an earlier leader's entry or as a duplicate. */
+  /**
+   * Ensures that the transaction cannot take effect later, either from an earlier leader's entry or as a
+   * duplicate.
+   */
   private fenceFailedTransaction(job: Job): void {
     this.leader.fenceEntries();
     this.rememberRejection(job);
@@ -261,8 +280,8 @@ export class Executor implements StateMachine {
   }
 
   /**
-   * Waits for two commit rounds. One round ends as soon as the fastest quorum has responded, so the second gives the other
-   * followers time to report their status.
+   * Waits for two commit rounds. One round ends as soon as the fastest quorum has responded, so the second
+   * gives the other followers time to report their status.
    */
   private askAllFollowers(done: () => void): void {
     this.log.afterCommit(() => this.log.afterCommit(done));

@@ -1,4 +1,7 @@
-/** The status that followers attach to their responses: how full they are, and which features their release has. */
+/**
+ * The status that followers attach to their responses: how full they are, and which features their release
+ * has.
+ */
 import type { CacheRecord } from "../../base/record.ts";
 import { isCount } from "../../replication/policy-bodies.ts";
 import { hasLog } from "./entries.ts";
@@ -47,8 +50,8 @@ export class Followers {
   }
 
   /**
-   * Learns from election votes which replicas support transactions: only a release that supports them includes its last log
-   * position (`last`) in a vote.
+   * Learns from election votes which replicas support transactions: only a release that supports them
+   * includes its last log position (`last`) in a vote.
    */
   updateFromVotes(votes: Round["acks"]): void {
     const { kit, withoutLog } = this.group;
@@ -58,7 +61,10 @@ export class Followers {
     }
   }
 
-  /** Every replica must support transaction entries, since any of them could become the leader and have to finish one. */
+  /**
+   * Every replica must support transaction entries, since any of them could become the leader and have to
+   * finish one.
+   */
   supportTransactions(): boolean {
     const { kit, withoutLog, growth, replicas } = this.group;
     return (
@@ -69,8 +75,8 @@ export class Followers {
   }
 
   /**
-   * False if a follower runs an older release that lacks `pace.ts`. Such a follower would take a leader that is busy with a large
-   * transaction for failed, and replace it.
+   * False if a follower runs an older release that lacks `pace.ts`. Such a follower would take a leader that
+   * is busy with a large transaction for failed, and replace it.
    */
   supportLargeTransactions(): boolean {
     return this.withoutPace.size === 0;

@@ -1,9 +1,10 @@
 /**
  * Keeps a group readable while too many of its disks are full.
  *
- * Writes commit in order, so a write that cannot be stored blocks the rest of its term. But an election needs the disks too, and a leader
- * that stepped down might have no successor. So the leader abandons its uncommitted writes, and goes on serving committed records. It
- * steps down once a quorum has stored the number of the next term. The next leader rejects new values before it appends them.
+ * Writes commit in order, so a write that cannot be stored blocks the rest of its term. But an election needs
+ * the disks too, and a leader that stepped down might have no successor. So the leader abandons its
+ * uncommitted writes, and goes on serving committed records. It steps down once a quorum has stored the
+ * number of the next term. The next leader rejects new values before it appends them.
  */
 import { type CacheError, IndeterminateError, UnavailableError } from "../../base/errors.ts";
 import { keyText } from "../../base/key-names.ts";
@@ -14,7 +15,10 @@ import { type Command, hasSession, isWrite, type Result } from "./commands.ts";
 import { type GroupKit, isQuorum, isReachable, Round, type RoundReply } from "./round.ts";
 import { startOf } from "./terms.ts";
 
-/** The minimum duration of a term that began on full disks, unless a deletion needs a new term. In units of `deadlineMs`. */
+/**
+ * The minimum duration of a term that began on full disks, unless a deletion needs a new term. In units of
+ * `deadlineMs`.
+ */
 const FULL_TERM_MIN = 10;
 
 export function isDiskFull({ state }: PolicyKit): boolean {
@@ -30,8 +34,8 @@ export function lacksDiskSpace({ kit, fullDisks, replicas }: GroupKit): boolean 
 }
 
 /**
- * The earliest time at which a new election may help. If the leader was elected while disks were full, another election right
- * away would not.
+ * The earliest time at which a new election may help. If the leader was elected while disks were full,
+ * another election right away would not.
  */
 export function electionHelpsAfterMs(group: GroupKit, electedMs: number): number {
   return lacksDiskSpace(group) ? electedMs + FULL_TERM_MIN * group.kit.timing.deadlineMs : -Infinity;
@@ -41,15 +45,18 @@ export function storesValue(command: Command): boolean {
   return !(command.parts ?? [command]).every(isDeletion);
 }
 
-/** Counts the rejection here, because the command never reaches the write-ahead log, which counts all other rejections. */
+/**
+ * Counts the rejection here, because the command never reaches the write-ahead log, which counts all other
+ * rejections.
+ */
 export function rejectForFullDisks(kit: PolicyKit, done: (result: Result) => void): void {
   if (isDiskFull(kit)) kit.state.swap((state) => countDisk(state, "refused"));
   done({ outcome: "disk-full", record: null, counter: 0 });
 }
 
 /**
- * The error for the outcome `disk-full`. It may be indeterminate, because the leader cannot tell whether a resent duplicate of
- * the command was stored.
+ * The error for the outcome `disk-full`. It may be indeterminate, because the leader cannot tell whether a
+ * resent duplicate of the command was stored.
  */
 export function diskFullError(command: Command): CacheError {
   const problem = `too many replicas of ${keyText(command.key)} have a full disk; free some space there`;
@@ -61,8 +68,8 @@ export function diskFullError(command: Command): CacheError {
 interface ReadOnlyLeader {
   readonly term: number;
   /**
-   * Whether a new election may restore writes. False if the disks were already full when this term recently began, since the next
-   * term would fare no better.
+   * Whether a new election may restore writes. False if the disks were already full when this term recently
+   * began, since the next term would fare no better.
    */
   readonly mayElectionHelp: () => boolean;
   readonly onResponse: (from: string, response: RoundReply) => void;
@@ -104,7 +111,10 @@ export class ReadOnlyTerm {
     this.storeNextTerm(round);
   }
 
-  /** Holds a command that needs a write. If the term ends soon, its node resends it to the next leader. Otherwise it fails. */
+  /**
+   * Holds a command that needs a write. If the term ends soon, its node resends it to the next leader.
+   * Otherwise it fails.
+   */
   postpone(command: Command, done: (result: Result) => void): void {
     this.postponed.push(done);
     const deletes = isWrite(command) && !storesValue(command);
@@ -133,7 +143,10 @@ export class ReadOnlyTerm {
       kit.keepPromise(startOf(this.leader.term + 1), () => round.addOwnAck());
   }
 
-  /** Chooses the next leader. It prefers a replica with disk space, and then this node, which knows whose disks are full. */
+  /**
+   * Chooses the next leader. It prefers a replica with disk space, and then this node, which knows whose
+   * disks are full.
+   */
   private successorAmong(nodes: readonly string[]): string {
     const { kit, fullDisks } = this.group;
     const ordered = nodes.includes(kit.self) ? [kit.self, ...nodes] : nodes;

@@ -1,6 +1,6 @@
 /**
- * A group is all keys that have the same replicas. At each node, this class finds the group's leader, sends it commands and receives
- * their results. Replicas relay both for a node that cannot reach the leader.
+ * A group is all keys that have the same replicas. At each node, this class finds the group's leader, sends
+ * it commands and receives their results. Replicas relay both for a node that cannot reach the leader.
  *
  * An idle group sends nothing and has no timer. The election timeout runs only while a command waits.
  */
@@ -40,7 +40,10 @@ export interface Request {
   readonly setBackMs: number;
   /** The epoch in which the write was first sent. */
   epoch: number | undefined;
-  /** The number of terms in which the write was sent. With more than one, an earlier leader may have executed it. */
+  /**
+   * The number of terms in which the write was sent. With more than one, an earlier leader may have executed
+   * it.
+   */
   termCount: number;
   lastTerm: number;
   beganMs: number;
@@ -58,8 +61,8 @@ export const ELECTION_TIMEOUT = 3;
 /** How long a group keeps looking for a leader after another node's request, in units of `retryMs`. */
 const LEADER_DEMAND = 2.5;
 /**
- * The delay before a large transaction is resent, in units of `retryMs`. Resending is costly, so it is just below the election
- * timeout.
+ * The delay before a large transaction is resent, in units of `retryMs`. Resending is costly, so it is just
+ * below the election timeout.
  */
 const LARGE_RETRY = 2.5;
 
@@ -92,10 +95,14 @@ export class Group implements ReplicaOwner {
 
   // Sending this node's commands
 
-  /** Sends the command to the leader, and again to each new leader, until it has a result or its operation ends. */
+  /**
+   * Sends the command to the leader, and again to each new leader, until it has a result or its operation
+   * ends.
+   */
   submit(request: Request): void {
     if (request.command.parts !== undefined && !hasLog(this.shared.kit)) {
-      // The transaction may have been sent before the membership changed, so count it as possibly executed by an earlier leader.
+      // The transaction may have been sent before the membership changed, so count it as possibly executed by
+      // an earlier leader.
       request.termCount++;
       return request.done({ outcome: "declined", record: null, counter: 0 }, request);
     }
@@ -117,7 +124,10 @@ export class Group implements ReplicaOwner {
     this.send({ id, command: this.prepareToSend(request), done: (result) => this.finish(id, result) });
   }
 
-  /** Records that the request is sent in this term. Returns its command, with the expiry corrected if the clock was set back. */
+  /**
+   * Records that the request is sent in this term. Returns its command, with the expiry corrected if the
+   * clock was set back.
+   */
   private prepareToSend(request: Request): Command {
     const { membership, ttl } = this.shared.kit;
     this.shared.pace.begin(request.id, request.command.parts?.length ?? 1);
@@ -135,8 +145,8 @@ export class Group implements ReplicaOwner {
   }
 
   /**
-   * Executes the job if this node is the leader. Otherwise queues it, so that all commands from one turn of the event loop are
-   * forwarded in one batch.
+   * Executes the job if this node is the leader. Otherwise queues it, so that all commands from one turn of
+   * the event loop are forwarded in one batch.
    */
   private send(job: Job): void {
     const leader = this.replica?.leader;
@@ -149,8 +159,8 @@ export class Group implements ReplicaOwner {
   }
 
   /**
-   * Sends commands to `nodes`, tagged with the current term, since they are valid only in that term. A message without commands
-   * asks who the leader is.
+   * Sends commands to `nodes`, tagged with the current term, since they are valid only in that term. A
+   * message without commands asks who the leader is.
    */
   private forward(nodes: readonly string[], all: readonly Row[], flags: Body = {}): void {
     const { kit, key } = this.shared;
@@ -195,8 +205,8 @@ export class Group implements ReplicaOwner {
       request.sentMs = nowMs;
       if (this.hasRoute()) rows.push(writeCommand(request.id, this.prepareToSend(request)));
     }
-    // After `repairMs` without a retry through other replicas, send directly to the leader again, since that route may have
-    // recovered.
+    // After `repairMs` without a retry through other replicas, send directly to the leader again, since that
+    // route may have recovered.
     if (nowMs - this.relayedMs > kit.timing.repairMs) this.nextHop = this.view.leader;
     if (waitedMs === 0) return;
     const isOverdue = this.stalls.isOverdue(waitedMs, this.view.leader);
@@ -206,7 +216,10 @@ export class Group implements ReplicaOwner {
     this.forward(peers, rows, isOverdue ? { isOverdue } : {});
   }
 
-  /** False for a request that must not be sent any more. Ends the operation early if its key was flushed or no quorum is reachable. */
+  /**
+   * False for a request that must not be sent any more. Ends the operation early if its key was flushed or no
+   * quorum is reachable.
+   */
   private mayStillSend({ operation, epoch, command }: Request, nowMs: number): boolean {
     const { kit, replicas } = this.shared;
     const isFlushed = epoch !== undefined && isWrite(command) && kit.membership.isFlushed(command.key, epoch);
@@ -264,12 +277,14 @@ export class Group implements ReplicaOwner {
     const { kit, key } = this.shared;
     const { node, life: incarnation, term, request = message.request } = body;
     if (typeof node !== "string" || !isCount(incarnation) || !isCount(term) || !isCount(request)) return;
-    // The RPC layer drops a sender's outdated messages. Apply the same checks to the origin of a relayed message.
+    // The RPC layer drops a sender's outdated messages. Apply the same checks to the origin of a relayed
+    // message.
     kit.incarnations.learn(node, incarnation);
     const ignored = kit.rpc.ignoredOf(node);
     if (incarnation < kit.incarnations.latestOf(node)) return;
     if (ignored?.incarnation === incarnation && request <= ignored.request) return;
-    // Tell the sender about the next leader even if this node is the leader now, because it may step down before it responds.
+    // Tell the sender about the next leader even if this node is the leader now, because it may step down
+    // before it responds.
     this.waitingNodes.add(from);
     this.leaderNeededUntilMs = kit.clock.now().monoMs + LEADER_DEMAND * kit.timing.retryMs;
     const { view } = this;
@@ -287,8 +302,8 @@ export class Group implements ReplicaOwner {
       });
     if (term > view.term) this.replica?.observeTerm(term);
     if (this.replica?.leader) return;
-    // Ignore the sender's report of an overdue command while a large transaction keeps the leader busy, since the sender may not
-    // know of it.
+    // Ignore the sender's report of an overdue command while a large transaction keeps the leader busy, since
+    // the sender may not know of it.
     if (body["isOverdue"] === true && term === view.term && this.shared.pace.slowdown() === 1)
       this.stalls.note(term);
     this.seekLeaderIfNeeded();
@@ -313,8 +328,8 @@ export class Group implements ReplicaOwner {
     readCommands(header.node, commands, records, (id, command) => {
       const keys = command.parts?.length ?? 1;
       const work = isLarge(keys) ? `${leader.log.term} ${id} ${command.incarnation} ${header.node}` : null;
-      // Skip a duplicate of a large transaction that is still running, since it would cost as much as the original. If the result
-      // is lost, a later duplicate is executed.
+      // Skip a duplicate of a large transaction that is still running, since it would cost as much as the
+      // original. If the result is lost, a later duplicate is executed.
       if (work !== null && pace.isOpen(work)) return;
       if (work !== null) pace.begin(work, keys);
       const done = (result: Result): void => {
@@ -335,11 +350,11 @@ export class Group implements ReplicaOwner {
     if (from === this.view.leader) this.nextHop = from;
     readResults(rows, records, (id, result) => {
       const request = this.requests.get(id);
-      // From an earlier term, accept only a success. A write that an earlier leader rejected may have succeeded at a later
-      // leader.
+      // From an earlier term, accept only a success. A write that an earlier leader rejected may have
+      // succeeded at a later leader.
       if (request === undefined || (result.outcome !== "written" && term !== this.view.term)) return;
-      // A leader that runs an older release without transactions treats a transaction as a read, so its response lacks
-      // `differing`.
+      // A leader that runs an older release without transactions treats a transaction as a read, so its
+      // response lacks `differing`.
       const isDeclined = result.outcome === "holds" && result.differing === undefined;
       if (isDeclined && request.command.parts !== undefined) this.termWithoutTransactions = this.view.term;
       if (term === this.view.term && request.sentMs > request.beganMs) this.nextHop = from;
@@ -349,7 +364,10 @@ export class Group implements ReplicaOwner {
 
   // Finding the leader
 
-  /** If commands wait and the leader may be gone, a voter starts an election, and any other node asks the replicas who leads. */
+  /**
+   * If commands wait and the leader may be gone, a voter starts an election, and any other node asks the
+   * replicas who leads.
+   */
   seekLeaderIfNeeded(): void {
     const { kit, replicas } = this.shared;
     const nowMs = kit.clock.now().monoMs;
@@ -426,8 +444,8 @@ export class Group implements ReplicaOwner {
     this.retryRequests(nowMs);
     this.seekLeaderIfNeeded();
     if (this.needsLeader(nowMs) || this.replica?.leader?.readOnly) return true;
-    // Keep the election timer running for one more retry interval after a leader was last needed, or it would be reset between
-    // the requests of a node that retries slowly.
+    // Keep the election timer running for one more retry interval after a leader was last needed, or it would
+    // be reset between the requests of a node that retries slowly.
     if (nowMs < this.leaderNeededUntilMs + this.shared.kit.timing.retryMsMax) return true;
     this.resetElectionTimer();
     this.waitingNodes.clear();

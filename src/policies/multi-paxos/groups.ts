@@ -80,8 +80,8 @@ export class Groups implements GroupOwner {
   }
 
   /**
-   * Whether this node may vote for the next membership configuration. An unfinished transaction log entry can delay the vote: see
-   * `growth.ts`.
+   * Whether this node may vote for the next membership configuration. An unfinished transaction log entry can
+   * delay the vote: see `growth.ts`.
    */
   mayAccept(next: Configuration): boolean {
     if (this.growth.mayAccept(next)) return true;
@@ -93,7 +93,10 @@ export class Groups implements GroupOwner {
     return hasLog(this.kit) && (this.only?.supportsTransactions() ?? true);
   }
 
-  /** Returns the latest time at which a leader lease granted before this node's last restart or membership change can expire. */
+  /**
+   * Returns the latest time at which a leader lease granted before this node's last restart or membership
+   * change can expire.
+   */
   earlierLeaseEndMs(): number {
     const { catchUp, membership } = this.kit;
     return catchUp.isFirst() && !this.hasMoved && membership.epoch === 1
@@ -102,8 +105,8 @@ export class Groups implements GroupOwner {
   }
 
   /**
-   * Implements `PolicyNode.promised`. Returns the first log position of the highest election term that any replica group on this
-   * node has entered or campaigned for.
+   * Implements `PolicyNode.promised`. Returns the first log position of the highest election term that any
+   * replica group on this node has entered or campaigned for.
    */
   promised(): number {
     let term = 0;
@@ -150,7 +153,8 @@ export class Groups implements GroupOwner {
 
   private tick(): void {
     const { monoMs } = this.kit.clock.now();
-    // After a process pause, responses may be waiting in the sockets. Skip one tick, so that peers are not taken for silent.
+    // After a process pause, responses may be waiting in the sockets. Skip one tick, so that peers are not
+    // taken for silent.
     this.hasSkipped = !this.hasSkipped && monoMs - this.tickedMs > this.kit.timing.retryMs;
     this.tickedMs = monoMs;
     if (this.hasSkipped) return;

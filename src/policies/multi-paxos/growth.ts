@@ -1,10 +1,10 @@
 /**
- * Stops using the transaction log before the cluster grows to more members than the replication factor. The keys are then split
- * among several replica groups, which could not agree on one log entry.
+ * Stops using the transaction log before the cluster grows to more members than the replication factor. The
+ * keys are then split among several replica groups, which could not agree on one log entry.
  *
- * A replica does not accept such a configuration while it holds an unfinished entry, and takes no new entry once it has accepted
- * the configuration. The majority that committed an entry overlaps the majority that decides the membership, so the entry is
- * finished first. No transaction begins in the meantime.
+ * A replica does not accept such a configuration while it holds an unfinished entry, and takes no new entry
+ * once it has accepted the configuration. The majority that committed an entry overlaps the majority that
+ * decides the membership, so the entry is finished first. No transaction begins in the meantime.
  */
 import type { Configuration } from "../../base/configuration.ts";
 import { ENTRY, LOG_KEY } from "../../base/key-names.ts";
@@ -13,16 +13,16 @@ import type { PolicyKit } from "../../replication/policy-kit.ts";
 import { hasLog, tailOf } from "./entries.ts";
 
 /**
- * How long a membership change waits at most for a transaction log entry to finish, in multiples of `deadlineMs`. Full disks or a
- * lost replica could block the entry forever.
+ * How long a membership change waits at most for a transaction log entry to finish, in multiples of
+ * `deadlineMs`. Full disks or a lost replica could block the entry forever.
  */
 const PATIENCE = 3;
 
 export class Growth {
   private readonly kit: PolicyKit;
   /**
-   * The first and last time that this node was asked to accept a membership change that splits the keys among replica groups,
-   * while it still held an unfinished transaction log entry.
+   * The first and last time that this node was asked to accept a membership change that splits the keys among
+   * replica groups, while it still held an unfinished transaction log entry.
    */
   private firstMs = -Infinity;
   private lastMs = -Infinity;
@@ -44,14 +44,14 @@ export class Growth {
   isImminent(): boolean {
     const { clock, timing } = this.kit;
     if (this.hasAccepted()) return true;
-    // Treat the membership change as imminent if it was proposed recently. A node that still wants the change repeats its
-    // proposal within two retry delays.
+    // Treat the membership change as imminent if it was proposed recently. A node that still wants the change
+    // repeats its proposal within two retry delays.
     return this.lastMs > -Infinity && clock.now().monoMs < this.lastMs + 2 * timing.retryMsMax;
   }
 
   /**
-   * Whether this node must reject the append, because it has a new transaction entry and the cluster is about to grow. A repeated
-   * entry is accepted, since it may have been committed before.
+   * Whether this node must reject the append, because it has a new transaction entry and the cluster is about
+   * to grow. A repeated entry is accepted, since it may have been committed before.
    */
   rejects([first]: readonly CacheRecord[]): boolean {
     return first?.key === LOG_KEY && first.operation === ENTRY.new && this.hasAccepted();

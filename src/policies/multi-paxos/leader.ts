@@ -1,9 +1,11 @@
 /**
- * The consensus rules of a leader, for one term: which record of a key is the newest, when a record may be served, and when the leader
- * must step down. `executor.ts` decides what to write, and `log.ts` replicates it.
+ * The consensus rules of a leader, for one term: which record of a key is the newest, when a record may be
+ * served, and when the leader must step down. `executor.ts` decides what to write, and `log.ts` replicates
+ * it.
  *
- * Unlike in Raft, an ordinary write is called a record. An entry is the atomic unit that holds the records of transactions.
- * Section numbers refer to the Raft dissertation (D. Ongaro, "Consensus: Bridging Theory and Practice", 2014).
+ * Unlike in Raft, an ordinary write is called a record. An entry is the atomic unit that holds the records of
+ * transactions. Section numbers refer to the Raft dissertation (D. Ongaro, "Consensus: Bridging Theory and
+ * Practice", 2014).
  */
 import { LOG_KEY } from "../../base/key-names.ts";
 import { sameChanges } from "../../base/record-changes.ts";
@@ -15,7 +17,9 @@ import { newerOf, QuorumReads, type QuorumRecords } from "./quorum-reads.ts";
 import { failInvariant, type GroupKit, type Round } from "./round.ts";
 import { isTerm, startOf, termOf } from "./terms.ts";
 
-/** The layer that executes commands on top of the consensus log. It exists for as long as its `Leader` does. */
+/**
+ * The layer that executes commands on top of the consensus log. It exists for as long as its `Leader` does.
+ */
 export interface StateMachine {
   execute(job: Job): void;
   /** When the state machine's oldest unfinished work began, or Infinity if it has none. */
@@ -68,14 +72,17 @@ export class Leader {
   }
 
   /**
-   * Whether the key must be read from a quorum first (Leader Completeness, §3.6). Until the leader's recovery ends, other
-   * replicas may hold a newer record from an earlier term.
+   * Whether the key must be read from a quorum first (Leader Completeness, §3.6). Until the leader's recovery
+   * ends, other replicas may hold a newer record from an earlier term.
    */
   needsQuorumRead(record: CacheRecord | null): boolean {
     return !this.log.recovery.isComplete && !this.log.isFromThisTerm(record);
   }
 
-  /** A record beyond the end of the log comes from a later leader (§3.3). Returns whether this leader has stepped down. */
+  /**
+   * A record beyond the end of the log comes from a later leader (§3.3). Returns whether this leader has
+   * stepped down.
+   */
   stepDownIfSuperseded(record: CacheRecord | null): boolean {
     if (record === null || record.version.counter <= this.log.lastPosition) return false;
     this.stepDown(termOf(record.version.counter));
@@ -87,7 +94,10 @@ export class Leader {
     return record === null || this.group.commits.has(record.version.counter);
   }
 
-  /** Linearizable reads (§6.4): calls back once the record is committed, and was the newest at some time since the job was sent. */
+  /**
+   * Linearizable reads (§6.4): calls back once the record is committed, and was the newest at some time since
+   * the job was sent.
+   */
   confirmRead(job: Job, record: CacheRecord | null, done: (committed: CacheRecord | null) => void): void {
     if (record !== null && this.needsRecommit(record)) {
       const copy = this.copyIntoTerm(record);
@@ -109,8 +119,8 @@ export class Leader {
   append(record: CacheRecord, done: () => void): void {
     const { hooks, clock, timing } = this.group.kit;
     this.log.append(record, done);
-    // The simulator ends some terms early, as if their log positions were used up, but only after followers have had time to
-    // learn of the term.
+    // The simulator ends some terms early, as if their log positions were used up, but only after followers
+    // have had time to learn of the term.
     const endsEarly = hooks.maybe("skip-counters") && clock.now().monoMs - this.electedMs > timing.retryMsMax;
     if (endsEarly || this.log.positionsLeft() === 0) this.endTerm("term-exhausted");
   }
@@ -125,7 +135,9 @@ export class Leader {
     });
   }
 
-  /** Deletes the transaction entry, which replicas need only until the transaction's records have committed. */
+  /**
+   * Deletes the transaction entry, which replicas need only until the transaction's records have committed.
+   */
   protected deleteEntry(): void {
     if (this.log.hasOpenEntry() && isTerm(this.log.term))
       return failInvariant(this.group, "it deletes a transaction entry whose records have not committed");
@@ -141,14 +153,17 @@ export class Leader {
 
   // Records of earlier terms
 
-  /** Counting replicas never commits a record of an earlier term (§3.6.2; figure 8 of the Raft paper). The leader must append a copy. */
+  /**
+   * Counting replicas never commits a record of an earlier term (§3.6.2; figure 8 of the Raft paper). The
+   * leader must append a copy.
+   */
   protected needsRecommit(record: CacheRecord): boolean {
     return !this.isCommitted(record) && !this.log.isFromThisTerm(record);
   }
 
   /**
-   * If the record is uncommitted and from an earlier term, appends a copy in this term and returns the copy. Otherwise returns
-   * the record. Either is committed by the time the next `log.afterCommit` calls back.
+   * If the record is uncommitted and from an earlier term, appends a copy in this term and returns the copy.
+   * Otherwise returns the record. Either is committed by the time the next `log.afterCommit` calls back.
    */
   recommitIfNeeded(record: CacheRecord | null): CacheRecord | null {
     if (record === null || !this.needsRecommit(record)) return record;
@@ -157,14 +172,20 @@ export class Leader {
     return copy;
   }
 
-  /** Returns a copy of the record whose version is a log position of the current term. Clients do not see the copy as a change. */
+  /**
+   * Returns a copy of the record whose version is a log position of the current term. Clients do not see the
+   * copy as a change.
+   */
   copyIntoTerm(record: CacheRecord, position = this.log.lastPosition + 1): CacheRecord {
     const { self, incarnation } = this.group.kit;
     const version = { counter: position, node: self, incarnation };
     return { ...record, version, changes: sameChanges(record) };
   }
 
-  /** Appends the key's current state again, which supersedes any uncommitted write that an earlier leader left at some replica. */
+  /**
+   * Appends the key's current state again, which supersedes any uncommitted write that an earlier leader left
+   * at some replica.
+   */
   fenceKey(key: string, current: CacheRecord | null): CacheRecord {
     const record = current === null ? this.tombstoneOf(key) : this.copyIntoTerm(current);
     this.append(record, () => {});
@@ -172,8 +193,8 @@ export class Leader {
   }
 
   /**
-   * Supersedes any uncommitted transaction entry of an earlier leader. Any write in the current term has that effect, so this
-   * writes only if the term has no writes yet.
+   * Supersedes any uncommitted transaction entry of an earlier leader. Any write in the current term has that
+   * effect, so this writes only if the term has no writes yet.
    */
   fenceEntries(): void {
     if (this.log.lastPosition === startOf(this.log.term)) this.deleteEntry();
@@ -190,8 +211,8 @@ export class Leader {
   }
 
   /**
-   * Takes responsibility for a transaction entry of an earlier term whose records are known to be committed. The next tick
-   * deletes the entry.
+   * Takes responsibility for a transaction entry of an earlier term whose records are known to be committed.
+   * The next tick deletes the entry.
    */
   adoptEntry(position: number): void {
     this.group.commits.note(position);

@@ -1,9 +1,10 @@
 /**
- * The leader's log for one term: replicates records, advances the commit index, and confirms the leadership for reads.
+ * The leader's log for one term: replicates records, advances the commit index, and confirms the leadership
+ * for reads.
  *
- * A write is the whole new record of a key, with its log position as its version (`terms.ts`). Replicas store a record when it arrives, so
- * the store is the compacted log, and this class keeps only the records that are on their way there. Section numbers refer to the Raft
- * dissertation.
+ * A write is the whole new record of a key, with its log position as its version (`terms.ts`). Replicas store
+ * a record when it arrives, so the store is the compacted log, and this class keeps only the records that are
+ * on their way there. Section numbers refer to the Raft dissertation.
  */
 import { BriefMap } from "../../base/brief-map.ts";
 import { IN_FLIGHT } from "../../base/in-flight.ts";
@@ -20,8 +21,8 @@ import { isTerm, startOf } from "./terms.ts";
 export type StepDownReason = number | "no-quorum" | "cannot-store" | "term-exhausted";
 
 /**
- * A leader treats its lease as valid for only this fraction of its duration. That is safe as long as each clock's rate is off by
- * at most 10%.
+ * A leader treats its lease as valid for only this fraction of its duration. That is safe as long as each
+ * clock's rate is off by at most 10%.
  */
 const LEASE_SHARE = 0.8;
 /** How long a leader waits for any response before it steps down, in units of `retryMs`. */
@@ -81,8 +82,8 @@ export class Log {
   append(record: CacheRecord, done: (() => void) | null = null): void {
     const { store, isDurable } = this.group.kit;
     const position = record.version.counter;
-    // Check Raft's Leader Append-Only property: positions must be consecutive. Skip the check if the term is outside the safe
-    // integer range, which a record from a peer can cause.
+    // Check Raft's Leader Append-Only property: positions must be consecutive. Skip the check if the term is
+    // outside the safe integer range, which a record from a peer can cause.
     if (position !== this.lastPosition + 1 && isTerm(this.term))
       return failInvariant(
         this.group,
@@ -91,8 +92,8 @@ export class Log {
     this.lastPosition = position;
     this.unstored.set(record.key, record);
     this.writes.add(record, done);
-    // When the store is over half full, store the record now, so that the capacity check of the next write counts it. Do this
-    // last, because the store's listeners may write.
+    // When the store is over half full, store the record now, so that the capacity check of the next write
+    // counts it. Do this last, because the store's listeners may write.
     if (!isDurable && !this.hasOpenEntry() && store.freeShare() < 0.5) store.apply(record);
   }
 
@@ -101,12 +102,18 @@ export class Log {
     this.writes.inOneEntry(characters, entry, append);
   }
 
-  /** Calls back when all records so far have committed. This always takes a new round, so it confirms the leadership too. */
+  /**
+   * Calls back when all records so far have committed. This always takes a new round, so it confirms the
+   * leadership too.
+   */
   afterCommit(done: () => void): void {
     this.writes.add(null, done);
   }
 
-  /** The leader stores a batch in parallel with its followers, and counts towards the quorum only afterwards (§10.2.1). */
+  /**
+   * The leader stores a batch in parallel with its followers, and counts towards the quorum only afterwards
+   * (§10.2.1).
+   */
   protected persist(records: readonly CacheRecord[], done: () => void): void {
     const { unstored, unstoredBatches } = this;
     const position = (records.at(-1) as CacheRecord).version.counter;
@@ -131,7 +138,10 @@ export class Log {
     if (ok === false && lacksDiskSpace(this.group)) this.onFailure("disk-full");
   }
 
-  /** Runs when a quorum has stored the batch, and all earlier batches have committed. A heartbeat has no records. */
+  /**
+   * Runs when a quorum has stored the batch, and all earlier batches have committed. A heartbeat has no
+   * records.
+   */
   protected commit(records: readonly CacheRecord[], { acks, began }: Round): void {
     const { commits, kit } = this.group;
     const { witness } = kit.hooks;
@@ -156,12 +166,15 @@ export class Log {
     this.recovery.advance(acks);
   }
 
-  /** Nothing more commits in this term. As after a crash of the leader, a later term may or may not find the uncommitted writes. */
+  /**
+   * Nothing more commits in this term. As after a crash of the leader, a later term may or may not find the
+   * uncommitted writes.
+   */
   abandonWrites(): void {
     this.isAbandoned = true;
     this.writes.close();
-    // Followers can commit a write before the leader has stored it. In that case keep the unstored records, because the leader's
-    // store is outdated.
+    // Followers can commit a write before the leader has stored it. In that case keep the unstored records,
+    // because the leader's store is outdated.
     if (this.unstoredBatches.some((position) => position <= this.commitIndex)) return;
     for (const { key } of this.unstored.values()) this.unstored.delete(key);
   }
@@ -200,27 +213,35 @@ export class Log {
 
   // Confirming that this node is still the leader
 
-  /** ReadIndex (§6.4): calls back when it is certain that this node was still the leader at the time of the call. */
+  /**
+   * ReadIndex (§6.4): calls back when it is certain that this node was still the leader at the time of the
+   * call.
+   */
   confirmLeadership(done: () => void): void {
     if (this.hasLease()) done();
     else this.heartbeats.add(null, done);
   }
 
-  /** A lease runs from the start of the last round that reached a quorum (§6.4.1). Renews the lease once half of it has passed. */
+  /**
+   * A lease runs from the start of the last round that reached a quorum (§6.4.1). Renews the lease once half
+   * of it has passed.
+   */
   hasLease(): boolean {
     const { kit, leaseMs, replicas } = this.group;
     if (replicas.nodes.length === 1) return true;
     if (leaseMs === 0) return false;
     const { monoMs, wallMs } = kit.clock.now();
-    // Use the larger of the monotonic and the wall clock's elapsed times, because the monotonic clock may stop while the machine
-    // sleeps.
+    // Use the larger of the monotonic and the wall clock's elapsed times, because the monotonic clock may
+    // stop while the machine sleeps.
     const elapsedMs = Math.max(monoMs - this.leaseStart.monoMs, wallMs - this.leaseStart.wallMs);
     const usedShare = elapsedMs / (LEASE_SHARE * leaseMs);
     if (usedShare > 0.5) this.sendHeartbeat();
     return usedShare < 1;
   }
 
-  /** CheckQuorum (§6.2): false if the followers are silent, or the oldest work has waited too long for them. */
+  /**
+   * CheckQuorum (§6.2): false if the followers are silent, or the oldest work has waited too long for them.
+   */
   isQuorumActive(oldestWorkMs: number, nowMs: number): boolean {
     const { kit, replicas } = this.group;
     const { deadlineMs, graceMs } = kit.timing;
@@ -228,7 +249,8 @@ export class Log {
     if (replicas.nodes.length === 1) return true;
     const slowdown = this.group.pace.slowdown();
     const silentMs = nowMs - Math.max(oldestWorkMs, this.lastResponseMs);
-    // Do not count the time that work waited behind a large transaction, which is no sign of a missing quorum.
+    // Do not count the time that work waited behind a large transaction, which is no sign of a missing
+    // quorum.
     const waitedMs = nowMs - Math.max(oldestWorkMs, this.lastLargeCommitMs);
     return silentMs < slowdown * this.silenceMsMax && waitedMs < slowdown * (this.silenceMsMax + deadlineMs);
   }
@@ -239,8 +261,8 @@ export class Log {
 
   tick(nowMs: number): void {
     const silentMs = nowMs - Math.max(this.writes.oldestMs(), this.lastResponseMs);
-    // If writes go unacknowledged for long, send a heartbeat. Followers with slow disks still respond to it, which shows that
-    // they are alive.
+    // If writes go unacknowledged for long, send a heartbeat. Followers with slow disks still respond to it,
+    // which shows that they are alive.
     if (silentMs > this.silenceMsMax / 2) this.sendHeartbeat();
     this.writes.tick(nowMs);
     this.heartbeats.tick(nowMs);

@@ -1,7 +1,8 @@
 /**
- * Stretches the timeouts of a group while it works on a large transaction. Each step of such a transaction keeps a node busy for longer
- * than a retry interval. With the usual timeouts, nodes would send it again and replace the leader, and each retry would add to the work.
- * Only liveness depends on these timeouts; leases are not stretched.
+ * Stretches the timeouts of a group while it works on a large transaction. Each step of such a transaction
+ * keeps a node busy for longer than a retry interval. With the usual timeouts, nodes would send it again and
+ * replace the leader, and each retry would add to the work. Only liveness depends on these timeouts; leases
+ * are not stretched.
  */
 import type { Clock } from "@phyxius/clock";
 import { isLarge, slowdownOf } from "../transaction.ts";
@@ -22,7 +23,10 @@ export class Pace {
     this.stepMs = stepMs;
   }
 
-  /** Starts a step of the work. Unless `end` is called, timeouts stay stretched for the maximum duration of such a step. */
+  /**
+   * Starts a step of the work. Unless `end` is called, timeouts stay stretched for the maximum duration of
+   * such a step.
+   */
   begin(work: Work, keys: number): void {
     if (!isLarge(keys)) return;
     const factor = slowdownOf(keys);
@@ -32,8 +36,8 @@ export class Pace {
   }
 
   /**
-   * Marks the work as finished. Timeouts stay extended for another `stepMs`, so that the commands that were queued behind it do
-   * not time out.
+   * Marks the work as finished. Timeouts stay extended for another `stepMs`, so that the commands that were
+   * queued behind it do not time out.
    */
   end(work: Work): void {
     const found = this.open.get(work);

@@ -1,4 +1,7 @@
-/** The classes that hold the safety rules. The bug bank replaces one at a time with a subclass that breaks a rule. */
+/**
+ * The classes that hold the safety rules. The bug bank replaces one at a time with a subclass that breaks a
+ * rule.
+ */
 import { Leader } from "./leader.ts";
 import { Log } from "./log.ts";
 import { Replica, type ReplicaParts } from "./replica.ts";

@@ -1,4 +1,7 @@
-/** Phase 1 of Paxos for single keys. Until its recovery is complete, a new leader reads each key that it needs from a quorum. */
+/**
+ * Phase 1 of Paxos for single keys. Until its recovery is complete, a new leader reads each key that it needs
+ * from a quorum.
+ */
 import { oldestOf } from "../../base/in-flight.ts";
 import { type CacheRecord, isNewer } from "../../base/record.ts";
 import { isLarge } from "../transaction.ts";
@@ -30,9 +33,9 @@ export class QuorumReads {
   }
 
   /**
-   * Reads keys from a quorum. Each key needs its own round of messages, and thousands at once would keep the new leader from
-   * finishing its log recovery. A large set of keys is therefore read in batches, and reading stops once the recovery is
-   * complete.
+   * Reads keys from a quorum. Each key needs its own round of messages, and thousands at once would keep the
+   * new leader from finishing its log recovery. A large set of keys is therefore read in batches, and reading
+   * stops once the recovery is complete.
    */
   read(keys: readonly string[], done: (records: QuorumRecords) => void): void {
     const records = new Map<string, CacheRecord | null>();

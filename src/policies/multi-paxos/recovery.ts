@@ -1,6 +1,7 @@
 /**
- * Leader completeness. A new leader copies what a quorum of its followers holds, which includes every committed record of earlier terms.
- * It serves meanwhile, and reads each key that it needs from a quorum (`quorum-reads.ts`).
+ * Leader completeness. A new leader copies what a quorum of its followers holds, which includes every
+ * committed record of earlier terms. It serves meanwhile, and reads each key that it needs from a quorum
+ * (`quorum-reads.ts`).
  */
 import { type RoundReply, type GroupKit, hasAcknowledged, isQuorum } from "./round.ts";
 
@@ -20,7 +21,8 @@ export class Recovery {
   /** @param followers a quorum that has accepted this term, and so acknowledges no earlier one any more */
   advance(followers: ReadonlyMap<string, RoundReply>): void {
     const { kit, replicas } = this.group;
-    // Copy nothing during a membership change. The change copies the records itself, and this group ends when it completes.
+    // Copy nothing during a membership change. The change copies the records itself, and this group ends when
+    // it completes.
     if (this.isComplete || this.copying.size > 0 || replicas.groups.length > 1) return;
     if (kit.clock.now().monoMs < this.notBeforeMs) return;
     for (const [node, response] of followers) {

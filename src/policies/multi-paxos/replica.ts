@@ -1,10 +1,10 @@
 /**
- * One voting member of a group: follower, candidate or leader. A node has replicas from the end of its catch-up until it retires.
- * Section numbers refer to the Raft dissertation.
+ * One voting member of a group: follower, candidate or leader. A node has replicas from the end of its
+ * catch-up until it retires. Section numbers refer to the Raft dissertation.
  *
- * Raft persists the term and the vote (§3.8). Here a node persists one number, the highest term of all its groups, as its Paxos promise
- * (`promise-log.ts`). Peers pass that number on with their records. A new replica takes part only in later terms, so it need not remember
- * its votes.
+ * Raft persists the term and the vote (§3.8). Here a node persists one number, the highest term of all its
+ * groups, as its Paxos promise (`promise-log.ts`). Peers pass that number on with their records. A new
+ * replica takes part only in later terms, so it need not remember its votes.
  */
 import type { Json, PolicyRequest } from "../../base/messages.ts";
 import type { CacheRecord } from "../../base/record.ts";
@@ -53,7 +53,9 @@ interface Campaign {
 /** Describes an election that a leader has started by stepping down. */
 interface LeadershipTransfer {
   readonly endedTerm: number;
-  /** True if the candidate is the leader that has just stepped down, and its store has every committed record. */
+  /**
+   * True if the candidate is the leader that has just stepped down, and its store has every committed record.
+   */
   readonly isRecovered?: boolean;
 }
 
@@ -120,7 +122,10 @@ export class Replica {
 
   // Follower
 
-  /** AppendEntries (§3.5). A `recover` request follows the same rules, and its response carries this node's record of the key. */
+  /**
+   * AppendEntries (§3.5). A `recover` request follows the same rules, and its response carries this node's
+   * record of the key.
+   */
   private handleAppend(from: string, term: number, request: PolicyRequest, reply: SendReply): void {
     const { kind, key, records } = request;
     const { growth, kit } = this.group;
@@ -140,8 +145,8 @@ export class Replica {
     };
     if (persistNext === "with-space" && isDiskFull(kit)) return respond(false);
     kit.keepPromise(startOf(persistNext === undefined ? term : term + 1), () => {
-      // Store nothing if the request has no records, the replica is closed, the term is outdated or the records are rejected.
-      // `respond` checks the last three again, and then sends no acknowledgement.
+      // Store nothing if the request has no records, the replica is closed, the term is outdated or the
+      // records are rejected. `respond` checks the last three again, and then sends no acknowledgement.
       if (records === undefined || this.isClosed || term < this.term || growth.rejects(records))
         respond(true);
       else this.persistRecords(records, respond);
@@ -154,8 +159,8 @@ export class Replica {
   }
 
   /**
-   * Whether an append from `term` may still be acknowledged once it is on disk. It may not if a later term has begun, whose
-   * leader may have read the store without these records.
+   * Whether an append from `term` may still be acknowledged once it is on disk. It may not if a later term
+   * has begun, whose leader may have read the store without these records.
    */
   protected mayStillAcknowledge(term: number): boolean {
     return term >= this.term;
@@ -200,15 +205,18 @@ export class Replica {
 
   // Voter
 
-  /** Names the leader if one seems to be alive. Otherwise says whether the candidate would get this replica's vote. */
+  /**
+   * Names the leader if one seems to be alive. Otherwise says whether the candidate would get this replica's
+   * vote.
+   */
   private handlePreVote(candidate: string, candidateViewTerm: number): Body {
     const { kit, pace } = this.group;
     const { leader, term } = this.owner.view;
     const hasOtherLeader =
       leader !== null && leader === this.votedFor && leader !== candidate && !kit.incarnations.isDown(leader);
     const slowdown = pace.slowdown();
-    // While the leader is busy with a large transaction, treat it as active from the start of that work. The candidate may not
-    // know of the transaction.
+    // While the leader is busy with a large transaction, treat it as active from the start of that work. The
+    // candidate may not know of the transaction.
     const lastActiveMs = Math.max(this.lastAppend.atMs, slowdown > 1 ? pace.sinceMs : -Infinity);
     const isActive =
       this.nowMs() < lastActiveMs + LEADER_STICKINESS * kit.timing.retryMs * slowdown &&
@@ -218,7 +226,10 @@ export class Replica {
     return { ok: !this.isBoundByLease(candidate), highest: this.highestKnownTerm() };
   }
 
-  /** RequestVote (§3.4). There is no election restriction (§3.6.1), because the winner recovers from a quorum: see `recovery.ts`. */
+  /**
+   * RequestVote (§3.4). There is no election restriction (§3.6.1), because the winner recovers from a quorum:
+   * see `recovery.ts`.
+   */
   private handleVote(candidate: string, term: number, endedTerm: Json | undefined, reply: SendReply): void {
     const { kit, commits, pace } = this.group;
     if (this.isStale(term) || this.hasVotedForAnother(candidate, term)) return reply({ term: this.term });
@@ -231,11 +242,11 @@ export class Replica {
       if (this.isClosed) return;
       const { entry, last } = tailOf(kit);
       const body = { ok: true, commits: commits.all(), isEmpty: kit.state.deref().records.size === 0, last };
-      // Look for a large transaction entry only on the candidate's first request. Doing so on each retry would delay the election
-      // further.
+      // Look for a large transaction entry only on the candidate's first request. Doing so on each retry
+      // would delay the election further.
       const large = isRetry ? null : largeEntryOf(kit);
-      // Allow the new leader extra time: it may have to replicate the large entry again, and sends nothing while it prepares
-      // that.
+      // Allow the new leader extra time: it may have to replicate the large entry again, and sends nothing
+      // while it prepares that.
       if (large !== null) pace.begin("leader", large.keys);
       reply(large?.isApplied === true ? { ...body, applied: large.position } : body, entry);
     });
@@ -244,15 +255,15 @@ export class Replica {
   /** Election Safety (§3.4): a replica has one vote in each term. */
   protected hasVotedForAnother(candidate: string, term: number): boolean {
     const { self } = this.group.kit;
-    // Only the candidate itself counts its vote for itself, so it may withdraw and vote for a rival with a lower name. That
-    // settles most split votes.
+    // Only the candidate itself counts its vote for itself, so it may withdraw and vote for a rival with a
+    // lower name. That settles most split votes.
     const withdraws = this.votedFor === self && this.leader === null && candidate < self;
     return term <= this.votedInTerm && this.votedFor !== candidate && !withdraws;
   }
 
   /**
-   * Persists a vote in `term`. Calls back once it is durable, after which this node cannot take part in that term or an earlier
-   * one, even after a restart.
+   * Persists a vote in `term`. Calls back once it is durable, after which this node cannot take part in that
+   * term or an earlier one, even after a restart.
    */
   protected persistVote(term: number, done: () => void): void {
     this.group.kit.keepPromise(startOf(term), done);
@@ -272,7 +283,9 @@ export class Replica {
 
   // Candidate
 
-  /** Pre-vote (§9.6): asks whether this replica could win, which changes no term and so disturbs no leader. */
+  /**
+   * Pre-vote (§9.6): asks whether this replica could win, which changes no term and so disturbs no leader.
+   */
   startPreVote(): void {
     const { group, owner } = this;
     if (this.leader !== null || this.campaign !== null) return;
@@ -340,8 +353,8 @@ export class Replica {
   }
 
   /**
-   * The highest term implied by this node's state, its stored versions and the wall clock. A new term must exceed it, so that new
-   * versions also exceed those that another policy has written.
+   * The highest term implied by this node's state, its stored versions and the wall clock. A new term must
+   * exceed it, so that new versions also exceed those that another policy has written.
    */
   private highestKnownTerm(): number {
     const { store, state, clock } = this.group.kit;

@@ -1,6 +1,6 @@
 /**
- * Keeps a remote read-modify-write from starving on a hot key. After a node has read a key in order to change it, the leader briefly
- * holds back the writes of other nodes. No guarantee depends on this.
+ * Keeps a remote read-modify-write from starving on a hot key. After a node has read a key in order to change
+ * it, the leader briefly holds back the writes of other nodes. No guarantee depends on this.
  */
 import { oldestOf } from "../../base/in-flight.ts";
 import { slowdownOf } from "../transaction.ts";
@@ -18,7 +18,10 @@ export class Reservations {
   private readonly group: GroupKit;
   private readonly resume: (job: Job) => void;
   private readonly byKey = new Map<string, Reservation>();
-  /** For each node, the last of its jobs that reserved keys. It is used to recognize resent jobs, which get no reservation. */
+  /**
+   * For each node, the last of its jobs that reserved keys. It is used to recognize resent jobs, which get no
+   * reservation.
+   */
   private readonly lastHolders = new Map<string, Job>();
 
   constructor(group: GroupKit, resume: (job: Job) => void) {
@@ -26,7 +29,9 @@ export class Reservations {
     this.resume = resume;
   }
 
-  /** Reserves the keys that are free. Returns a replacement for `job.done`, which also starts their timeout. */
+  /**
+   * Reserves the keys that are free. Returns a replacement for `job.done`, which also starts their timeout.
+   */
   reserve(job: Job, parts: readonly Command[]): Job["done"] {
     const { clock, timing } = this.group.kit;
     const { node, incarnation } = job.command;
@@ -49,7 +54,10 @@ export class Reservations {
     };
   }
 
-  /** Returns whether another node has reserved one of the keys. The job then resumes when that key is released. */
+  /**
+   * Returns whether another node has reserved one of the keys. The job then resumes when that key is
+   * released.
+   */
   waitIfReserved(job: Job, parts: readonly Command[]): boolean {
     if (this.byKey.size === 0) return false;
     for (let step = 0; step < parts.length; step++) {

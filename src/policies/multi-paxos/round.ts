@@ -11,7 +11,10 @@ import type { Growth } from "./growth.ts";
 import type { Pace } from "./pace.ts";
 import type { Commits } from "./terms.ts";
 
-/** The state that the parts of a group share. A group is all keys with the same replicas, and ends with its epoch of the membership. */
+/**
+ * The state that the parts of a group share. A group is all keys with the same replicas, and ends with its
+ * epoch of the membership.
+ */
 export interface GroupKit {
   readonly kit: PolicyKit;
   /** The group's name, which is the same on all nodes and unique within an epoch. */
@@ -23,8 +26,8 @@ export interface GroupKit {
   /** How long after an append a follower refuses to elect another leader. 0 if leases are off. */
   readonly leaseMs: number;
   /**
-   * The peers that, as far as this node knows, do not accept transaction entries in their log. Either they run an earlier
-   * release, or the cluster is about to grow.
+   * The peers that, as far as this node knows, do not accept transaction entries in their log. Either they
+   * run an earlier release, or the cluster is about to grow.
    */
   readonly withoutLog: Set<string>;
   /** The peers whose last response to this node said that their disk is full. */
@@ -43,7 +46,10 @@ export interface RoundReply {
   readonly record: CacheRecord | null;
 }
 
-/** While members change, a quorum needs a majority of the old replicas and a majority of the new (joint consensus). */
+/**
+ * While members change, a quorum needs a majority of the old replicas and a majority of the new (joint
+ * consensus).
+ */
 export function isQuorum({ nodes, groups }: Owners, counts: (node: string) => boolean): boolean {
   return groups.every((places) => {
     let count = 0;
@@ -52,7 +58,10 @@ export function isQuorum({ nodes, groups }: Owners, counts: (node: string) => bo
   });
 }
 
-/** An acknowledgement stops counting when its replica is known to have restarted: see `docs/decisions/0004-crash-consistent-quorums.md`. */
+/**
+ * An acknowledgement stops counting when its replica is known to have restarted: see
+ * `docs/decisions/0004-crash-consistent-quorums.md`.
+ */
 export function hasAcknowledged(
   { incarnations }: PolicyKit,
   acks: ReadonlyMap<string, RoundReply>,
@@ -66,8 +75,8 @@ export function isReachable({ incarnations, state }: PolicyKit, node: string): b
 }
 
 /**
- * Stops this node, because it has broken an invariant of the protocol. The caller must go no further. Assert only what no message can
- * make false: bad input from a peer is ignored where it arrives.
+ * Stops this node, because it has broken an invariant of the protocol. The caller must go no further. Assert
+ * only what no message can make false: bad input from a peer is ignored where it arrives.
  */
 export function failInvariant({ kit }: GroupKit, problem: string): void {
   kit.failStop.holds(false, () => `multi-paxos broke an invariant: ${problem}`);
@@ -75,7 +84,10 @@ export function failInvariant({ kit }: GroupKit, problem: string): void {
 
 export const TICKS_PER_RETRY = 4;
 
-/** Whether a request must be resent now rather than at the next tick. The retry interval grows with the request's age. */
+/**
+ * Whether a request must be resent now rather than at the next tick. The retry interval grows with the
+ * request's age.
+ */
 export function isDue({ kit, pace }: GroupKit, beganMs: number, sentMs: number, nowMs: number): boolean {
   const { retryMs, retryMsMax } = kit.timing;
   return (

@@ -1,12 +1,14 @@
 /**
- * Client sessions, which make a retried write take effect once, even under a new leader (Ongaro's dissertation, section 6.3).
+ * Client sessions, which make a retried write take effect once, even under a new leader (Ongaro's
+ * dissertation, section 6.3).
  *
- * A node makes one write of a key at a time, with ascending sequence numbers. Each record lists the last write of every node, so
- * sessions are replicated, repaired and handed over with their key. They are stored in `changes`, after its first element, with
- * the sequence number as their revision. Most records need no list, because their version and operation number imply the session.
+ * A node makes one write of a key at a time, with ascending sequence numbers. Each record lists the last
+ * write of every node, so sessions are replicated, repaired and handed over with their key. They are stored
+ * in `changes`, after its first element, with the sequence number as their revision. Most records need no
+ * list, because their version and operation number imply the session.
  *
- * A record cannot list every node that ever wrote it. If a write's session may have been dropped, the write is not repeated, and
- * its client is told that the outcome is unknown.
+ * A record cannot list every node that ever wrote it. If a write's session may have been dropped, the write
+ * is not repeated, and its client is told that the outcome is unknown.
  */
 import { lastChange } from "../../base/record-changes.ts";
 import type { CacheRecord } from "../../base/record.ts";
@@ -15,15 +17,15 @@ import type { Command } from "./commands.ts";
 import { startOf } from "./terms.ts";
 
 /**
- * Each operation gets this many sequence numbers. The gaps are for operations, such as loads, that write after later operations
- * have written.
+ * Each operation gets this many sequence numbers. The gaps are for operations, such as loads, that write
+ * after later operations have written.
  */
 const SEQUENCES_PER_OPERATION = 64;
 /** A record with more sessions than this drops the sessions of nodes that have left the cluster. */
 const SESSIONS_KEPT = 16;
 /**
- * The node name of a marker at the end of the session list, which replaces all dropped sessions. Its counter is the log position
- * of the newest dropped session.
+ * The node name of a marker at the end of the session list, which replaces all dropped sessions. Its counter
+ * is the log position of the newest dropped session.
  */
 const DROPPED = "";
 
@@ -50,7 +52,9 @@ function sessionsOf(record: CacheRecord): readonly Version[] {
 
 export class Sessions {
   private readonly isKnown: (node: string) => boolean;
-  /** For each incarnation of a node that has left, the highest sequence number that this leader has dropped. */
+  /**
+   * For each incarnation of a node that has left, the highest sequence number that this leader has dropped.
+   */
   private readonly dropped = new Map<string, number>();
 
   constructor(isKnown: (node: string) => boolean) {
@@ -58,8 +62,8 @@ export class Sessions {
   }
 
   /**
-   * Looks up a write in the record's sessions. Returns its log position if it was applied, `outdated` if its node has made a
-   * later write, `unknown` if its session may have been dropped, and null if it is new.
+   * Looks up a write in the record's sessions. Returns its log position if it was applied, `outdated` if its
+   * node has made a later write, `unknown` if its session may have been dropped, and null if it is new.
    */
   positionOf(command: Command, record: CacheRecord | null): number | "outdated" | "unknown" | null {
     const { node, incarnation, sequence } = command;
@@ -86,8 +90,8 @@ export class Sessions {
   }
 
   /**
-   * Whether the command's session may have been dropped. A command that was sent only in this term can only have been executed by
-   * this leader, which remembers what it has dropped.
+   * Whether the command's session may have been dropped. A command that was sent only in this term can only
+   * have been executed by this leader, which remembers what it has dropped.
    */
   private mayBeDropped(command: Command, sessions: readonly Version[]): boolean {
     const last = sessions.at(-1);

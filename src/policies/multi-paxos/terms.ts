@@ -1,4 +1,7 @@
-/** The position of an entry in the log is the counter of its record's version: the term in the high bits, the index in the low ones. */
+/**
+ * The position of an entry in the log is the counter of its record's version: the term in the high bits, the
+ * index in the low ones.
+ */
 import type { Json } from "../../base/messages.ts";
 import { isCount } from "../../replication/policy-bodies.ts";
 
@@ -8,7 +11,10 @@ export const ENTRIES_PER_TERM = 1_048_576;
 const WALL_MS_MAX = 4_000_000_000_000;
 const TERMS_MAX = 32;
 
-/** Whether a value from a peer is a valid term, which must be small enough that all its log positions are safe integers. */
+/**
+ * Whether a value from a peer is a valid term, which must be small enough that all its log positions are safe
+ * integers.
+ */
 export function isTerm(value: Json | undefined): value is number {
   return isCount(value) && Number.isSafeInteger(startOf(value + 1));
 }
@@ -23,14 +29,17 @@ export function startOf(term: number): number {
 }
 
 /**
- * The term that corresponds to a wall clock time, using 1024 version counters per millisecond as the `paxos` policy does.
- * Deriving terms from the clock keeps versions growing even if all nodes lose their memory.
+ * The term that corresponds to a wall clock time, using 1024 version counters per millisecond as the `paxos`
+ * policy does. Deriving terms from the clock keeps versions growing even if all nodes lose their memory.
  */
 export function termAt(wallMs: number): number {
   return termOf(Math.min(wallMs, WALL_MS_MAX) * 1024);
 }
 
-/** The commit index of each recent term of one group, as far as this node knows. Missing knowledge only causes extra writes. */
+/**
+ * The commit index of each recent term of one group, as far as this node knows. Missing knowledge only causes
+ * extra writes.
+ */
 export class Commits {
   private readonly byTerm = new Map<number, number>();
 

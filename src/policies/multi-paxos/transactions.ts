@@ -1,8 +1,9 @@
 /**
- * Runs the transactions of one operation on the node that the client called, without creating a promise, effect or timer for
- * each. Concurrency control is optimistic: a transaction is computed from this node's records, and the leader accepts its writes
- * only if everything it read is unchanged. Otherwise the leader returns the changed records, and the transaction is computed
- * again. A single-key transaction is sent as an ordinary command.
+ * Runs the transactions of one operation on the node that the client called, without creating a promise,
+ * effect or timer for each. Concurrency control is optimistic: a transaction is computed from this node's
+ * records, and the leader accepts its writes only if everything it read is unchanged. Otherwise the leader
+ * returns the changed records, and the transaction is computed again. A single-key transaction is sent as an
+ * ordinary command.
  */
 import { appended } from "../../base/iterables.ts";
 import type { CacheRecord } from "../../base/record.ts";
@@ -27,7 +28,10 @@ export interface TransactionHost {
   readonly release: (key: string, operation: Operation) => void;
 }
 
-/** Resolves when all transactions have ended. If the operation is cancelled, the caller must end those that are still open. */
+/**
+ * Resolves when all transactions have ended. If the operation is cancelled, the caller must end those that
+ * are still open.
+ */
 export async function runTransactions(
   host: TransactionHost,
   operation: Operation,
@@ -56,7 +60,10 @@ class Run {
   private readonly operation: Operation;
   private readonly transaction: PolicyTransaction;
   private readonly onReady: (run: Run) => void;
-  /** The keys that the transaction may change. It holds the per-key locks (turns) of the first `turnsHeld` of them. */
+  /**
+   * The keys that the transaction may change. It holds the per-key locks (turns) of the first `turnsHeld` of
+   * them.
+   */
   private changed: string[] = [];
   private turnsHeld = 0;
   private stopWaiting: (() => void) | null = null;
@@ -116,15 +123,18 @@ class Run {
       });
       return;
     }
-    // Start from this node's own records, as a guess at the leader's. A transaction that only reads one key needs no guess,
-    // because the leader's response includes the record.
+    // Start from this node's own records, as a guess at the leader's. A transaction that only reads one key
+    // needs no guess, because the leader's response includes the record.
     const isGuessed = accesses.length > 1 || changed.length > 0;
     for (const access of accesses)
       if (isGuessed && access.kind !== "overwrite") access.held = host.localRecord(access.key);
     this.attempt(false);
   }
 
-  /** @param isConfirmed whether the leader has confirmed that it held exactly these records at one point in time */
+  /**
+   * @param isConfirmed whether the leader has confirmed that it held exactly these records at one point in
+   * time
+   */
   private attempt(isConfirmed: boolean): void {
     const { transaction, host } = this;
     const { ttl } = host.kit;
@@ -158,7 +168,8 @@ class Run {
   private commandOf(access: Access): Command {
     const { key, held, next, number } = access;
     const { self: node, incarnation } = this.host.kit;
-    // Commit a tombstone for an expired value, or a node with a slower clock could still use it after this one reported a miss.
+    // Commit a tombstone for an expired value, or a node with a slower clock could still use it after this
+    // one reported a miss.
     const kind =
       next !== null ? "write" : this.isDecided && needsTombstone(access, this.host.kit) ? "expire" : "read";
     const isCompared =
@@ -219,7 +230,8 @@ class Run {
   }
 
   /**
-   * Handles a transaction that the leader did not execute. A leader of an earlier release responds as if it were a read.
+   * Handles a transaction that the leader did not execute. A leader of an earlier release responds as if it
+   * were a read.
    * @param isInDoubt whether an earlier leader may have executed the transaction
    */
   private refuse({ outcome }: Result, request: Request, isInDoubt: boolean): void {
@@ -233,8 +245,9 @@ class Run {
   }
 
   /**
-   * Handles the result for one key of a transaction that is being finished key by key. Sessions prevent duplicate writes, but the
-   * outcome is reported as unknown if the key has changed since the transaction read it.
+   * Handles the result for one key of a transaction that is being finished key by key. Sessions prevent
+   * duplicate writes, but the outcome is reported as unknown if the key has changed since the transaction
+   * read it.
    */
   private takePart({ outcome, record }: Result, request: Request): void {
     const { kind, key, base } = request.command;

@@ -1,8 +1,8 @@
 /**
  * The Paxos acceptor: makes promises, votes, and reports its records.
  *
- * With a write-ahead log, a promise or vote is acknowledged only once it is durable. If a higher ballot is promised while a
- * record is being written, the record is kept as a copy but not acknowledged.
+ * With a write-ahead log, a promise or vote is acknowledged only once it is durable. If a higher ballot is
+ * promised while a record is being written, the record is kept as a copy but not acknowledged.
  */
 import type { CacheRecord } from "../../base/record.ts";
 import { compareVersions, formatVersion, type Version } from "../../base/version.ts";
@@ -14,7 +14,10 @@ import type { Promises } from "./promises.ts";
 import { keyText } from "../../base/key-names.ts";
 import { createSameEnds } from "./same-ends.ts";
 
-/** Handles a proposer's request. Returns the response, or null if there is none or it will be sent later with `kit.reply`. */
+/**
+ * Handles a proposer's request. Returns the response, or null if there is none or it will be sent later with
+ * `kit.reply`.
+ */
 export type Accept = (from: string, request: PolicyRequest) => PolicyReply | null;
 
 /** @param onBallot called with the counter of every ballot that this acceptor sees */
@@ -90,7 +93,8 @@ class Acceptor {
   }
 
   /**
-   * Responds once a write is durable: through the return value if that is immediate, and otherwise with `kit.reply`.
+   * Responds once a write is durable: through the return value if that is immediate, and otherwise with
+   * `kit.reply`.
    * @param keep starts the write, and calls back with a function that builds the response
    */
   private whenKept(

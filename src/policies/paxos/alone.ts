@@ -1,8 +1,10 @@
 /**
- * The fast path for a single-node cluster. This node alone is a majority, so it reads and changes keys synchronously.
+ * The fast path for a single-node cluster. This node alone is a majority, so it reads and changes keys
+ * synchronously.
  *
- * The algorithm is the same, but a ballot is prepared and accepted in one step. In any unusual case the fast path does nothing,
- * and the caller falls back to the register. It is off with a write-ahead log, because writes must then wait for the disk.
+ * The algorithm is the same, but a ballot is prepared and accepted in one step. In any unusual case the fast
+ * path does nothing, and the caller falls back to the register. It is off with a write-ahead log, because
+ * writes must then wait for the disk.
  */
 import type { CacheRecord } from "../../base/record.ts";
 import type { Operation } from "../../replication/operation.ts";

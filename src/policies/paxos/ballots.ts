@@ -11,8 +11,8 @@ export interface Ballots {
 }
 
 /**
- * Ballot counters follow the wall clock, so a later proposer usually has the higher ballot and avoids a rejection. Safety does
- * not depend on the clock.
+ * Ballot counters follow the wall clock, so a later proposer usually has the higher ballot and avoids a
+ * rejection. Safety does not depend on the clock.
  */
 export function createBallots(clock: Clock): Ballots {
   const stamps = new HybridClock({

@@ -5,7 +5,10 @@ import type { QuorumCall } from "../../replication/quorum/quorum-call.ts";
 import type { ReplyMessage } from "../../base/messages.ts";
 import { readAnswer } from "./messages.ts";
 
-/** Rejects a write that cannot fit before sending it. Once it is sent, replicas may keep it and the outcome is indeterminate. */
+/**
+ * Rejects a write that cannot fit before sending it. Once it is sent, replicas may keep it and the outcome is
+ * indeterminate.
+ */
 export function requireCapacity(operation: Operation, quorumCall: QuorumCall, value: Content["value"]): void {
   if (operation.mayHaveHappened || value === null) return;
   const isUseless = (reply: ReplyMessage): boolean => {
@@ -19,8 +22,8 @@ export function requireCapacity(operation: Operation, quorumCall: QuorumCall, va
 }
 
 /**
- * Whether the replicas that just voted may be too full for a larger record. If so, the next change must not skip Paxos's prepare
- * phase.
+ * Whether the replicas that just voted may be too full for a larger record. If so, the next change must not
+ * skip Paxos's prepare phase.
  */
 export function isCapacityShort({ gather }: Pick<Operation, "gather">): boolean {
   const isShort = (reply: ReplyMessage): boolean => {

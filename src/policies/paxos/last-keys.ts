@@ -1,6 +1,6 @@
 /**
- * A bounded map that evicts the oldest key. It uses a ring of keys to stay O(1), because finding the first key of a `Map` is slow
- * after many deletions.
+ * A bounded map that evicts the oldest key. It uses a ring of keys to stay O(1), because finding the first
+ * key of a `Map` is slow after many deletions.
  */
 export class LastKeys<Value> {
   private readonly countMax: number;

@@ -1,4 +1,7 @@
-/** The bodies of the messages between proposers and acceptors. Incoming bodies are validated, and read as null if malformed. */
+/**
+ * The bodies of the messages between proposers and acceptors. Incoming bodies are validated, and read as null
+ * if malformed.
+ */
 import type { ReplicaAnswer } from "../../base/errors.ts";
 import { formatVersion } from "../../base/version.ts";
 import { isCount, isObject } from "../../replication/policy-bodies.ts";
@@ -8,8 +11,8 @@ import { lastChange } from "../../base/record-changes.ts";
 /**
  * - `look`: report the current record.
  * - `prepare`: report the current record, and promise to vote for no ballot below the one in the body.
- * - `accept`: vote for the record, whose version is its ballot. If the body has a version, the record keeps that version's expiry
- *   time, which the acceptor may know more precisely.
+ * - `accept`: vote for the record, whose version is its ballot. If the body has a version, the record keeps
+ *   that version's expiry time, which the acceptor may know more precisely.
  */
 export type PaxosRequestKind = "look" | "prepare" | "accept";
 
@@ -20,8 +23,8 @@ export type PaxosReply =
       /** True if the acceptor voted for the record, and false if it only received a copy. */
       readonly isVoted: boolean;
       /**
-       * Used if the acceptor has no record of the key. It may have purged records with version counters up to this value, and it
-       * rejects all ballots up to this value.
+       * Used if the acceptor has no record of the key. It may have purged records with version counters up to
+       * this value, and it rejects all ballots up to this value.
        */
       readonly forgotten: number;
       /** The acceptor is too full to add the key. */
@@ -31,7 +34,9 @@ export type PaxosReply =
     }
   | {
       readonly outcome: "accepts";
-      /** True if the acceptor has too little capacity left to replace the accepted record with a larger one. */
+      /**
+       * True if the acceptor has too little capacity left to replace the accepted record with a larger one.
+       */
       readonly isShort?: boolean;
     }
   | { readonly outcome: "full" }
@@ -56,7 +61,10 @@ export function readAnswer(reply: ReplyMessage | null): PaxosReply | null {
   return outcome === "full" ? { outcome } : null;
 }
 
-/** Summarizes a replica's response for error reports. Returns null if the replica has promised a higher ballot. */
+/**
+ * Summarizes a replica's response for error reports. Returns null if the replica has promised a higher
+ * ballot.
+ */
 export function saidIn(reply: ReplyMessage): ReplicaAnswer["said"] {
   const answer = readAnswer(reply);
   if (answer?.outcome === "accepts") return "stored";

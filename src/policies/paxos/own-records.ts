@@ -6,14 +6,15 @@ import { LastKeys } from "./last-keys.ts";
 import { nextBallot } from "./promises.ts";
 
 /**
- * The last record of each key that was decided in one of this node's ballots. The node can propose the next change from there
- * without a prepare phase. If another proposer has come in between, the acceptors reject that proposal.
+ * The last record of each key that was decided in one of this node's ballots. The node can propose the next
+ * change from there without a prepare phase. If another proposer has come in between, the acceptors reject
+ * that proposal.
  */
 export interface OwnRecords {
   put(record: CacheRecord): void;
   /**
-   * Removes the key's remembered record, and returns it with the ballot to use for the next change. Returns null if no record is
-   * remembered, or a higher ballot is known.
+   * Removes the key's remembered record, and returns it with the ballot to use for the next change. Returns
+   * null if no record is remembered, or a higher ballot is known.
    */
   take(key: string): Next | null;
   clear(): void;
@@ -23,8 +24,8 @@ export interface Next {
   readonly ballot: Version;
   readonly record: CacheRecord;
   /**
-   * Whether `record` is known to be the key's current value. It is always false here, because no majority has confirmed that no
-   * newer record exists.
+   * Whether `record` is known to be the key's current value. It is always false here, because no majority has
+   * confirmed that no newer record exists.
    */
   readonly isDecided: boolean;
 }
@@ -33,7 +34,8 @@ export interface Next {
 const STEP_BACK_MS = 10;
 
 /**
- * Creates the store in which a proposer remembers its latest record of each key, to save a round trip on the next change.
+ * Creates the store in which a proposer remembers its latest record of each key, to save a round trip on the
+ * next change.
  * @param lowest returns a counter below which ballots are rejected, as far as this node knows
  * @param held returns the record in this node's store
  */
@@ -61,7 +63,10 @@ export function createOwnRecords(
     versions.clear();
   }
 
-  /** Forgets all records if the wall clock was set back, because only the replicas know their corrected expiry times. */
+  /**
+   * Forgets all records if the wall clock was set back, because only the replicas know their corrected expiry
+   * times.
+   */
   function clearIfClockSetBack(): void {
     const { wallMs, monoMs } = clock.now();
     const leadMs = wallMs - monoMs;

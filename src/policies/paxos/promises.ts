@@ -1,22 +1,24 @@
 /**
- * An acceptor's promises not to vote below a ballot. Ballots are versions, and a record's version is the ballot it was accepted
- * in.
+ * An acceptor's promises not to vote below a ballot. Ballots are versions, and a record's version is the
+ * ballot it was accepted in.
  *
  * Most promises are implicit and need no memory:
  *
- * - Holding a record rules out every ballot below the next ballot of the same proposer. That proposer may therefore skip the
- *   prepare phase until another one comes.
- * - For a key without a record, ballots up to `Store.forgotten` are ruled out, since a later record may have been dropped. If a
- *   record is held, nothing newer was dropped: replicas drop a record together, once none has an older one.
- * - Ballots up to `Store.promisedUpTo` are ruled out for all keys. That number absorbs the promises of earlier incarnations, and
- *   those dropped on overflow or a membership change. Below it, only the write-ahead log can tell a vote from a copy. A logged
- *   vote is safe to count, because every later promise has reported that record.
+ * - Holding a record rules out every ballot below the next ballot of the same proposer. That proposer may
+ *   therefore skip the prepare phase until another one comes.
+ * - For a key without a record, ballots up to `Store.forgotten` are ruled out, since a later record may have
+ *   been dropped. If a record is held, nothing newer was dropped: replicas drop a record together, once none
+ *   has an older one.
+ * - Ballots up to `Store.promisedUpTo` are ruled out for all keys. That number absorbs the promises of
+ *   earlier incarnations, and those dropped on overflow or a membership change. Below it, only the
+ *   write-ahead log can tell a vote from a copy. A logged vote is safe to count, because every later promise
+ *   has reported that record.
  *
  * Only ballots that were prepared and have no record yet are stored explicitly.
  *
- * A copy is not a vote. Records from repair are stored despite any promise, since reporting them is harmless. But the promised
- * ballot may have been prepared without that record and may still win, so each promise remembers the vote at the time it was
- * made.
+ * A copy is not a vote. Records from repair are stored despite any promise, since reporting them is harmless.
+ * But the promised ballot may have been prepared without that record and may still win, so each promise
+ * remembers the vote at the time it was made.
  */
 import { keyText } from "../../base/key-names.ts";
 import { SIZES } from "../../base/sizes.ts";
@@ -37,16 +39,19 @@ export interface Promises {
   noteVote(record: CacheRecord): void;
   /** Returns a counter that the key's next ballot must exceed, as far as this replica knows. */
   readonly lowest: (key: string) => number;
-  /** For a key without a record, returns the counter up to which records may have been dropped and ballots are rejected. */
+  /**
+   * For a key without a record, returns the counter up to which records may have been dropped and ballots are
+   * rejected.
+   */
   forgotten(key: string): number;
   /**
-   * Returns the highest promised ballot counter, ignoring promises that a stored record's version already covers. See
-   * `PolicyNode.promised`.
+   * Returns the highest promised ballot counter, ignoring promises that a stored record's version already
+   * covers. See `PolicyNode.promised`.
    */
   readonly highest: () => number;
   /**
-   * Replaces all per-key promises by the store-wide bound `Store.promisedUpTo`. This invalidates the ballots that were prepared
-   * before a membership change.
+   * Replaces all per-key promises by the store-wide bound `Store.promisedUpTo`. This invalidates the ballots
+   * that were prepared before a membership change.
    */
   dropAll(): void;
 }
@@ -69,8 +74,8 @@ export function createPromises(
   const promises = new Map<string, Promised>();
 
   /**
-   * Discards the oldest `count` per-key promises, and raises the store-wide bound `Store.promisedUpTo` so that it still covers
-   * them.
+   * Discards the oldest `count` per-key promises, and raises the store-wide bound `Store.promisedUpTo` so
+   * that it still covers them.
    */
   function drop(count = promises.size): void {
     let left = count;

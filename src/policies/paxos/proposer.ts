@@ -1,8 +1,9 @@
 /**
  * The Paxos proposer: runs the prepare and accept phases of a ballot on a majority of the key's replicas.
  *
- * A rejected proposer retries with a higher ballot. Under contention it first backs off for a random time, which grows with the
- * attempt and the response latency, so that competing proposers succeed one after another.
+ * A rejected proposer retries with a higher ballot. Under contention it first backs off for a random time,
+ * which grows with the attempt and the response latency, so that competing proposers succeed one after
+ * another.
  */
 import type { CacheRecord } from "../../base/record.ts";
 import type { Version } from "../../base/version.ts";
@@ -84,8 +85,8 @@ export function createProposer(kit: PolicyKit, ballots: Ballots, lowest: (key: s
     });
     await quorumCall.ended;
     assertQuorum(kit, operation, quorumCall, needed);
-    // Cap the measured latency at the retry interval, since a longer wait means that a message was lost or the membership
-    // changed.
+    // Cap the measured latency at the retry interval, since a longer wait means that a message was lost or
+    // the membership changed.
     answerMs = Math.min(clock.now().monoMs - startMs, timing.retryMs);
     return quorumCall;
   }
@@ -117,7 +118,8 @@ export function createProposer(kit: PolicyKit, ballots: Ballots, lowest: (key: s
     isSettled?: () => Promise<boolean>,
   ): Promise<boolean> {
     const longestMs = Math.max(1, answerMs) * (1 << Math.min(attempt, DOUBLINGS_MAX));
-    // If a competing proposer's success would make this ballot unnecessary, wait one more round trip for it to collect its votes.
+    // If a competing proposer's success would make this ballot unnecessary, wait one more round trip for it
+    // to collect its votes.
     const othersMs = isSettled === undefined ? 0 : answerMs;
     await pause(clock, operation.context, 1 + Math.floor(othersMs + random() * longestMs));
     return (await isSettled?.()) ?? false;

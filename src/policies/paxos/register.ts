@@ -1,9 +1,9 @@
 /**
  * One register per key, read and changed by rounds of Paxos.
  *
- * A change is a function of the current record. The proposer prepares a ballot, applies the function to the newest record that a
- * majority reports, and proposes the result. Without contention its next change takes one round trip, because accepting a ballot
- * also promises the next one (see `promises.ts`).
+ * A change is a function of the current record. The proposer prepares a ballot, applies the function to the
+ * newest record that a majority reports, and proposes the result. Without contention its next change takes
+ * one round trip, because accepting a ballot also promises the next one (see `promises.ts`).
  *
  * A change is applied only once even if its acknowledgement is lost: see `record-changes.ts`.
  */
@@ -73,8 +73,8 @@ export class Register {
   }
 
   /**
-   * @param lookAgain for reads: returns the result if another proposer has decided meanwhile. Without it, concurrent readers
-   * would keep outbidding each other.
+   * @param lookAgain for reads: returns the result if another proposer has decided meanwhile. Without it,
+   * concurrent readers would keep outbidding each other.
    */
   /** Resolves when the change is decided, or when it is certain that nothing needs to change. */
   async change<Result>(
@@ -109,8 +109,8 @@ export class Register {
           requireFit(store, operation, next.value);
           requireCapacity(operation, prepared.quorumCall, next.value);
         } else if (guess !== null && !store.hasRoomFor({ key, value: next.value })) {
-          // This node has no room for the value, so do not skip the prepare phase. In that phase, the replicas report whether
-          // they have room.
+          // This node has no room for the value, so do not skip the prepare phase. In that phase, the
+          // replicas report whether they have room.
           guess = null;
           continue;
         }
@@ -121,12 +121,13 @@ export class Register {
         hooks.crashpoint("before-store");
         operation.mayHaveHappened = true;
       } else {
-        // The client is about to be told that nothing changed, but a replica may still hold a value from an earlier attempt of
-        // this operation. In that case, a newer proposal must supersede that value first.
+        // The client is about to be told that nothing changed, but a replica may still hold a value from an
+        // earlier attempt of this operation. In that case, a newer proposal must supersede that value first.
         const isOpen = made === null && attempts.length > 0;
         const hasEnded = made === null && record !== null && isExpiredOrEvicted(this.kit, record);
         if ((record === null || prepared.isDecided) && !hasEnded && !isOpen) return result;
-        // Propose the existing record again under the new ballot. It keeps the number of the operation that originally wrote it.
+        // Propose the existing record again under the new ballot. It keeps the number of the operation that
+        // originally wrote it.
         let same = record ?? { key, value: null, expireAtMs: operation.startedMs, operation: number };
         if (hasEnded) same = tombstoneFor(record, operation);
         keepsEnd = !hasEnded;
@@ -137,12 +138,14 @@ export class Register {
       const backMs = ttl.setBackMs();
       if (await proposer.accept(operation, proposed, undefined, endOf)) {
         const isFlushed = membership.isFlushed(key, operation.gather?.epoch ?? 0);
-        // If the clock was set back meanwhile, the expiry time in `proposed` is too late, so do not remember it.
+        // If the clock was set back meanwhile, the expiry time in `proposed` is too late, so do not remember
+        // it.
         if (!isFlushed && !isCapacityShort(operation) && ttl.setBackMs() === backMs) this.own.put(proposed);
         hooks.crashpoint("before-acknowledge");
         return result;
       }
-      // If the prepare phase was skipped, a rejection needs no backoff, because the competing change may have finished long ago.
+      // If the prepare phase was skipped, a rejection needs no backoff, because the competing change may have
+      // finished long ago.
       if (guess === null) await proposer.giveWay(operation, round, isSettled);
       guess = null;
       if (meanwhile.found !== null) return meanwhile.found.result;
@@ -150,9 +153,9 @@ export class Register {
   }
 
   /**
-   * Returns the remembered ballot and record with which to skip the prepare phase, or null. Replicas that restart empty forget
-   * later changes, and would accept an outdated record. So this returns null after a known restart, or while most replicas are
-   * suspected.
+   * Returns the remembered ballot and record with which to skip the prepare phase, or null. Replicas that
+   * restart empty forget later changes, and would accept an outdated record. So this returns null after a
+   * known restart, or while most replicas are suspected.
    */
   private guessAt(key: string): Next | null {
     const { incarnations, state, membership } = this.kit;
@@ -166,8 +169,8 @@ export class Register {
   }
 
   /**
-   * Asserts that the ballot belongs to this incarnation of this node. Paxos allows one value per ballot, so only the ballot's
-   * owner may choose that value.
+   * Asserts that the ballot belongs to this incarnation of this node. Paxos allows one value per ballot, so
+   * only the ballot's owner may choose that value.
    */
   private assertOwnBallot(operation: Operation, ballot: Version): void {
     const { self, incarnation } = this.kit;
@@ -191,16 +194,16 @@ export class Register {
     }
     if (isDecided && !hooks.maybe("write-back")) return answer;
     if (!isDecided) hooks.sometimes("answers-differ");
-    // Count the votes that the record already has. Its proposer is usually about to succeed, and requesting the remaining votes
-    // for the same record helps that proposer instead of competing with it.
+    // Count the votes that the record already has. Its proposer is usually about to succeed, and requesting
+    // the remaining votes for the same record helps that proposer instead of competing with it.
     const votes = isDecided ? undefined : quorumCall.grant((reply) => isVoteFor(reply, record));
     return { ...answer, isDecided: await this.proposer.accept(operation, record, votes) };
   }
 }
 
 /**
- * Returns the tombstone that replaces an expired record. Without it, a node with a slower clock or an earlier read could still
- * build on the value after another node has reported a miss.
+ * Returns the tombstone that replaces an expired record. Without it, a node with a slower clock or an earlier
+ * read could still build on the value after another node has reported a miss.
  */
 function tombstoneFor(record: CacheRecord, { startedMs, number }: Operation): CacheRecord {
   return { ...record, value: null, expireAtMs: startedMs, operation: number };

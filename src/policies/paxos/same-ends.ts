@@ -1,9 +1,10 @@
 /**
- * Preserves a value's expiry time across changes that keep its TTL. With relative TTLs, a record loses a little of its lifetime
- * each time it is sent to another node. So a proposer names the earlier version whose expiry time the new record shares, which
- * stays true even if the proposal fails. A replica remembers each group of versions that share an expiry time, including rejected
- * ones, and the latest expiry time received for the group, which never exceeds the true one. Under contention a replica often
- * misses the previous version, and would otherwise have to use the shortened time.
+ * Preserves a value's expiry time across changes that keep its TTL. With relative TTLs, a record loses a
+ * little of its lifetime each time it is sent to another node. So a proposer names the earlier version whose
+ * expiry time the new record shares, which stays true even if the proposal fails. A replica remembers each
+ * group of versions that share an expiry time, including rejected ones, and the latest expiry time received
+ * for the group, which never exceeds the true one. Under contention a replica often misses the previous
+ * version, and would otherwise have to use the shortened time.
  */
 import type { CacheRecord } from "../../base/record.ts";
 import { compareVersions, type Version } from "../../base/version.ts";
@@ -23,7 +24,10 @@ export interface SameEnds {
 }
 
 const KEYS_MAX = 4096;
-/** How many versions with the same expiry time are remembered for each key. This is more than are proposed concurrently. */
+/**
+ * How many versions with the same expiry time are remembered for each key. This is more than are proposed
+ * concurrently.
+ */
 const VERSIONS_MAX = 16;
 
 export function createSameEnds(): SameEnds {

@@ -1,9 +1,9 @@
 /**
  * Combines concurrent reads of one key on the same node.
  *
- * A read must see every write acknowledged before it began, so it cannot join a request that is already in flight. Instead, new
- * reads wait for that request to end, and then share the next one. The shared request starts after each of them began and ends
- * before any of them returns, so linearizability is preserved.
+ * A read must see every write acknowledged before it began, so it cannot join a request that is already in
+ * flight. Instead, new reads wait for that request to end, and then share the next one. The shared request
+ * starts after each of them began and ends before any of them returns, so linearizability is preserved.
  */
 import { type Clock, inBackground, type TimerHandle } from "@phyxius/clock";
 import type { Hooks } from "../../base/hooks.ts";
@@ -91,8 +91,8 @@ export function createSharedReads<Answer>(
   }
 
   return (operation) => {
-    // A read without `waitsForGone` fails as soon as too few replicas are up, so it cannot share a request with reads that wait
-    // for them to return.
+    // A read without `waitsForGone` fails as soon as too few replicas are up, so it cannot share a request
+    // with reads that wait for them to return.
     if (!operation.waitsForGone) return ask(operation);
     const line = lines.get(operation.key);
     if (line !== undefined) return wait(operation, line);
@@ -103,8 +103,9 @@ export function createSharedReads<Answer>(
 }
 
 /**
- * Points a waiting read at the replica responses of the read `by`, whose request it shares, so that its timeout error can name
- * the silent replicas. An operation with a request of its own keeps that one, in order to cancel it.
+ * Points a waiting read at the replica responses of the read `by`, whose request it shares, so that its
+ * timeout error can name the silent replicas. An operation with a request of its own keeps that one, in order
+ * to cancel it.
  */
 function showAsked(operation: Operation, by: Operation): void {
   if (operation.retries === null) operation.gather = by.gather;

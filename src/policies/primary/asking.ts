@@ -1,9 +1,9 @@
 /**
  * The coordinator side of `async-primary`: sends a request to the key's primary, and follows redirects.
  *
- * A write is executed at most once. Even across a membership change, it stays with the node it was sent to until that node
- * executes or rejects it (see `RequestLedger`). The outcome is unknown if that node restarts, or is deposed during the disk
- * write.
+ * A write is executed at most once. Even across a membership change, it stays with the node it was sent to
+ * until that node executes or rejects it (see `RequestLedger`). The outcome is unknown if that node restarts,
+ * or is deposed during the disk write.
  */
 import { IndeterminateError, UnavailableError } from "../../base/errors.ts";
 import type { CacheRecord } from "../../base/record.ts";
@@ -14,7 +14,10 @@ import { leadersAmong } from "./rights.ts";
 import { keyText } from "../../base/key-names.ts";
 import { policyRequest } from "../../replication/policy-bodies.ts";
 
-/** No incarnation has this number, so a write addressed to it is never executed. The response carries the real number. */
+/**
+ * No incarnation has this number, so a write addressed to it is never executed. The response carries the real
+ * number.
+ */
 const UNKNOWN_INCARNATION = 0;
 
 export type FinalAnswer = Exclude<PrimaryReply, { readonly outcome: "elsewhere" | "unknown" }>;
@@ -35,8 +38,9 @@ export type AskPrimary = (
 export function createAsking(kit: PolicyKit): AskPrimary {
   const { self, incarnation, incarnations, membership, state, hooks } = kit;
   /**
-   * The numbers of this node's unfinished requests, oldest first. A number is assigned on the first send rather than when the
-   * operation starts, so that a late request, such as a fill, is not mistaken for a finished one.
+   * The numbers of this node's unfinished requests, oldest first. A number is assigned on the first send
+   * rather than when the operation starts, so that a late request, such as a fill, is not mistaken for a
+   * finished one.
    */
   const open = new Set<number>();
   hooks.holds?.("open numbers of requests", () => open.size);
@@ -55,8 +59,8 @@ export function createAsking(kit: PolicyKit): AskPrimary {
     operation.context.defer(() => void open.delete(number));
     /** The incarnation of each node, as known when the request was first sent to it. */
     const incarnationByNode = new Map<string, number>();
-    // Returns the incarnation of `node` to which the request is addressed. If this node's own incarnation is 1, the cluster
-    // numbers incarnations from 1, so assume 1 for a peer that has not been seen yet.
+    // Returns the incarnation of `node` to which the request is addressed. If this node's own incarnation is
+    // 1, the cluster numbers incarnations from 1, so assume 1 for a peer that has not been seen yet.
     const incarnationOf = (node: string): number =>
       node === self || incarnation === 1 || incarnations.isMet(node)
         ? incarnations.latestOf(node)

@@ -1,12 +1,16 @@
 /**
- * A primary orders a key's writes by epoch, then by sequence number. Both are packed into the version's counter, epoch first.
+ * A primary orders a key's writes by epoch, then by sequence number. Both are packed into the version's
+ * counter, epoch first.
  *
- * Each epoch belongs to one replica: the replica of rank r among N uses only epochs congruent to r modulo N. So two replicas that
- * take over at once never lead in the same epoch. Two incarnations of one replica may, but their versions differ in the
- * incarnation.
+ * Each epoch belongs to one replica: the replica of rank r among N uses only epochs congruent to r modulo N.
+ * So two replicas that take over at once never lead in the same epoch. Two incarnations of one replica may,
+ * but their versions differ in the incarnation.
  */
 
-/** The number of sequence numbers per epoch. If a key is written more often, the counter overflows into the next epoch. */
+/**
+ * The number of sequence numbers per epoch. If a key is written more often, the counter overflows into the
+ * next epoch.
+ */
 const SEQUENCES = 4_294_967_296;
 
 export function epochOf(counter: number): number {

@@ -1,15 +1,16 @@
 /**
  * Tracks which keys this replica leads.
  *
- * A key's first replica may lead it without any message if it has the right (see `rights.ts`). Otherwise a replica takes over: it
- * asks the others to follow it in a higher epoch and reject lower ones, and starts from the newest record found (see `Takeover`).
- * If all respond, the previous leader has stopped and nothing is lost: a handover. Otherwise it is a failover.
+ * A key's first replica may lead it without any message if it has the right (see `rights.ts`). Otherwise a
+ * replica takes over: it asks the others to follow it in a higher epoch and reject lower ones, and starts
+ * from the newest record found (see `Takeover`). If all respond, the previous leader has stopped and nothing
+ * is lost: a handover. Otherwise it is a failover.
  *
- * A leader that learns of a higher epoch steps down. `retired` remembers its last writes until the new leader's first write shows
- * how many of them were lost.
+ * A leader that learns of a higher epoch steps down. `retired` remembers its last writes until the new
+ * leader's first write shows how many of them were lost.
  *
- * On a membership change, a node stops leading keys whose first replica it no longer is. So once the previous leader has entered
- * the new configuration, the new leader knows that it has stopped.
+ * On a membership change, a node stops leading keys whose first replica it no longer is. So once the previous
+ * leader has entered the new configuration, the new leader knows that it has stopped.
  */
 import { sizeOf } from "../../base/hooks.ts";
 import { oldestOf } from "../../base/in-flight.ts";
@@ -32,7 +33,10 @@ export interface Lead {
   readonly base: Version | null;
   /** True while a write has been given a version but is not yet stored. */
   isWriting?: boolean;
-  /** If the latest writes were touches, which only change the TTL: the counter of the write whose value they kept. */
+  /**
+   * If the latest writes were touches, which only change the TTL: the counter of the write whose value they
+   * kept.
+   */
   touched?: number | undefined;
 }
 
@@ -70,14 +74,19 @@ export class Leadership {
   private lastMove: Move = { isFirstReplica: () => true, next: null };
   private mayBeFenced = false;
   private readonly ticker: Ticker;
-  /** The highest counter among the keys whose state was discarded. It keeps their versions from being issued again. */
+  /**
+   * The highest counter among the keys whose state was discarded. It keeps their versions from being issued
+   * again.
+   */
   private counterFloor = 0;
   /** True once a known epoch was discarded. After that, a key without state may still have another leader. */
   private hasClearedHeard = false;
   /** No key state is discarded until there are this many keys. */
   private readonly keysKept: number;
   private clearAt: number;
-  /** The limit on requests that wait for one takeover. Further requests are dropped, and their senders retry. */
+  /**
+   * The limit on requests that wait for one takeover. Further requests are dropped, and their senders retry.
+   */
   private readonly waitingMax: number;
 
   constructor(host: LeadershipHost) {
@@ -105,7 +114,10 @@ export class Leadership {
     kit.onStop(() => this.ticker.stop());
   }
 
-  /** Assigns the version of the next write to a key that this node leads. Returns null if an assertion has stopped the node. */
+  /**
+   * Assigns the version of the next write to a key that this node leads. Returns null if an assertion has
+   * stopped the node.
+   */
   nextVersion(key: string, lead: Lead): Version | null {
     const { store, self, incarnation } = this.kit;
     const state = this.stateOf(key);
@@ -123,7 +135,10 @@ export class Leadership {
     return { counter: lead.counter, node: self, incarnation };
   }
 
-  /** Tries to become the key's leader. Calls back once this node or another one leads, and never if the attempt is inconclusive. */
+  /**
+   * Tries to become the key's leader. Calls back once this node or another one leads, and never if the
+   * attempt is inconclusive.
+   */
   takeOver(key: string, then: () => void): void {
     const state = this.stateOf(key);
     const isFirst = state.takeover === null;
@@ -134,8 +149,8 @@ export class Leadership {
   }
 
   /**
-   * Accepts another replica as the key's leader in this epoch. Returns false if this node already knows a higher epoch: see
-   * `epochHeard`.
+   * Accepts another replica as the key's leader in this epoch. Returns false if this node already knows a
+   * higher epoch: see `epochHeard`.
    */
   follow(key: string, epoch: number): boolean {
     if (epoch < this.epochHeard(key)) return false;
@@ -161,7 +176,8 @@ export class Leadership {
     for (const takeover of this.takeovers) takeover.cancel();
     this.takeovers.clear();
     const placement = createConfiguredPlacement(membership.configuration, membership.replication, 1);
-    // A node that was excluded while absent (fenced) has lost its records, so it must take over each key again.
+    // A node that was excluded while absent (fenced) has lost its records, so it must take over each key
+    // again.
     const keepsLeads = !this.mayBeFenced;
     this.lastMove.next = {
       isFirstReplica: (key) => keepsLeads && leadersAmong(placement.quorumsOf(key))[0] === self,
@@ -236,8 +252,8 @@ export class Leadership {
   }
 
   /**
-   * Returns the counter that the key's next write must exceed. Forgotten records count too, because one that survives in a
-   * write-ahead log or on another replica would otherwise replace that write.
+   * Returns the counter that the key's next write must exceed. Forgotten records count too, because one that
+   * survives in a write-ahead log or on another replica would otherwise replace that write.
    */
   private floorOf(key: string): number {
     return this.kit.store.get(key)?.version.counter ?? this.kit.store.forgotten();
@@ -248,14 +264,14 @@ export class Leadership {
     const replicas = membership.quorumsOf(key);
     const leaders = leadersAmong(replicas);
     const floor = this.floorOf(key);
-    // Subtract 1 so that the node may reuse the epoch of records that it has garbage collected. Otherwise each new key would use
-    // up an epoch.
+    // Subtract 1 so that the node may reuse the epoch of records that it has garbage collected. Otherwise
+    // each new key would use up an epoch.
     const above = Math.max(this.epochHeard(key), epochOf(this.counterFloor), epochOf(floor) - 1);
     const rank = leaders.indexOf(self);
     const epoch = nextEpoch(above, rank, leaders.length);
-    // Assert that the new epoch is above all known ones, and that modulo the number of candidates it equals this node's rank.
-    // That gives a key at most one primary per epoch. Skip the check for an epoch beyond the safe integers, which a peer can
-    // report.
+    // Assert that the new epoch is above all known ones, and that modulo the number of candidates it equals
+    // this node's rank. That gives a key at most one primary per epoch. Skip the check for an epoch beyond
+    // the safe integers, which a peer can report.
     this.kit.failStop.holds(
       (epoch > this.epochHeard(key) && epoch % leaders.length === rank) || !Number.isSafeInteger(epoch),
       () =>
@@ -320,8 +336,8 @@ export class Leadership {
 }
 
 /**
- * Counts the writes that this node made as leader and that the next leader missed. `base` is the version from which the next
- * leader started.
+ * Counts the writes that this node made as leader and that the next leader missed. `base` is the version from
+ * which the next leader started.
  */
 function lostOf({ counter, first }: Lead, base: Version | null): number {
   const known = base?.counter ?? 0;

@@ -13,21 +13,21 @@ export interface Ask {
   readonly oldestOpen: number;
   readonly attempt: number;
   /**
-   * The incarnation of the primary that should execute the request. After a restart, the primary cannot know whether it has
-   * executed the request already.
+   * The incarnation of the primary that should execute the request. After a restart, the primary cannot know
+   * whether it has executed the request already.
    */
   readonly life: number;
   /**
-   * For a compare-and-set (`swap`) or for storing a loaded value (`fill`): the version that the key must have, or null if it must
-   * be absent.
+   * For a compare-and-set (`swap`) or for storing a loaded value (`fill`): the version that the key must
+   * have, or null if it must be absent.
    */
   readonly expected: string | null;
 }
 
 export type PrimaryReply =
   /**
-   * The request succeeded. For a write, `version` is the new version. A get returns the primary's record or, if there is none,
-   * the highest version counter that the primary has garbage collected (`forgotten`).
+   * The request succeeded. For a write, `version` is the new version. A get returns the primary's record or,
+   * if there is none, the highest version counter that the primary has garbage collected (`forgotten`).
    */
   | { readonly outcome: "done"; readonly version: string | null; readonly forgotten?: number }
   /** A conditional write did not find the expected version, or a TTL change found no value. */
@@ -78,7 +78,10 @@ export function readEpoch({ body }: PolicyRequest): number | null {
   return isObject(body) && isCount(body["epoch"]) ? body["epoch"] : null;
 }
 
-/** Reads the version from which the sending leader started its epoch. Null if there was none, or the field is missing. */
+/**
+ * Reads the version from which the sending leader started its epoch. Null if there was none, or the field is
+ * missing.
+ */
 export function readBase({ body }: PolicyRequest): Version | null {
   return isObject(body) ? readWriteVersion(body["base"]) : null;
 }

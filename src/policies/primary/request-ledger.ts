@@ -1,9 +1,11 @@
 /**
- * Remembers which requests were executed or redirected, so that a duplicate is never executed again, here or elsewhere. After
- * Lee, Park, Kejriwal, Matsushita and Ousterhout, "Implementing Linearizability at Large Scale and Low Latency" (SOSP 2015).
+ * Remembers which requests were executed or redirected, so that a duplicate is never executed again, here or
+ * elsewhere. After Lee, Park, Kejriwal, Matsushita and Ousterhout, "Implementing Linearizability at Large
+ * Scale and Low Latency" (SOSP 2015).
  *
- * A node numbers its requests, and includes the oldest unfinished number in each. Older requests are finished, so their
- * duplicates are dropped and their outcomes discarded. A node's entries are also discarded when it restarts.
+ * A node numbers its requests, and includes the oldest unfinished number in each. Older requests are
+ * finished, so their duplicates are dropped and their outcomes discarded. A node's entries are also discarded
+ * when it restarts.
  */
 export interface RequestLedger<Outcome> {
   /**
@@ -14,11 +16,14 @@ export interface RequestLedger<Outcome> {
    */
   look(from: string, incarnation: number, request: NumberedRequest): "fresh" | "over" | "refused" | Outcome;
   /**
-   * Records a request's outcome, unless its operation has ended. `incarnation` is needed because the sender reuses its request
-   * numbers after a restart.
+   * Records a request's outcome, unless its operation has ended. `incarnation` is needed because the sender
+   * reuses its request numbers after a restart.
    */
   note(from: string, incarnation: number, number: number, outcome: Outcome): void;
-  /** Records that this node will execute neither this attempt nor a delayed earlier attempt of the same operation. */
+  /**
+   * Records that this node will execute neither this attempt nor a delayed earlier attempt of the same
+   * operation.
+   */
   refuse(from: string, request: NumberedRequest): void;
   /** Counts the entries of finished operations, to detect leaks. */
   readonly countOver: () => number;

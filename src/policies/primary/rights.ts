@@ -1,24 +1,26 @@
 /**
  * Decides which keys this node may lead without first taking them over from the other replicas.
  *
- * Only a replica in the current configuration may lead a key; during a membership change, only one in the new configuration. The
- * first such replica needs no takeover if no other node can have acknowledged a write that it lacks:
+ * Only a replica in the current configuration may lead a key; during a membership change, only one in the new
+ * configuration. The first such replica needs no takeover if no other node can have acknowledged a write that
+ * it lacks:
  *
  * - In the first configuration, if it has nothing to catch up on (see `CatchUpWatch.begin`).
- * - Later, if it has received the records of every previous member, each of which had entered the joint configuration and
- *   stopped leading the key by then.
+ * - Later, if it has received the records of every previous member, each of which had entered the joint
+ *   configuration and stopped leading the key by then.
  * - In a joint configuration, if it was already the first replica and needed no takeover.
  *
- * Otherwise, or once another leader is known, a takeover is needed (see `Leadership`). A node that enters a configuration without
- * reaching every previous member reports that, because their last acknowledged writes may be lost.
+ * Otherwise, or once another leader is known, a takeover is needed (see `Leadership`). A node that enters a
+ * configuration without reaching every previous member reports that, because their last acknowledged writes
+ * may be lost.
  */
 import { type Configuration, includes, type Owners, beginsAfter, finalOf } from "../../base/configuration.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
 
 export interface Rights {
   /**
-   * Whether this node may lead the key without first taking it over from other replicas, provided that it knows of no other
-   * leader.
+   * Whether this node may lead the key without first taking it over from other replicas, provided that it
+   * knows of no other leader.
    */
   holds(key: string): boolean;
 }
@@ -44,14 +46,15 @@ export function createRights({ self, catchUp, membership, handover, hooks }: Pol
       isWhole = false;
       return;
     }
-    // Decide whether the current membership change ran to completion. The next change may have begun before this node learned
-    // that it had.
+    // Decide whether the current membership change ran to completion. The next change may have begun before
+    // this node learned that it had.
     const isCompleted =
       previous !== null &&
       (isJoint ? beginsAfter(finalOf(membership.configuration), next) : next.epoch === epoch + 1);
     isWhole = isCompleted && handover.missing().length === 0 && catchUp.isFirst();
-    // Report that writes may have been lost in the takeover. Members that were still catching up are no reason for this: they
-    // have handed over all writes that they acknowledged, or have reported "memory-lost" themselves.
+    // Report that writes may have been lost in the takeover. Members that were still catching up are no
+    // reason for this: they have handed over all writes that they acknowledged, or have reported
+    // "memory-lost" themselves.
     if (!isCompleted || handover.unheard().length > 0) hooks.sometimes("took-over-part");
   }
 

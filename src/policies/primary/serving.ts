@@ -1,8 +1,9 @@
 /**
- * The primary side of `async-primary`: serves requests for the keys that this node leads, and orders their writes.
+ * The primary side of `async-primary`: serves requests for the keys that this node leads, and orders their
+ * writes.
  *
- * With a write-ahead log, a write is acknowledged, readable and replicated only once it is on disk. Later writes to the key wait
- * until then, since they may depend on it.
+ * With a write-ahead log, a write is acknowledged, readable and replicated only once it is on disk. Later
+ * writes to the key wait until then, since they may depend on it.
  */
 import { sizeOf } from "../../base/hooks.ts";
 import { type CacheRecord, operationId } from "../../base/record.ts";
@@ -57,7 +58,9 @@ export class Primary {
     hooks.holds?.("keys that are being written", () => this.writing.size);
   }
 
-  /** Serves or redirects a request. Returns the response, or null if there is none or it will be sent later. */
+  /**
+   * Serves or redirects a request. Returns the response, or null if there is none or it will be sent later.
+   */
   serve(from: string, request: PolicyRequest, kind: AskKind, asked: Ask): PolicyReply | null {
     const { rpc, self, hooks, store, ttl } = this.kit;
     const { key } = request;
@@ -66,8 +69,8 @@ export class Primary {
       if (asked.life !== rpc.incarnation) return this.answerWith(request, { outcome: "unknown" });
       const known = this.ledger.look(from, request.incarnation, asked);
       if (known === "over") return null;
-      // A write that was redirected once is redirected again, even if this node now leads the key, because the sender may have
-      // sent it to another node meanwhile.
+      // A write that was redirected once is redirected again, even if this node now leads the key, because
+      // the sender may have sent it to another node meanwhile.
       if (known === "refused")
         return this.answerWith(request, { outcome: "elsewhere", leader: this.preferredReplica(key) ?? self });
       if (known !== "fresh") {
@@ -76,7 +79,8 @@ export class Primary {
       }
     }
     const ahead = this.writing.get(key);
-    // A read must wait too if the value has expired while a write extends it. Otherwise the value would reappear after a miss.
+    // A read must wait too if the value has expired while a write extends it. Otherwise the value would
+    // reappear after a miss.
     if (ahead !== undefined && (isWrite || (ahead.needsValue && !this.isReadable(store.get(key))))) {
       const backMs = ttl.setBackMs();
       this.wait(ahead, () =>
@@ -134,8 +138,8 @@ export class Primary {
   }
 
   /**
-   * Replaces the record of an evicted value with a tombstone before a client sees the miss. Repair or hinted handoff replicates
-   * it later.
+   * Replaces the record of an evicted value with a tombstone before a client sees the miss. Repair or hinted
+   * handoff replicates it later.
    */
   private buryEvicted(key: string): void {
     const { store, ttl } = this.kit;
@@ -146,8 +150,8 @@ export class Primary {
   }
 
   /**
-   * Becomes the key's leader, and then serves the request. If this node is the only replica, that happens synchronously and the
-   * response is returned. Otherwise the response is sent later.
+   * Becomes the key's leader, and then serves the request. If this node is the only replica, that happens
+   * synchronously and the response is returned. Otherwise the response is sent later.
    */
   private serveWhenLeading(
     from: string,
@@ -185,7 +189,10 @@ export class Primary {
     }
   }
 
-  /** Assigns a version to a write, stores it and replicates it. `notify` is not called if the outcome is unclear. */
+  /**
+   * Assigns a version to a write, stores it and replicates it. `notify` is not called if the outcome is
+   * unclear.
+   */
   private order(
     from: string,
     request: PolicyRequest,
@@ -226,8 +233,8 @@ export class Primary {
       lead.isWriting = false;
       if (end === "kept") {
         hooks.crashpoint("after-own-store");
-        // If this node lost the leadership or the key was flushed during the sync, the outcome is unknown: a new leader may have
-        // read this node's store before the record was in it.
+        // If this node lost the leadership or the key was flushed during the sync, the outcome is unknown: a
+        // new leader may have read this node's store before the record was in it.
         if (leadership.leadOf(key) !== lead || membership.isFlushed(key, epoch))
           notify({ outcome: "unknown" });
         else {
@@ -240,7 +247,10 @@ export class Primary {
     });
   }
 
-  /** Checks a conditional write. Returns the `differs` response if its condition fails, and null if it may proceed. */
+  /**
+   * Checks a conditional write. Returns the `differs` response if its condition fails, and null if it may
+   * proceed.
+   */
   private differsFrom(
     held: CacheRecord | undefined,
     kind: WriteKind,
@@ -250,13 +260,13 @@ export class Primary {
     if (kind !== "touch" && kind !== "swap" && kind !== "fill") return null;
     const isFound = this.isReadable(held);
     if (kind === "touch") return isFound ? null : { outcome: "differs", version: null };
-    // A compare-and-set compares with what a get would return. A fill (storing a loaded value) compares with the record that it
-    // read, even a tombstone.
+    // A compare-and-set compares with what a get would return. A fill (storing a loaded value) compares with
+    // the record that it read, even a tombstone.
     const isMet = held !== undefined && (isFound || kind === "fill");
     const version = isMet ? formatVersion(held.version) : null;
     if (version === expected) return null;
-    // A read that finds an evicted value writes a tombstone with that value's counter. This does not count as a newer write, so
-    // the loaded value may still be stored.
+    // A read that finds an evicted value writes a tombstone with that value's counter. This does not count as
+    // a newer write, so the loaded value may still be stored.
     if (
       kind === "fill" &&
       isMet &&

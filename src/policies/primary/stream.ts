@@ -1,6 +1,7 @@
 /**
- * Replicates a primary's writes in the background. Each is sent at once, and resent with backoff until all replicas acknowledge
- * it. Only the newest write of a key is kept, and the total is bounded. Writes that do not fit are left to anti-entropy repair.
+ * Replicates a primary's writes in the background. Each is sent at once, and resent with backoff until all
+ * replicas acknowledge it. Only the newest write of a key is kept, and the total is bounded. Writes that do
+ * not fit are left to anti-entropy repair.
  */
 import { oldestOf } from "../../base/in-flight.ts";
 import { sizeOf } from "../../base/hooks.ts";
@@ -133,7 +134,10 @@ class StreamedWrite implements PendingCall {
   /** When the write was first sent, on the monotonic clock. */
   readonly sinceMs: number;
   readonly silent: Set<string>;
-  /** The number of the retry round in which this write is next resent. `patience` is the number of rounds between resends. */
+  /**
+   * The number of the retry round in which this write is next resent. `patience` is the number of rounds
+   * between resends.
+   */
   dueRound = 0;
   patience = 1;
   private readonly kit: PolicyKit;

@@ -14,7 +14,9 @@ export interface TakeoverEnd {
   /** The higher epoch that a replica reported in its rejection, if any. */
   readonly refusedIn: number | null;
   readonly newest: CacheRecord | null;
-  /** True if every replica responded, including the previous leader, so that no acknowledged write is missing. */
+  /**
+   * True if every replica responded, including the previous leader, so that no acknowledged write is missing.
+   */
   readonly isHandedOver: boolean;
 }
 
@@ -27,9 +29,9 @@ export interface TakeoverOptions {
 /**
  * One attempt to become a key's leader in one epoch.
  *
- * It waits for every unsuspected replica, and for at least one, but for no more than `TAKEOVER_RETRIES` retries. Then it leads
- * with the records received. A node that has not caught up since its start gives up if no replica responds, because it has no
- * data.
+ * It waits for every unsuspected replica, and for at least one, but for no more than `TAKEOVER_RETRIES`
+ * retries. Then it leads with the records received. A node that has not caught up since its start gives up if
+ * no replica responds, because it has no data.
  */
 export class Takeover implements PendingCall {
   readonly key: string;

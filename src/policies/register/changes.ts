@@ -26,7 +26,8 @@ export interface Change<Result> {
 }
 
 /**
- * Computes a change from the current record. It may be called again with another record, and only the last result counts.
+ * Computes a change from the current record. It may be called again with another record, and only the last
+ * result counts.
  * @param version the version that the change will have if it is applied
  */
 export type Decide<Result> = (held: CacheRecord | null, version: Version) => Change<Result>;
@@ -56,8 +57,8 @@ export function createChanges(ttl: TtlClock) {
   }
 
   /**
-   * Pairs the value with its expiry time. Call this only when the write is applied, because the clock may have been set back
-   * since the operation began.
+   * Pairs the value with its expiry time. Call this only when the write is applied, because the clock may
+   * have been set back since the operation began.
    */
   function ending(operation: PendingOperation, value: string, ttlMs: number): ValueAndExpiry {
     return { value, expireAtMs: ttl.endMs(operation, ttlMs) };
@@ -83,11 +84,11 @@ export function createChanges(ttl: TtlClock) {
   function filled(operation: Operation, value: string, ttlMs: number, seen: Version | null): Decide<boolean> {
     return (held) => {
       const last = held === null ? null : lastChange(held);
-      // Whether the key has had no write since the version that the loader saw. A TTL change during the load does not count as a
-      // write.
+      // Whether the key has had no write since the version that the loader saw. A TTL change during the load
+      // does not count as a write.
       const isMet = last === null || (seen !== null && compareVersions(writeIn(last), seen) <= 0);
-      // If the read before the load found no record, one replica may still hold an old record that the others have garbage
-      // collected. Such a record does not count as a write during the load.
+      // If the read before the load found no record, one replica may still hold an old record that the others
+      // have garbage collected. Such a record does not count as a write during the load.
       const isForgotten = seen === null && last !== null && last.counter <= operation.forgotten;
       if (!isMet && !isForgotten) return { next: null, result: false };
       return { next: ending(operation, value, ttlMs), result: true };
@@ -104,8 +105,8 @@ export function createChanges(ttl: TtlClock) {
   }
 
   /**
-   * Replaces an expired or evicted value with a tombstone. The change is marked as a TTL change (`isTouch`) instead of a write,
-   * so that it does not invalidate a load in progress.
+   * Replaces an expired or evicted value with a tombstone. The change is marked as a TTL change (`isTouch`)
+   * instead of a write, so that it does not invalidate a load in progress.
    */
   function buried(operation: Operation, lost: CacheRecord): Decide<boolean> {
     return (held) => {

@@ -1,6 +1,6 @@
 /**
- * Unconditional writes. Writes that wait for the same key on the same node are combined: only the last is stored, and all succeed
- * with it, as if each had been overwritten immediately by the next.
+ * Unconditional writes. Writes that wait for the same key on the same node are combined: only the last is
+ * stored, and all succeed with it, as if each had been overwritten immediately by the next.
  */
 import { BriefMap } from "../../base/brief-map.ts";
 import { CacheError, IndeterminateError, StoreFullError } from "../../base/errors.ts";
@@ -63,7 +63,10 @@ export function createPuts(
     return batch.chosen;
   }
 
-  /** Handles the failure of the batch's leading operation. The other writes retry if nothing was chosen yet, and fail otherwise. */
+  /**
+   * Handles the failure of the batch's leading operation. The other writes retry if nothing was chosen yet,
+   * and fail otherwise.
+   */
   function leave(key: string, batch: PutBatch, error: unknown): void {
     const { chosen, followers } = batch;
     if (chosen === null && open.get(key) === batch) open.delete(key);
@@ -77,7 +80,10 @@ export function createPuts(
     for (const { reject } of left) reject(error instanceof CacheError ? error : unknownOutcomeError(key));
   }
 
-  /** Rejects the chosen write, which does not fit and was not sent. The other writes may fit, so they retry without it. */
+  /**
+   * Rejects the chosen write, which does not fit and was not sent. The other writes may fit, so they retry
+   * without it.
+   */
   function leaveOut({ chosen, followers }: PutBatch, error: StoreFullError): void {
     for (const follower of followers) {
       const { operation, next, resolve, reject } = follower;

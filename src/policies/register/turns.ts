@@ -2,18 +2,21 @@ import { BriefMap } from "../../base/brief-map.ts";
 import type { Hooks } from "../../base/hooks.ts";
 import type { Operation } from "../../replication/operation.ts";
 
-/** A lock for each key, so that operations on the same node change it one at a time instead of outbidding each other. */
+/**
+ * A lock for each key, so that operations on the same node change it one at a time instead of outbidding each
+ * other.
+ */
 export interface Turns {
   /**
-   * Acquires the lock of the operation's key, and holds it until the operation ends. Returns null if the lock is available at
-   * once, and otherwise a promise.
+   * Acquires the lock of the operation's key, and holds it until the operation ends. Returns null if the lock
+   * is available at once, and otherwise a promise.
    */
   take(operation: Operation): Promise<void> | null;
   /** Acquires the key's lock if it is free. The caller must release it with `pass`. */
   takeIfFree(key: string, operation: Operation): boolean;
   /**
-   * Waits for the key's lock, which another operation holds, and calls `begin` once it is acquired. Returns a function that
-   * cancels the wait.
+   * Waits for the key's lock, which another operation holds, and calls `begin` once it is acquired. Returns a
+   * function that cancels the wait.
    */
   wait(key: string, operation: Operation, begin: () => void): () => void;
   pass(key: string): void;

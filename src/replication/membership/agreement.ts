@@ -1,11 +1,12 @@
 /**
- * The members of an epoch agree on the next configuration by single-decree Paxos (L. Lamport, "The Part-Time Parliament", ACM
- * Transactions on Computer Systems, 1998).
+ * The members of an epoch agree on the next configuration by single-decree Paxos (L. Lamport, "The Part-Time
+ * Parliament", ACM Transactions on Computer Systems, 1998).
  *
- * This file has the voter's side, as pure functions; `reconfiguration.ts` has the proposer's. After promising a ballot, a voter
- * neither promises nor accepts a lower one. Its votes must survive restarts. They are in the write-ahead log if there is one.
- * Otherwise a restarted node copies them from other nodes, together with their records, before it votes again (`CatchUpWatch`).
- * Each vote lists the incarnations that the voter knows of, which exposes a quorum that counts an ended one (`QuorumCall`).
+ * This file has the voter's side, as pure functions; `reconfiguration.ts` has the proposer's. After promising
+ * a ballot, a voter neither promises nor accepts a lower one. Its votes must survive restarts. They are in
+ * the write-ahead log if there is one. Otherwise a restarted node copies them from other nodes, together with
+ * their records, before it votes again (`CatchUpWatch`). Each vote lists the incarnations that the voter
+ * knows of, which exposes a quorum that counts an ended one (`QuorumCall`).
  */
 import type { Configuration } from "../../base/configuration.ts";
 import { compareVersions } from "../../base/version.ts";
@@ -43,7 +44,9 @@ export function mergeVotes(a: Votes, b: Votes): Votes {
   return { promised, accepted: isOfB ? b.accepted : a.accepted };
 }
 
-/** Returns the highest proposal accepted among a majority's promises, or the proposer's own if there is none. */
+/**
+ * Returns the highest proposal accepted among a majority's promises, or the proposer's own if there is none.
+ */
 export function mustPropose(promises: readonly Votes[], own: Configuration): Configuration {
   return promises.reduce(mergeVotes, NO_VOTES).accepted?.configuration ?? own;
 }

@@ -1,21 +1,24 @@
 /**
  * Decides when a node that started with empty memory may vote, that is, count towards quorums.
  *
- * The node cannot know whether it is new or has forgotten writes that it acknowledged. So at first it does not vote, and pulls
- * the records of all other members. Usually that lets it catch up (see `CatchUpWatch`). If it has not caught up although every
- * member has sent everything or is down, waiting is pointless. There are two cases:
+ * The node cannot know whether it is new or has forgotten writes that it acknowledged. So at first it does
+ * not vote, and pulls the records of all other members. Usually that lets it catch up (see `CatchUpWatch`).
+ * If it has not caught up although every member has sent everything or is down, waiting is pointless. There
+ * are two cases:
  *
- * - No member remembers an earlier incarnation of the node, so there is nothing to catch up on. This holds for a new node,
- *   and for all nodes when a cluster starts or has lost everything.
- * - A majority of some keys' replicas has lost its data, so the surviving records may be outdated. After a while, the node
- *   deletes them with newer tombstones and starts voting, and the others catch up from it. No write can have happened
- *   meanwhile, because those keys had no voting majority.
+ * - No member remembers an earlier incarnation of the node, so there is nothing to catch up on. This holds
+ *   for a new node, and for all nodes when a cluster starts or has lost everything.
+ * - A majority of some keys' replicas has lost its data, so the surviving records may be outdated. After a
+ *   while, the node deletes them with newer tombstones and starts voting, and the others catch up from it. No
+ *   write can have happened meanwhile, because those keys had no voting majority.
  *
- * A silent member may be partitioned and still have data. But if all other members are empty, and the silent ones are too few for
- * a quorum, that data is unusable. After a while the silent members are declared dead. When they return, they discard everything.
+ * A silent member may be partitioned and still have data. But if all other members are empty, and the silent
+ * ones are too few for a quorum, that data is unusable. After a while the silent members are declared dead.
+ * When they return, they discard everything.
  *
- * Responses can be outdated: the first member may start voting while the second responds. So all members are asked once more, and
- * must report the same incarnations in the same state, which proves that all responses were true at one moment.
+ * Responses can be outdated: the first member may start voting while the second responds. So all members are
+ * asked once more, and must report the same incarnations in the same state, which proves that all responses
+ * were true at one moment.
  */
 import type { Pulled } from "../../base/state.ts";
 import { endOf, isEnd } from "./incarnation-numbers.ts";
@@ -27,7 +30,10 @@ export interface ArrivalOptions extends Pick<
   PolicyKit,
   "self" | "clock" | "rpc" | "membership" | "incarnations" | "catchUp" | "hooks"
 > {
-  /** If false, the node may start voting only after it has caught up from its peers, and never by giving up on lost data. */
+  /**
+   * If false, the node may start voting only after it has caught up from its peers, and never by giving up on
+   * lost data.
+   */
   readonly isPossible: boolean;
   /** The number of nodes, including this one, that must be up to serve any request. */
   readonly quorum: number;
@@ -36,8 +42,8 @@ export interface ArrivalOptions extends Pick<
   readonly silenceMs: number;
   readonly retryMs: number;
   /**
-   * How long to wait before giving up on lost data. `blank` applies while the node cannot yet act as a replica for any key, and
-   * `partial` while it can for some keys.
+   * How long to wait before giving up on lost data. `blank` applies while the node cannot yet act as a
+   * replica for any key, and `partial` while it can for some keys.
    */
   readonly patienceMs: { readonly blank: number; readonly partial: number };
   /**
@@ -45,11 +51,15 @@ export interface ArrivalOptions extends Pick<
    * @param isAgain whether to resend the request of a pull in progress
    */
   readonly pull: (peer: string, isAgain: boolean) => void;
-  /** Deletes the surviving records of the keys on which this node could not catch up, by writing newer tombstones over them. */
+  /**
+   * Deletes the surviving records of the keys on which this node could not catch up, by writing newer
+   * tombstones over them.
+   */
   readonly bury: () => void;
   /**
-   * Drops the records received so far for keys on which this node has not caught up, since lost writes may have replaced them.
-   * Valid records are fetched again. Other keys are kept, because the node may already have acknowledged writes to them.
+   * Drops the records received so far for keys on which this node has not caught up, since lost writes may
+   * have replaced them. Valid records are fetched again. Other keys are kept, because the node may already
+   * have acknowledged writes to them.
    */
   readonly clear: () => void;
 }
@@ -73,7 +83,8 @@ export class Arrival {
       ask: () => (catchUp.isDone() ? this.silence.stop() : this.ask()),
     });
     if (options.isPossible) {
-      // After a membership change, the new members may let this node catch up, so restart the timer for giving up on lost data.
+      // After a membership change, the new members may let this node catch up, so restart the timer for
+      // giving up on lost data.
       membership.onMove(() => (this.stuckSinceMs = null));
       catchUp.onProgress(() => this.consider());
       incarnations.onChange(() => {
@@ -88,16 +99,22 @@ export class Arrival {
     this.silence.stop();
   }
 
-  /** Restarts the process of contacting the members and catching up, because this node has begun a new incarnation. */
+  /**
+   * Restarts the process of contacting the members and catching up, because this node has begun a new
+   * incarnation.
+   */
   startOver(): void {
     this.silence.end();
-    // Peers declared this node dead although it was running. The network is probably slow, so wait longer before declaring others
-    // dead.
+    // Peers declared this node dead although it was running. The network is probably slow, so wait longer
+    // before declaring others dead.
     this.silence.doubleLimit();
     this.ask();
   }
 
-  /** Pulls from the members that have not responded. Safe to call at any time; does nothing once the node has caught up. */
+  /**
+   * Pulls from the members that have not responded. Safe to call at any time; does nothing once the node has
+   * caught up.
+   */
   ask(): void {
     const { catchUp, clock, membership, incarnations } = this.options;
     const { options } = this;
@@ -117,8 +134,8 @@ export class Arrival {
   }
 
   /**
-   * Returns the result of the last request for records to the node's current incarnation. Returns null if the node is down, and
-   * undefined if there is no result yet.
+   * Returns the result of the last request for records to the node's current incarnation. Returns null if the
+   * node is down, and undefined if there is no result yet.
    */
   private lastPullFrom(node: string): Pulled | null | undefined {
     const { incarnations, catchUp } = this.options;
@@ -128,8 +145,8 @@ export class Arrival {
   }
 
   /**
-   * Returns the result of this node's last request for records to each other member. Members that are down map to null, and those
-   * that have not responded are omitted.
+   * Returns the result of this node's last request for records to each other member. Members that are down
+   * map to null, and those that have not responded are omitted.
    */
   private lastPulls(): LastPulls {
     const pulls = new Map<string, Pulled | null>();
@@ -150,8 +167,8 @@ export class Arrival {
   }
 
   /**
-   * Whether any node has restarted since the cluster began. If so, the responding nodes may be empty by coincidence, and a silent
-   * one may have all the data.
+   * Whether any node has restarted since the cluster began. If so, the responding nodes may be empty by
+   * coincidence, and a silent one may have all the data.
    */
   private hasRestarted(): boolean {
     const { membership, self, incarnations } = this.options;
@@ -162,8 +179,9 @@ export class Arrival {
   }
 
   /**
-   * Declares unresponsive members dead, if it is safe to continue without them. The other members may have started voting or been
-   * cut off since they last responded, so they must first respond promptly to another status request.
+   * Declares unresponsive members dead, if it is safe to continue without them. The other members may have
+   * started voting or been cut off since they last responded, so they must first respond promptly to another
+   * status request.
    */
   private dropSilent({ standings }: RollCall): void {
     const { incarnations, membership, catchUp, hooks, clock } = this.options;
@@ -194,19 +212,19 @@ export class Arrival {
     }
     const pulls = this.lastPulls();
     if (pulls.size < membership.others.length) {
-      // Some members have not responded. After the time limit, ask all members again, because one that responded earlier may have
-      // gone silent since.
+      // Some members have not responded. After the time limit, ask all members again, because one that
+      // responded earlier may have gone silent since.
       if (this.silence.isOverLimit() && !isChanging) this.askWhetherToBegin(pulls, false);
       return;
     }
     const present = [...pulls].flatMap(([node, pulled]) => (pulled === null ? [] : [{ node, pulled }]));
     const isForgotten = !present.some(({ node, pulled }) => this.remembers(node, pulled));
-    // Keep waiting if fewer than a quorum of nodes responded. When another node starts, every node requests its peers' records
-    // again.
+    // Keep waiting if fewer than a quorum of nodes responded. When another node starts, every node requests
+    // its peers' records again.
     const isAlone = present.length + 1 < this.options.quorum;
     if (isForgotten) this.stuckSinceMs = null;
-    // Never give up on missing records during a membership change. New members lack them only because they have not received them
-    // yet.
+    // Never give up on missing records during a membership change. New members lack them only because they
+    // have not received them yet.
     if (isAlone || (!isForgotten && (isChanging || !this.hasLasted(present)))) return;
     this.askWhetherToBegin(pulls, isForgotten);
   }
@@ -233,8 +251,8 @@ export class Arrival {
   }
 
   /**
-   * Whether this node has waited long enough to give up on recovering lost data. Nodes with later names wait longer, so that only
-   * one node gives up.
+   * Whether this node has waited long enough to give up on recovering lost data. Nodes with later names wait
+   * longer, so that only one node gives up.
    */
   private hasLasted(present: readonly { readonly node: string; readonly pulled: Pulled }[]): boolean {
     const { clock, self, catchUp } = this.options;
@@ -252,8 +270,8 @@ export class Arrival {
     const voters = [...pulls].flatMap(([node, pulled]) =>
       pulled === null || pulled.missing.includes(node) ? [] : [node],
     );
-    // Do not clear the records during a membership change, because this node may already have reported that it has received all
-    // of them.
+    // Do not clear the records during a membership change, because this node may already have reported that
+    // it has received all of them.
     if (!isForgotten) options.bury();
     else if (membership.configuration.previous === null) options.clear();
     if (isForgotten) incarnations.forgetEarlier(voters.length === 0);

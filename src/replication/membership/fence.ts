@@ -1,20 +1,20 @@
 /**
  * Lets a group of nodes forget records without the absent replicas: see `docs/decisions/0072-fencing.md`.
  *
- * A node that has missed two whole membership changes discards all its records (`kept-keys.ts`). So the group stops sending news
- * to other nodes, and then runs a few changes that keep the same members. An absent node must then discard its records before it
- * can exchange any with the group.
+ * A node that has missed two whole membership changes discards all its records (`kept-keys.ts`). So the group
+ * stops sending news to other nodes, and then runs a few changes that keep the same members. An absent node
+ * must then discard its records before it can exchange any with the group.
  *
- * The fence is only in memory, and ends as soon as an absent node responds. So each barrier checks that the whole group still has
- * it.
+ * The fence is only in memory, and ends as soon as an absent node responds. So each barrier checks that the
+ * whole group still has it.
  */
 import { changesBetween, type Configuration } from "../../base/configuration.ts";
 import type { Membership } from "./membership.ts";
 
 /**
- * How many membership changes must pass before the excluded nodes are certain to discard their records. A node discards them
- * after missing two changes. One more is needed, because it may itself have decided a change that the other nodes have not seen
- * yet.
+ * How many membership changes must pass before the excluded nodes are certain to discard their records. A
+ * node discards them after missing two changes. One more is needed, because it may itself have decided a
+ * change that the other nodes have not seen yet.
  */
 const CHANGES_TO_SEAL = 3;
 
@@ -37,8 +37,8 @@ export class Fence {
   }
 
   /**
-   * The nodes inside the fence, which stay in contact with each other, or null if no fence is raised. All other nodes are
-   * excluded, even those that this node has never met.
+   * The nodes inside the fence, which stay in contact with each other, or null if no fence is raised. All
+   * other nodes are excluded, even those that this node has never met.
    */
   group(): readonly string[] | null {
     return this.raised?.group ?? null;
@@ -61,8 +61,8 @@ export class Fence {
   }
 
   /**
-   * Returns an identifier of the nodes inside the fence once it is sealed, and otherwise null. A fence is sealed after so many
-   * configuration changes that the nodes outside it must discard their records.
+   * Returns an identifier of the nodes inside the fence once it is sealed, and otherwise null. A fence is
+   * sealed after so many configuration changes that the nodes outside it must discard their records.
    */
   seal(): string | null {
     const { configuration } = this.membership;
@@ -71,7 +71,10 @@ export class Fence {
     return changesBetween(since, configuration) >= CHANGES_TO_SEAL ? JSON.stringify(group) : null;
   }
 
-  /** Whether the node is excluded and must discard its records when it returns, so that no work needs to wait for it. */
+  /**
+   * Whether the node is excluded and must discard its records when it returns, so that no work needs to wait
+   * for it.
+   */
   excludes(node: string): boolean {
     return this.epochFor(node) !== null && this.seal() !== null;
   }

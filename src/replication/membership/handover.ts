@@ -1,14 +1,15 @@
 /**
  * Decides when a membership change may complete, after which a key's old replicas are no longer consulted.
  *
- * Every write acknowledged before the change is on a majority of the old replicas. A new replica that has copied from such a
- * majority has the write too, provided that those nodes acknowledge nothing in the old configuration afterwards. So a copy counts
- * only if its source is in the joint configuration, which holds because pulls stay within one epoch. Writes during the change are
- * acknowledged by a majority of the new replicas as well.
+ * Every write acknowledged before the change is on a majority of the old replicas. A new replica that has
+ * copied from such a majority has the write too, provided that those nodes acknowledge nothing in the old
+ * configuration afterwards. So a copy counts only if its source is in the joint configuration, which holds
+ * because pulls stay within one epoch. Writes during the change are acknowledged by a majority of the new
+ * replicas as well.
  *
- * So once a majority of each key's new replicas have copied, every new majority includes every acknowledged write. A policy with
- * other quorum sizes declares them in `Handover`. As in catch-up, the sources must be able to vote themselves, and must have been
- * alive at the same time (see `CatchUpWatch`).
+ * So once a majority of each key's new replicas have copied, every new majority includes every acknowledged
+ * write. A policy with other quorum sizes declares them in `Handover`. As in catch-up, the sources must be
+ * able to vote themselves, and must have been alive at the same time (see `CatchUpWatch`).
  */
 import { includes } from "../../base/configuration.ts";
 import { type CatchUpWatch, isOutdated } from "../quorum/catch-up.ts";
@@ -25,16 +26,17 @@ export interface Handover {
   /** The number of new replicas that must have finished copying. */
   readonly takers: number;
   /**
-   * True for a policy that prefers availability. A copy then counts even if its source has lost data, and the change does not
-   * wait for suspected nodes as long as a majority remains.
+   * True for a policy that prefers availability. A copy then counts even if its source has lost data, and the
+   * change does not wait for suspected nodes as long as a majority remains.
    */
   readonly isBestEffort?: boolean | undefined;
 }
 
 export interface HandoverWatch {
   /**
-   * Whether the members' reported statuses show that enough of them have complete data to finish a membership change. A change
-   * that began without them would block all nodes, because the missing records could not be copied.
+   * Whether the members' reported statuses show that enough of them have complete data to finish a membership
+   * change. A change that began without them would block all nodes, because the missing records could not be
+   * copied.
    */
   readonly canBegin: (standings: Standings) => boolean;
   /** Whether a change can complete without the records of these members. */
@@ -50,8 +52,8 @@ export interface HandoverWatch {
   /** The old members from which this new member still has to pull. Empty unless a change is in progress. */
   missing(): readonly string[];
   /**
-   * The old members that have not handed over their records. Unlike `missing`, it omits members that handed them over while still
-   * catching up.
+   * The old members that have not handed over their records. Unlike `missing`, it omits members that handed
+   * them over while still catching up.
    */
   unheard(): readonly string[];
 }
@@ -94,7 +96,10 @@ export function createHandover(
     return nodes.filter((id) => known.get(id)?.isSuspected === true).length;
   }
 
-  /** Returns the smallest number such that any set of that many members includes `needed` replicas of every key. */
+  /**
+   * Returns the smallest number such that any set of that many members includes `needed` replicas of every
+   * key.
+   */
   function membersFor(needed: number): number {
     const members = membership.configuration.members.map(({ id }) => id);
     return members.length - spareOf(needed, suspectsAmong(members));

@@ -4,11 +4,14 @@ import { type KnownIncarnation, NO_INCARNATIONS } from "../../base/messages.ts";
 import { isEnd } from "./incarnation-numbers.ts";
 
 /**
- * Tracks the latest known incarnation of each node. An earlier incarnation may have lost the writes that it acknowledged, so a
- * quorum counts a response only while no newer incarnation of its sender is known.
+ * Tracks the latest known incarnation of each node. An earlier incarnation may have lost the writes that it
+ * acknowledged, so a quorum counts a response only while no newer incarnation of its sender is known.
  */
 export interface Incarnations {
-  /** The nodes whose incarnation is not 1. Every reply carries this list. The array is replaced only when it changes. */
+  /**
+   * The nodes whose incarnation is not 1. Every reply carries this list. The array is replaced only when it
+   * changes.
+   */
   readonly restarted: readonly KnownIncarnation[];
   /** Returns the node's latest known incarnation, which defaults to 1. */
   latestOf(node: string): number;
@@ -19,18 +22,22 @@ export interface Incarnations {
   /** Records that the connections to the node were reset. */
   noteDown(node: string): void;
   /**
-   * Whether the node is known to have lost its in-memory state, or must discard it when it reconnects, and no later incarnation
-   * has been reported.
+   * Whether the node is known to have lost its in-memory state, or must discard it when it reconnects, and no
+   * later incarnation has been reported.
    */
   isDown(node: string): boolean;
-  /** Records a message from this incarnation of the node. Returns false if a later one is known, so the message must be ignored. */
+  /**
+   * Records a message from this incarnation of the node. Returns false if a later one is known, so the
+   * message must be ignored.
+   */
   hear(node: string, incarnation: number): boolean;
   /** Records an incarnation of the node. Returns true if it is later than the known one. */
   learn(node: string, incarnation: number): boolean;
   learnAll(known: readonly KnownIncarnation[]): void;
   /**
-   * Returns the known incarnations, to send to a node that is catching up. The list omits that node if it certainly had no
-   * earlier incarnation. This node would have seen one, because a node contacts all others before it votes.
+   * Returns the known incarnations, to send to a node that is catching up. The list omits that node if it
+   * certainly had no earlier incarnation. This node would have seen one, because a node contacts all others
+   * before it votes.
    */
   toldTo(node: string): readonly KnownIncarnation[];
   /**
@@ -42,11 +49,14 @@ export interface Incarnations {
   declareOver(node: string, end: number): void;
   /** Sets the callback for when an incarnation is first seen, or a node goes down. */
   onChange(callback: () => void): void;
-  /** Sets the callback for when a peer reports a later incarnation of this node, which must then `become` an even later one. */
+  /**
+   * Sets the callback for when a peer reports a later incarnation of this node, which must then `become` an
+   * even later one.
+   */
   onOvertaken(callback: (later: number) => void): void;
   /**
-   * Sets this node's own incarnation. It also undoes the previous incarnation's `declareOver` calls, since peers ignored them and
-   * may still work with the nodes that were declared dead.
+   * Sets this node's own incarnation. It also undoes the previous incarnation's `declareOver` calls, since
+   * peers ignored them and may still work with the nodes that were declared dead.
    */
   become(incarnation: number): void;
   /** Discards all knowledge of a node that has left the cluster, to keep memory bounded. */
@@ -55,7 +65,8 @@ export interface Incarnations {
 
 /**
  * @param self this node, whose later incarnations `onOvertaken` reports
- * @param isSure false if nodes may vote without contacting all others first, so that an earlier incarnation may have gone unseen
+ * @param isSure false if nodes may vote without contacting all others first, so that an earlier incarnation
+ * may have gone unseen
  */
 export function createIncarnations(
   state: Atom<CacheState>,
@@ -201,8 +212,8 @@ class IncarnationTable implements Incarnations {
       if (entry.incarnation > this.latestOf(entry.node))
         isAll = this.learn(entry.node, entry.incarnation) && isAll;
     }
-    // Remember the list, so that it is skipped if it arrives again. Do not remember it if it named a non-member, because that
-    // node may have joined by then.
+    // Remember the list, so that it is skipped if it arrives again. Do not remember it if it named a
+    // non-member, because that node may have joined by then.
     if (isAll) this.learnt = known;
   }
 

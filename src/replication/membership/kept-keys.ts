@@ -1,9 +1,10 @@
 /**
- * Decides which records a node keeps when it enters a later configuration: only those of keys that it has owned throughout. While
- * it was not a replica, the others may have deleted a key and collected the tombstone, and its old value would be resurrected.
+ * Decides which records a node keeps when it enters a later configuration: only those of keys that it has
+ * owned throughout. While it was not a replica, the others may have deleted a key and collected the
+ * tombstone, and its old value would be resurrected.
  *
- * A node that has missed whole changes cannot know what it owned in between, and keeps nothing. This loses no acknowledged write,
- * because those changes completed without counting this node.
+ * A node that has missed whole changes cannot know what it owned in between, and keeps nothing. This loses no
+ * acknowledged write, because those changes completed without counting this node.
  *
  * A flush keeps the replicas, and drops the keys that it deletes.
  */
@@ -41,7 +42,8 @@ export function createKeptKeys(replication: number, hasFixedOwners: boolean): Ke
     }
     if (hasMissedChanges(from, to)) return () => false;
     const between = last.epoch === first.epoch ? [last] : [first, last];
-    // If this node was a replica of every key in all these configurations, it keeps all records, which null indicates.
+    // If this node was a replica of every key in all these configurations, it keeps all records, which null
+    // indicates.
     if (between.every(({ members }) => members.length <= replication && includes(members, self))) return null;
     const placements = between.map((each) => createReplicaSets(each, replication));
     return (key) => placements.every((replicasOf) => replicasOf(key).includes(self));

@@ -19,7 +19,10 @@ export interface MemberAnswersOptions extends Pick<
   readonly mayComplete?: () => boolean;
 }
 
-/** Returns the request handler, whose result is null for no response. Persist its state changes before sending a response. */
+/**
+ * Returns the request handler, whose result is null for no response. Persist its state changes before sending
+ * a response.
+ */
 export function createMemberAnswers(
   options: MemberAnswersOptions,
 ): (request: MembershipRequest) => MembershipReply | null {

@@ -19,9 +19,9 @@ import type { Steps } from "../../base/steps.ts";
 import { isFlushable } from "../../base/key-names.ts";
 
 /**
- * This node's current cluster configuration, and the resulting placement of keys. A node is in one configuration at a time, and
- * only switches to newer ones. A switch is safe only if the node then rejects requests from older configurations, so all
- * listeners are notified of it before anything else is handled.
+ * This node's current cluster configuration, and the resulting placement of keys. A node is in one
+ * configuration at a time, and only switches to newer ones. A switch is safe only if the node then rejects
+ * requests from older configurations, so all listeners are notified of it before anything else is handled.
  */
 export interface Membership extends Placement {
   readonly configuration: Configuration;
@@ -32,30 +32,53 @@ export interface Membership extends Placement {
   ownerSetOf(key: string): readonly string[];
   /** Whether this node owns the key, or any node may hold any key. */
   mayHold(key: string): boolean;
-  /** The other nodes of the configuration, in the transport's order, followed by any that the transport does not know. */
+  /**
+   * The other nodes of the configuration, in the transport's order, followed by any that the transport does
+   * not know.
+   */
   readonly others: readonly string[];
-  /** Returns a filter for the keys that this node keeps in the next configuration, or null if it keeps all. */
+  /**
+   * Returns a filter for the keys that this node keeps in the next configuration, or null if it keeps all.
+   */
   keptIn(next: Configuration): ReturnType<KeptKeys>;
-  /** Whether this node has missed so many changes before that configuration that the others may have excluded it: see `Fence`. */
+  /**
+   * Whether this node has missed so many changes before that configuration that the others may have excluded
+   * it: see `Fence`.
+   */
   mayBeFencedIn(next: Configuration): boolean;
   /**
-   * Whether a flush has deleted the key since that epoch, or this node may have been fenced since. If so, records that were read
-   * or sent in that epoch must not be stored.
+   * Whether a flush has deleted the key since that epoch, or this node may have been fenced since. If so,
+   * records that were read or sent in that epoch must not be stored.
    */
   isFlushed(key: string, sinceEpoch: number): boolean;
-  /** Registers a callback for configuration changes that include a flush of the data. It runs before the `onLeave` callbacks. */
+  /**
+   * Registers a callback for configuration changes that include a flush of the data. It runs before the
+   * `onLeave` callbacks.
+   */
   onFlush(callback: () => void): void;
-  /** Switches to a configuration that the cluster has agreed on. Returns false if it is not newer than the current one. */
+  /**
+   * Switches to a configuration that the cluster has agreed on. Returns false if it is not newer than the
+   * current one.
+   */
   adopt(configuration: Configuration): boolean;
-  /** Runs the `onMove` callbacks without changing the configuration, so that a new incarnation restarts all work in progress. */
+  /**
+   * Runs the `onMove` callbacks without changing the configuration, so that a new incarnation restarts all
+   * work in progress.
+   */
   renew(): void;
-  /** Registers a callback for every change of the configuration. Callbacks run in the order of registration. */
+  /**
+   * Registers a callback for every change of the configuration. Callbacks run in the order of registration.
+   */
   onMove(callback: (configuration: Configuration) => void): void;
-  /** Registers a callback that runs just before every change of the configuration, and receives the next configuration. */
+  /**
+   * Registers a callback that runs just before every change of the configuration, and receives the next
+   * configuration.
+   */
   onLeave(callback: (next: Configuration) => void): void;
   /**
-   * Registers a callback for the records that a configuration change drops because other nodes own them now. Readers stop seeing
-   * them at once. A small store frees them before it calls the `onMove` callbacks, and a large one in steps afterwards.
+   * Registers a callback for the records that a configuration change drops because other nodes own them now.
+   * Readers stop seeing them at once. A small store frees them before it calls the `onMove` callbacks, and a
+   * large one in steps afterwards.
    */
   onDropped(callback: (records: readonly CacheRecord[]) => void): void;
 }
@@ -152,7 +175,8 @@ class MovingMembership implements Membership {
       withParts(current, {
         membership: { configuration, votes: NO_VOTES },
         records,
-        // Forget which peers this node has copied data from, because the new configuration has other peers and keys.
+        // Forget which peers this node has copied data from, because the new configuration has other peers
+        // and keys.
         catchUp: { isDone: current.catchUp.isDone, pulledFrom: Map() },
       }),
     );
@@ -211,7 +235,9 @@ function commonReplicasOf(configuration: Configuration, replication: number): re
   return Math.max(members.length, previous?.length ?? 0) <= replication ? nodesOf(configuration) : null;
 }
 
-/** Whether the node is a member of the configuration, counting both the old and new members of a joint one. */
+/**
+ * Whether the node is a member of the configuration, counting both the old and new members of a joint one.
+ */
 export function hasPart({ members, previous }: Configuration, node: string): boolean {
   return includes(members, node) || includes(previous, node);
 }

@@ -11,17 +11,22 @@ import { describe, requireOptions } from "../../base/names.ts";
 import { SIZES } from "../../base/sizes.ts";
 
 /**
- * Assigns keys to nodes by rendezvous hashing (Thaler and Ravishankar, 1998). Every node gets a score for the key, and the N
- * highest are its replicas, best first. All nodes compute the same list without communication, regardless of health. A node that
- * joins n others takes over about 1/(n+1) of the keys, and no other key moves.
+ * Assigns keys to nodes by rendezvous hashing (Thaler and Ravishankar, 1998). Every node gets a score for the
+ * key, and the N highest are its replicas, best first. All nodes compute the same list without communication,
+ * regardless of health. A node that joins n others takes over about 1/(n+1) of the keys, and no other key
+ * moves.
  *
- * With zones, the best node of each zone comes first, then the best of the rest, so the replicas span as many zones as possible.
- * A membership change then moves only slightly more keys, though some move between nodes that stay.
+ * With zones, the best node of each zone comes first, then the best of the rest, so the replicas span as many
+ * zones as possible. A membership change then moves only slightly more keys, though some move between nodes
+ * that stay.
  */
 export interface Placement {
   /** How many replicas each key has: the replication, or all nodes when there are fewer. */
   readonly replication: number;
-  /** The key's replicas in order of preference. O(nodes) the first time, then served from a bounded cache for this configuration. */
+  /**
+   * The key's replicas in order of preference. O(nodes) the first time, then served from a bounded cache for
+   * this configuration.
+   */
   ownersOf(key: string): readonly string[];
   /** The key's replicas, and the groups among them that each need a quorum. */
   quorumsOf(key: string): Owners;
@@ -42,7 +47,9 @@ export function majorityOf(count: number): number {
   return Math.floor(count / 2) + 1;
 }
 
-/** Creates the placement of a cluster with fixed members. Throws `InvalidArgumentError` if there are no nodes. */
+/**
+ * Creates the placement of a cluster with fixed members. Throws `InvalidArgumentError` if there are no nodes.
+ */
 export function createPlacement(options: PlacementOptions): Placement {
   requireOptions("", options, ["nodes", "replication", "zones"]);
   const { nodes, replication = DEFAULT_REPLICATION, zones } = options ?? {};
@@ -56,7 +63,8 @@ export function createPlacement(options: PlacementOptions): Placement {
 
 /**
  * Creates the placement of one configuration.
- * @param keysMax the cache of `ownersOf` is cleared at this size, since recomputing is cheaper than remembering every key
+ * @param keysMax the cache of `ownersOf` is cleared at this size, since recomputing is cheaper than
+ * remembering every key
  */
 export function createConfiguredPlacement(
   { members, previous }: Configuration,
@@ -92,8 +100,8 @@ export function createConfiguredPlacement(
 }
 
 /**
- * Returns a lookup of a key's replicas, sorted by name, for scans of all keys. It caches no keys and rarely allocates, because
- * keys with the same replicas share one array.
+ * Returns a lookup of a key's replicas, sorted by name, for scans of all keys. It caches no keys and rarely
+ * allocates, because keys with the same replicas share one array.
  */
 export function createReplicaSets(
   configuration: Configuration,
@@ -125,7 +133,10 @@ export function createReplicaSets(
 /** Up to this many nodes, replica sets are represented as bit masks and cached. */
 const MASK_BITS = 16;
 
-/** Returns a bit mask of each zone's members, with one bit per name. Without zones, there is one mask for all members. */
+/**
+ * Returns a bit mask of each zone's members, with one bit per name. Without zones, there is one mask for all
+ * members.
+ */
 function zoneMasksOf(members: readonly Member[], names: readonly string[]): number[] {
   const zones = zonesOf(members);
   const masks: number[] = [];
@@ -148,7 +159,10 @@ function bestAcross(scores: Uint32Array, zones: readonly number[], count: number
   return firsts | bestAmong(scores, all ^ firsts, count - zones.length);
 }
 
-/** Picks the `count` best candidates. Input and result are bit masks. On a tie the lowest index wins, as in `Top`. */
+/**
+ * Picks the `count` best candidates. Input and result are bit masks. On a tie the lowest index wins, as in
+ * `Top`.
+ */
 function bestAmong(scores: Uint32Array, candidates: number, count: number): number {
   let left = candidates;
   for (let place = 0; place < count && left !== 0; place++) {
@@ -189,7 +203,10 @@ function createRanking(members: readonly Member[], replication: number): (key: s
   };
 }
 
-/** Returns each node's zone number, from 0, or null if no node has a zone. A node without a zone gets its own number. */
+/**
+ * Returns each node's zone number, from 0, or null if no node has a zone. A node without a zone gets its own
+ * number.
+ */
 function zonesOf(nodes: readonly Member[]): readonly number[] | null {
   if (nodes.every(({ zone }) => zone === null)) return null;
   const numbers = new Map<string, number>();
@@ -220,7 +237,9 @@ function bestWithZones(scores: Uint32Array, zones: readonly number[], count: num
   return best;
 }
 
-/** Keeps the indexes with the highest scores among those added, best first. On a tie the lowest index wins. */
+/**
+ * Keeps the indexes with the highest scores among those added, best first. On a tie the lowest index wins.
+ */
 class Top {
   readonly indexes: number[] = [];
   private readonly scores: Uint32Array;

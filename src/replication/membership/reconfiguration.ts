@@ -1,9 +1,10 @@
 /**
- * Carries out membership changes. The steps are: wait until the change can complete, let a majority agree on the joint
- * configuration, wait for the new members to copy their records, move to the final configuration, and notify all nodes.
+ * Carries out membership changes. The steps are: wait until the change can complete, let a majority agree on
+ * the joint configuration, wait for the new members to copy their records, move to the final configuration,
+ * and notify all nodes.
  *
- * Any node may run any step, concurrently or after another has failed. That is safe because each epoch's joint configuration is
- * decided only once (`agreement.ts`), and determines the final one.
+ * Any node may run any step, concurrently or after another has failed. That is safe because each epoch's
+ * joint configuration is decided only once (`agreement.ts`), and determines the final one.
  */
 import type { RunContext } from "@phyxius/effect";
 import { mergeVotes, mustPropose } from "./agreement.ts";
@@ -77,7 +78,8 @@ export class Reconfiguration {
   }
 
   /**
-   * Changes the members. Resolves when a majority of the new members and all drained nodes know of the change.
+   * Changes the members. Resolves when a majority of the new members and all drained nodes know of the
+   * change.
    * @throws ConflictingChangeError
    */
   async change(context: RunContext, { from, to, drained }: PlannedChange): Promise<Configuration> {
@@ -89,15 +91,16 @@ export class Reconfiguration {
       const current = membership.configuration;
       if (current.previous !== null) await this.complete(context, current);
       else if (own === null) {
-        // Check that the members are still the expected ones. A different change may have finished while this node was completing
-        // an earlier one, and must not be overwritten.
+        // Check that the members are still the expected ones. A different change may have finished while this
+        // node was completing an earlier one, and must not be overwritten.
         this.requireMembers(from);
         await this.untilWhole(context, current.epoch);
         if (membership.epoch !== current.epoch) continue;
         own = jointOf(current, to);
         await this.agree(context, current, own, true);
       } else if (current.epoch === own.epoch + 1 && isUnchanged(current)) {
-        // A change that keeps the same members, made to exclude absent nodes, was decided first. Propose again.
+        // A change that keeps the same members, made to exclude absent nodes, was decided first. Propose
+        // again.
         own = null;
       } else break;
     }
@@ -111,11 +114,13 @@ export class Reconfiguration {
     return membership.configuration;
   }
 
-  /** Flushes the keys. Resolves to true once no operation can find them, or to false if `prepare` gives up. */
+  /**
+   * Flushes the keys. Resolves to true once no operation can find them, or to false if `prepare` gives up.
+   */
   async flush(context: RunContext, { prepare, onProposed }: FlushSteps): Promise<boolean> {
     const { membership, handover } = this.options;
-    // Remember the configuration in which this node proposed the flush, and wait for a flush that comes after it. A flush that
-    // this node merely hears about may have happened before this call.
+    // Remember the configuration in which this node proposed the flush, and wait for a flush that comes after
+    // it. A flush that this node merely hears about may have happened before this call.
     const proposed: { in: Configuration | null } = { in: null };
     while (proposed.in === null || epochsBetween(proposed.in, membership.configuration) < FLUSH_EPOCHS) {
       const current = membership.configuration;
@@ -188,7 +193,10 @@ export class Reconfiguration {
     return { end, quorumCall };
   }
 
-  /** Waits for a random time, so that one of two competing proposers gets ahead. Never resolves once the context has ended. */
+  /**
+   * Waits for a random time, so that one of two competing proposers gets ahead. Never resolves once the
+   * context has ended.
+   */
   private backOff(context: RunContext): Promise<void> {
     const { random, retryMs, clock } = this.options;
     this.host.hooks.sometimes("refused-vote");
@@ -214,7 +222,8 @@ export class Reconfiguration {
   }
 
   /**
-   * Runs Paxos until this node is in a newer configuration: its proposal `own`, or another one that was decided instead.
+   * Runs Paxos until this node is in a newer configuration: its proposal `own`, or another one that was
+   * decided instead.
    * @param isNew true if no node has voted for `own` yet, so that the proposal can still be delayed
    * @param onProposed called before the voters are asked to accept `own`
    */
@@ -241,8 +250,8 @@ export class Reconfiguration {
       if (asked.end === "complete") {
         if (!this.assertMajority(asked.quorumCall, members)) return;
         const configuration = mustPropose(votesOf(asked.quorumCall), own);
-        // If the voters reported restarts that this node had missed, check again that the change can complete before proposing
-        // it.
+        // If the voters reported restarts that this node had missed, check again that the change can complete
+        // before proposing it.
         if (mayWait && configuration === own && host.incarnations.restarted !== knownIncarnations) {
           await this.untilWhole(context, epoch);
           if (membership.epoch !== epoch) return;
@@ -272,7 +281,10 @@ export class Reconfiguration {
     );
   }
 
-  /** Asserts that this node has the members that a majority has voted for, unless it is already in a later epoch. */
+  /**
+   * Asserts that this node has the members that a majority has voted for, unless it is already in a later
+   * epoch.
+   */
   private requireDecided({ epoch, members }: Configuration): void {
     const own = this.options.membership.configuration;
     this.host.failStop.holds(own.epoch > epoch || haveSameMembers(own.members, members), () => {
@@ -287,8 +299,8 @@ export class Reconfiguration {
   }
 
   /**
-   * Waits until the new members have copied their records, then adopts the final configuration. Returns early if this node
-   * reaches a later epoch meanwhile.
+   * Waits until the new members have copied their records, then adopts the final configuration. Returns early
+   * if this node reaches a later epoch meanwhile.
    */
   private async complete(context: RunContext, joint: Configuration): Promise<void> {
     const { epoch, members } = joint;
@@ -305,23 +317,25 @@ export class Reconfiguration {
   }
 
   /**
-   * Announces the configuration before adopting it. Adopting it resends open requests in the new epoch, which peers ignore until
-   * they know it.
+   * Announces the configuration before adopting it. Adopting it resends open requests in the new epoch, which
+   * peers ignore until they know it.
    */
   private adoptWithAll(configuration: Configuration, nodes?: readonly string[]): void {
     if (configuration.epoch > this.options.membership.epoch) this.announce(configuration, nodes);
     this.options.membership.adopt(configuration);
   }
 
-  /** Sends the configuration once. A node that misses it learns of it from the next message that it exchanges. */
+  /**
+   * Sends the configuration once. A node that misses it learns of it from the next message that it exchanges.
+   */
   private announce(configuration: Configuration, nodes = nodesOf(configuration)): void {
     const frame = this.host.rpc.encode({ type: "inform", ...this.head(), configuration });
     for (const node of nodes) if (node !== this.options.self) this.host.rpc.send(node, frame);
   }
 
   /**
-   * Sends this node's configuration to the given nodes, and waits until enough of them have it or a newer one. Starts again if
-   * this node's configuration changes meanwhile.
+   * Sends this node's configuration to the given nodes, and waits until enough of them have it or a newer
+   * one. Starts again if this node's configuration changes meanwhile.
    */
   private async inform(
     context: RunContext,
@@ -367,8 +381,9 @@ export class Reconfiguration {
   }
 
   /**
-   * Waits until enough members have all their records for a new membership change to complete, or until another node has begun a
-   * change. Returns at once if a change could complete without the nodes that have restarted.
+   * Waits until enough members have all their records for a new membership change to complete, or until
+   * another node has begun a change. Returns at once if a change could complete without the nodes that have
+   * restarted.
    */
   private async untilWhole(context: RunContext, epoch: number): Promise<void> {
     const { host, self, state, handover, membership, retryMs, retryMsMax } = this.options;

@@ -5,7 +5,9 @@ import type { KnownIncarnation, ReplyMessage } from "../../base/messages.ts";
 /** A member's catch-up status, as reported in a roll call. */
 export interface Standing {
   readonly incarnation: number;
-  /** The peers that the member has not caught up with. Includes the member itself while it may vote on no key. */
+  /**
+   * The peers that the member has not caught up with. Includes the member itself while it may vote on no key.
+   */
   readonly missing: readonly string[];
 }
 
@@ -19,11 +21,11 @@ export function isRollCall({ upTo }: { readonly upTo: string | null }): boolean 
 }
 
 /**
- * Requests the status of other members until each has responded or is known to be down. Silence never counts as a response. The
- * request is a `pull` for an empty key range, which nodes of every release understand.
+ * Requests the status of other members until each has responded or is known to be down. Silence never counts
+ * as a response. The request is a `pull` for an empty key range, which nodes of every release understand.
  *
- * The incarnations in `over` were declared dead, and are not asked. Instead, a response counts only if its sender also knows that
- * they are dead.
+ * The incarnations in `over` were declared dead, and are not asked. Instead, a response counts only if its
+ * sender also knows that they are dead.
  */
 export class RollCall implements PendingCall {
   isOver = false;

@@ -23,11 +23,14 @@ export interface SilenceOptions {
 }
 
 /**
- * How many times the timer resends the request, at intervals of `retryMs`. After that, only the background repair process resends
- * it.
+ * How many times the timer resends the request, at intervals of `retryMs`. After that, only the background
+ * repair process resends it.
  */
 const TICKS_MAX = 20;
-/** The minimum number of resends before a peer counts as silent. Time alone is not enough, since this process may have been paused. */
+/**
+ * The minimum number of resends before a peer counts as silent. Time alone is not enough, since this process
+ * may have been paused.
+ */
 const ASKED_AGAIN_MIN = 2;
 
 /** Creates a silence timer, which also retries frequently while a peer is not responding. */

@@ -1,8 +1,9 @@
 /**
- * A log of the keys that have changed on this node, for followers anywhere in the cluster (see `follow-changes.ts`).
+ * A log of the keys that have changed on this node, for followers anywhere in the cluster (see
+ * `follow-changes.ts`).
  *
- * Changes are numbered, and a follower sends its position with each request. So the log keeps no state for followers, and can
- * tell one that it has missed changes. Nothing is recorded while there is no follower.
+ * Changes are numbered, and a follower sends its position with each request. So the log keeps no state for
+ * followers, and can tell one that it has missed changes. Nothing is recorded while there is no follower.
  */
 import { type Clock, inBackground, type TimerHandle } from "@phyxius/clock";
 import { type Hooks, sizeOf } from "../../base/hooks.ts";
@@ -17,7 +18,10 @@ export type RecordChange = readonly [key: string, version: string, operation: st
 
 /** The limit on key characters in each of the log's two segments. */
 const CHARACTERS_MAX = 4_000_000;
-/** The keys in one response may always total this many characters, even if the limit on the size of values is lower. */
+/**
+ * The keys in one response may always total this many characters, even if the limit on the size of values is
+ * lower.
+ */
 const ANSWERED_CHARACTERS_MIN = 8192;
 /** An empty response is sent after this time, because a follower takes silence for a failure. */
 const HOLD_MS = 1000;

@@ -1,4 +1,7 @@
-/** The position of a replica's invalidation stream. With it, a node that has near copies detects missed invalidations. */
+/**
+ * The position of a replica's invalidation stream. With it, a node that has near copies detects missed
+ * invalidations.
+ */
 export interface ChannelState {
   /** The replica's incarnation. `channel` is the id that this incarnation has given the stream. */
   readonly incarnation: number;
@@ -7,7 +10,10 @@ export interface ChannelState {
 }
 
 export class ReplicaChannel {
-  /** Increases whenever invalidations may have been missed. The replica's confirmations from earlier epochs then no longer count. */
+  /**
+   * Increases whenever invalidations may have been missed. The replica's confirmations from earlier epochs
+   * then no longer count.
+   */
   epoch = 0;
   /** When the replica's lease on this node's copies expires, on the monotonic clock. */
   validUntilMs = Number.NEGATIVE_INFINITY;
@@ -21,7 +27,8 @@ export class ReplicaChannel {
 
   /**
    * Handles a replica's response, and returns false if it is outdated.
-   * @param validUntilMs the end of the lease, counted from when the request was sent, since the response may be that old
+   * @param validUntilMs the end of the lease, counted from when the request was sent, since the response may
+   * be that old
    */
   answered(now: ChannelState, validUntilMs: number): boolean {
     const { heard } = this;
@@ -46,7 +53,10 @@ export class ReplicaChannel {
     return isNext;
   }
 
-  /** Invalidates this replica's confirmations of all near copies, because an invalidation may have been missed. */
+  /**
+   * Invalidates this replica's confirmations of all near copies, because an invalidation may have been
+   * missed.
+   */
   lose(): void {
     this.epoch++;
     this.validUntilMs = Number.NEGATIVE_INFINITY;

@@ -2,18 +2,18 @@
  * Local copies of values that other nodes own, which can be read without any message.
  *
  * A copy may be served while both of these hold:
- * - It has not expired. A replica reports the remaining TTL, which is counted on the monotonic clock from when the request was
- *   sent, so clocks need not agree.
- * - Enough replicas back it. Each must have confirmed, in response to a request sent within the last `staleMsMax`, that this node
- *   has received all its invalidations.
+ * - It has not expired. A replica reports the remaining TTL, which is counted on the monotonic clock from
+ *   when the request was sent, so clocks need not agree.
+ * - Enough replicas back it. Each must have confirmed, in response to a request sent within the last
+ *   `staleMsMax`, that this node has received all its invalidations.
  *
- * So no copy is served more than `staleMsMax` after a newer write was acknowledged. At least one backing replica held that write,
- * and either sent an invalidation or never backed the older version. Its responses to later requests count the invalidation, so
- * this node has received it or notices the gap. Responses to earlier requests have expired. (Leases: Gray and Cheriton, SOSP
- * 1989.)
+ * So no copy is served more than `staleMsMax` after a newer write was acknowledged. At least one backing
+ * replica held that write, and either sent an invalidation or never backed the older version. Its responses
+ * to later requests count the invalidation, so this node has received it or notices the gap. Responses to
+ * earlier requests have expired. (Leases: Gray and Cheriton, SOSP 1989.)
  *
- * A write on this node, as coordinator or replica, drops the copy at once. All copies are dropped when the wall clock jumps ahead
- * of the monotonic clock, which may stop while the machine sleeps.
+ * A write on this node, as coordinator or replica, drops the copy at once. All copies are dropped when the
+ * wall clock jumps ahead of the monotonic clock, which may stop while the machine sleeps.
  */
 import { type Hooks, sizeOf } from "../../base/hooks.ts";
 import { RecencyMap } from "../../storage/store/recency-map.ts";
@@ -31,8 +31,8 @@ import type { PolicyKit } from "../policy-kit.ts";
 import { createTicker, type Ticker } from "../ticker.ts";
 
 /**
- * Statistics of a node's near copies (locally cached values). Reads served from them count towards the node's hit rate, but not
- * towards its general `hits` counter, since they start no operation.
+ * Statistics of a node's near copies (locally cached values). Reads served from them count towards the node's
+ * hit rate, but not towards its general `hits` counter, since they start no operation.
  */
 export interface NearReport {
   readonly copies: number;
@@ -60,7 +60,9 @@ const SLEEP_MS_MAX = 10;
 /** The memory overhead of a copy, in addition to that of a record. */
 const COPY_BYTES = 400;
 
-/** Estimates a copy's heap size. If its reads share one decoded result, that holds the value a second time. */
+/**
+ * Estimates a copy's heap size. If its reads share one decoded result, that holds the value a second time.
+ */
 function bytesOfCopy(key: string, { json, shared }: NearCopy): number {
   return COPY_BYTES + heapBytesOf({ key, value: json }) * (shared === null ? 1 : 2);
 }
@@ -80,8 +82,9 @@ export class NearCopies {
   private copyBytes = 0;
   private watchBytes = 0;
   /**
-   * For each copy, by slot index, the cached time until which it may be served. The time is recomputed once it has passed. This
-   * and `sharedHits` are compact arrays, because most reads access nothing else. Slots start at 1.
+   * For each copy, by slot index, the cached time until which it may be served. The time is recomputed once
+   * it has passed. This and `sharedHits` are compact arrays, because most reads access nothing else. Slots
+   * start at 1.
    */
   private servedUntilMs: Float64Array;
   private readonly sharedHits: (Hit<unknown> | null)[] = [null];
@@ -124,12 +127,16 @@ export class NearCopies {
   peek(key: string): { readonly version: Version; readonly untilMs: number } | undefined {
     const copy = this.copies.peek(key);
     if (copy === undefined) return undefined;
-    // Reads use the cached time limit until it has passed, so report the later of the cached limit and the recomputed one.
+    // Reads use the cached time limit until it has passed, so report the later of the cached limit and the
+    // recomputed one.
     const knownMs = this.servedUntilMs[this.copies.slotOf(key) as number] ?? 0;
     return { version: copy.version, untilMs: Math.max(knownMs, this.findServedUntil(copy)) };
   }
 
-  /** Offers a value that was just read as a near copy, and asks its replicas to send an invalidation when it changes. */
+  /**
+   * Offers a value that was just read as a near copy, and asks its replicas to send an invalidation when it
+   * changes.
+   */
   offer(key: string, json: string, version: Version, versionName: string | null, staleMs: number): void {
     const { staleMsMax, placement, self, mayVote, store, rpc, values, ttl } = this.options;
     const monoMs = this.awakeMs();
@@ -137,7 +144,8 @@ export class NearCopies {
     if (monoMs - (this.watches.get(key)?.sentMs ?? monoMs) >= staleMsMax) this.endWatch(key);
     const known = this.copies.peek(key) ?? this.watches.get(key);
     if (known !== undefined && compareVersions(known.version, version) >= 0) return;
-    // Drop the older copy now, because a replica tracks only one version per peer, and reads must not go back in time.
+    // Drop the older copy now, because a replica tracks only one version per peer, and reads must not go back
+    // in time.
     this.drop(key);
     const { nodes: replicas, groups } = placement.quorumsOf(key);
     // Make no copies during a membership change, when write quorums differ.
@@ -267,7 +275,10 @@ export class NearCopies {
     this.watchBytes -= bytesOfCopy(key, watch.copy);
   }
 
-  /** Returns when a locally cached copy expires or when too few of its replicas' leases remain valid, whichever is earlier. */
+  /**
+   * Returns when a locally cached copy expires or when too few of its replicas' leases remain valid,
+   * whichever is earlier.
+   */
   private findServedUntil({ deadlineMs, backing, isReplicaHere }: NearCopy): number {
     const ends = isReplicaHere ? [Number.POSITIVE_INFINITY] : [];
     for (const { channel, epoch } of backing) if (channel.epoch === epoch) ends.push(channel.validUntilMs);
@@ -276,7 +287,8 @@ export class NearCopies {
   }
 
   /**
-   * Renews the leases by requesting every replica's invalidation count. Abandons the previous round if it is still open.
+   * Renews the leases by requesting every replica's invalidation count. Abandons the previous round if it is
+   * still open.
    * @returns false if no copy is left, not even a pending one
    */
   private renew(): boolean {

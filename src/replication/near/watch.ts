@@ -13,7 +13,10 @@ interface Backing {
 export interface NearCopy {
   readonly json: string;
   readonly version: Version;
-  /** The version that callers see. It can differ from `version`, since a policy may store the same value again. */
+  /**
+   * The version that callers see. It can differ from `version`, since a policy may store the same value
+   * again.
+   */
   readonly versionName: string | null;
   readonly staleMsMax: number;
   /** The result that all reads share, if the value is immutable. If null, each read decodes its own value. */
@@ -84,7 +87,10 @@ export class Watch {
     this.settle();
   }
 
-  /** Installs the copy once enough replicas have confirmed it and its expiry is known. Later confirmations still count. */
+  /**
+   * Installs the copy once enough replicas have confirmed it and its expiry is known. Later confirmations
+   * still count.
+   */
   settle(): void {
     const { copy, options } = this;
     const backed = copy.backing.length + (copy.isReplicaHere ? 1 : 0);
@@ -102,7 +108,10 @@ export function hitOf<T>(
   return { status: "hit", value, source: "local", version: versionName, staleMsMax };
 }
 
-/** Whether the JSON is a string, number, boolean or null. Other values are mutable, so readers cannot share them. */
+/**
+ * Whether the JSON is a string, number, boolean or null. Other values are mutable, so readers cannot share
+ * them.
+ */
 function isPrimitive(json: string): boolean {
   return /^["\-\dtfn]/.test(json);
 }

@@ -1,8 +1,9 @@
 /**
  * The replica's side of near copies: tracks which peers to notify when a key changes.
  *
- * Each watching peer has a channel with numbered invalidations, so it notices any that it misses. A channel gets a new id if it
- * was discarded or either node has restarted. So messages and state can be lost at any time without causing stale reads.
+ * Each watching peer has a channel with numbered invalidations, so it notices any that it misses. A channel
+ * gets a new id if it was discarded or either node has restarted. So messages and state can be lost at any
+ * time without causing stale reads.
  */
 import { type Hooks, sizeOf } from "../../base/hooks.ts";
 import type { CacheRecord } from "../../base/record.ts";
@@ -19,13 +20,16 @@ export interface Watches {
   /** Called when a record is stored. Notifies the peers that watch an older version of it. O(channels). */
   noteHeld(record: CacheRecord): void;
   /**
-   * Stops tracking which peers hold copies of the key, to free capacity. Call it when those copies no longer depend on this node.
-   * O(channels).
-   * @param upTo stop tracking only copies up to this version, since a peer may hold a newer version that this replica has not
-   * received
+   * Stops tracking which peers hold copies of the key, to free capacity. Call it when those copies no longer
+   * depend on this node. O(channels).
+   * @param upTo stop tracking only copies up to this version, since a peer may hold a newer version that this
+   * replica has not received
    */
   forget(key: string, upTo?: Version): void;
-  /** Stops tracking the copies of all peers. Each peer then gets a new channel id, notices the change, and drops its copies. */
+  /**
+   * Stops tracking the copies of all peers. Each peer then gets a new channel id, notices the change, and
+   * drops its copies.
+   */
   forgetAll(): void;
 }
 
@@ -88,7 +92,10 @@ export function createWatches(options: WatchesOptions): Watches {
     return { incarnation, request, requester, known: incarnations.restarted };
   }
 
-  /** Sends an invalidation. The peer drops its copy when it receives this message or notices that it is missing. */
+  /**
+   * Sends an invalidation. The peer drops its copy when it receives this message or notices that it is
+   * missing.
+   */
   function invalidate(peer: string, channel: Channel, key: string): void {
     channel.watched.delete(key);
     channel.sequence++;
@@ -102,8 +109,8 @@ export function createWatches(options: WatchesOptions): Watches {
   return {
     answerWatch(from, request) {
       const { key, version } = request;
-      // Do not reply while this node is still catching up on the key, because it may lack a write that it acknowledged before it
-      // restarted.
+      // Do not reply while this node is still catching up on the key, because it may lack a write that it
+      // acknowledged before it restarted.
       if (!catchUp.mayVote(key)) return null;
       const record = options.store().get(key);
       const order = record === undefined ? -1 : compareVersions(record.version, version);
@@ -112,7 +119,8 @@ export function createWatches(options: WatchesOptions): Watches {
       const isWatched = order <= 0;
       if (isWatched) {
         watched.delete(key);
-        // Peers drop copies without telling the replica, so the oldest watch is the least likely to be in use.
+        // Peers drop copies without telling the replica, so the oldest watch is the least likely to be in
+        // use.
         const [oldest] =
           watched.size >= Math.min(watchesMax, WATCHES_MAX / channels.size) ? watched.keys() : [];
         if (oldest !== undefined) invalidate(from, channel, oldest);

@@ -1,30 +1,34 @@
 /**
- * Decides when a replica that restarted with empty memory may vote again. Until then it stores records, but neither serves reads
- * nor acknowledges writes.
+ * Decides when a replica that restarted with empty memory may vote again. Until then it stores records, but
+ * neither serves reads nor acknowledges writes.
  *
- * A write that its earlier incarnation acknowledged is on at least `majority - 1` of the key's N - 1 other replicas. Pulling from
- * any `ceil(N / 2)` of them recovers it, since `ceil(N / 2) + (majority - 1) > N - 1`. With N = 3 that means both others. For
- * write quorums of size W, the number is N - W + 1. With W = 1 no other replica need hold the write, so it cannot be guaranteed.
+ * A write that its earlier incarnation acknowledged is on at least `majority - 1` of the key's N - 1 other
+ * replicas. Pulling from any `ceil(N / 2)` of them recovers it, since `ceil(N / 2) + (majority - 1) > N - 1`.
+ * With N = 3 that means both others. For write quorums of size W, the number is N - W + 1. With W = 1 no
+ * other replica need hold the write, so it cannot be guaranteed.
  *
- * A pull counts only if its source may vote on the key itself. Each source therefore reports the peers that it still misses, and
- * the decision is made per key. Two nodes that restart together block only the keys that both own.
+ * A pull counts only if its source may vote on the key itself. Each source therefore reports the peers that
+ * it still misses, and the decision is made per key. Two nodes that restart together block only the keys that
+ * both own.
  *
- * The sources must also have been alive at the same time: a pull from y does not count alongside a pull from u that shows a later
- * incarnation of y. Otherwise, with N = 5, y could recover before u learns of this node's restart, and complete a write quorum
- * with this node's earlier incarnation that neither pull contains. If no source knows of y's next incarnation, y learns of this
- * node's restart while it recovers, and reports it in every acknowledgement. These are the crash-consistent quorums of
- * `QuorumCall`, applied to recovery. Later restarts do not undo a completed catch-up.
+ * The sources must also have been alive at the same time: a pull from y does not count alongside a pull from
+ * u that shows a later incarnation of y. Otherwise, with N = 5, y could recover before u learns of this
+ * node's restart, and complete a write quorum with this node's earlier incarnation that neither pull
+ * contains. If no source knows of y's next incarnation, y learns of this node's restart while it recovers,
+ * and reports it in every acknowledgement. These are the crash-consistent quorums of `QuorumCall`, applied to
+ * recovery. Later restarts do not undo a completed catch-up.
  *
- * That rule is unnecessary if all other replicas are needed, as with N = 3. A restarted y then cannot vote until it has pulled
- * from this node, which counts only once this node has recovered. So two nodes that restart in quick succession both recover.
+ * That rule is unnecessary if all other replicas are needed, as with N = 3. A restarted y then cannot vote
+ * until it has pulled from this node, which counts only once this node has recovered. So two nodes that
+ * restart in quick succession both recover.
  *
- * Votes on the next configuration (`agreement.ts`) are recovered in the same way, from all members. If the earlier incarnation
- * was in a newer configuration than the sources, a majority of them has accepted it. One of them reports that, and this node
- * waits for the decision and starts again. During a membership change, it must catch up with each replica group that it belongs
- * to.
+ * Votes on the next configuration (`agreement.ts`) are recovered in the same way, from all members. If the
+ * earlier incarnation was in a newer configuration than the sources, a majority of them has accepted it. One
+ * of them reports that, and this node waits for the decision and starts again. During a membership change, it
+ * must catch up with each replica group that it belongs to.
  *
- * A key with a single replica cannot be recovered, so that replica votes at once: with N = 1 a crash loses data. `arrival.ts`
- * covers the cases in which there is no node to catch up with.
+ * A key with a single replica cannot be recovered, so that replica votes at once: with N = 1 a crash loses
+ * data. `arrival.ts` covers the cases in which there is no node to catch up with.
  */
 import type { Atom } from "@phyxius/atom";
 import { Map } from "immutable";
@@ -42,18 +46,27 @@ export interface CatchUpWatch {
   mayVote(key: string): boolean;
   /** True when this node may vote on the next configuration. */
   mayVoteOnMembers(): boolean;
-  /** The peers from which this node still needs a complete, valid transfer of records. Empty once it has caught up. */
+  /**
+   * The peers from which this node still needs a complete, valid transfer of records. Empty once it has
+   * caught up.
+   */
   missing(): readonly string[];
-  /** The peers whose records must be copied again, because a transfer from another peer has shown that they have restarted since. */
+  /**
+   * The peers whose records must be copied again, because a transfer from another peer has shown that they
+   * have restarted since.
+   */
   outdated(): readonly string[];
   /** True while this node has copied records from too few peers since its restart to vote on any key. */
   isBlank(): boolean;
   /**
-   * The peers that this node has yet to catch up from, as reported to nodes that copy its records. It equals `missing`, or lists
-   * all nodes including this one while this node may not vote on any key.
+   * The peers that this node has yet to catch up from, as reported to nodes that copy its records. It equals
+   * `missing`, or lists all nodes including this one while this node may not vote on any key.
    */
   reserves(): readonly string[];
-  /** The result of the last transfer of records from the peer, even if it no longer counts towards catching up. */
+  /**
+   * The result of the last transfer of records from the peer, even if it no longer counts towards catching
+   * up.
+   */
   lastGift(peer: string): Pulled | undefined;
   /**
    * Lets this node vote on every key, although it has not caught up.
@@ -62,13 +75,19 @@ export interface CatchUpWatch {
   begin(isFirst: boolean): void;
   /** Whether this node may vote, and no peer remembers an earlier incarnation of it. */
   isFirst(): boolean;
-  /** Registers a callback that runs whenever this node finishes copying records from a peer, and when `begin` is called. */
+  /**
+   * Registers a callback that runs whenever this node finishes copying records from a peer, and when `begin`
+   * is called.
+   */
   onProgress(callback: () => void): void;
-  /** Forgets all progress in catching up from peers, so that this node may not vote on anything until it catches up again. */
+  /**
+   * Forgets all progress in catching up from peers, so that this node may not vote on anything until it
+   * catches up again.
+   */
   startOver(): void;
   /**
-   * Records that this node has copied all keys that it shares with the peer, along with the peer's votes on the next membership
-   * configuration.
+   * Records that this node has copied all keys that it shares with the peer, along with the peer's votes on
+   * the next membership configuration.
    */
   notePulled(peer: string, pulled: Pulled, votes: Votes): void;
 }
@@ -103,8 +122,9 @@ export function createCatchUp(
     if (isDone && membership.configuration.previous === null) return;
     if (pulled.incarnation < incarnations.latestOf(peer)) return;
     const before = pulledFrom.get(peer);
-    // Keep the earlier transfer from this peer unless it has expired or the new one is more complete. A newer transfer may reveal
-    // more recent restarts of other peers, which would invalidate the transfers from them.
+    // Keep the earlier transfer from this peer unless it has expired or the new one is more complete. A newer
+    // transfer may reveal more recent restarts of other peers, which would invalidate the transfers from
+    // them.
     if (
       before !== undefined &&
       before.missing.length <= pulled.missing.length &&
@@ -124,8 +144,8 @@ export function createCatchUp(
     });
   }
 
-  // When the membership changes, forget which peers' records were copied. Those transfers covered other peers and keys, so they
-  // must be repeated.
+  // When the membership changes, forget which peers' records were copied. Those transfers covered other peers
+  // and keys, so they must be repeated.
   membership.onMove(() => lastPulls.clear());
   // A node that is the only replica of all its keys is caught up from the start.
   state.swap((current) => rules.completed(current));
@@ -175,8 +195,8 @@ export function createCatchUp(
 }
 
 /**
- * Decides which completed pulls (transfers of a peer's records to this node) are still valid, and what they allow this node to
- * vote on.
+ * Decides which completed pulls (transfers of a peer's records to this node) are still valid, and what they
+ * allow this node to vote on.
  */
 class CatchUpRules {
   private readonly self: string;
@@ -196,10 +216,10 @@ class CatchUpRules {
   }
 
   /**
-   * Whether the records copied from the peer no longer count towards catching up, because a transfer from another peer has shown
-   * that it has restarted since.
-   * @param isAllNeeded true if this node must copy from all other replicas, in which case transfers expire only during a
-   * membership change
+   * Whether the records copied from the peer no longer count towards catching up, because a transfer from
+   * another peer has shown that it has restarted since.
+   * @param isAllNeeded true if this node must copy from all other replicas, in which case transfers expire
+   * only during a membership change
    */
   hasExpired(
     peer: string,
@@ -270,8 +290,8 @@ class CatchUpRules {
   }
 
   /**
-   * Whether this node has validly copied the records of enough members of the group, counting only members that had themselves
-   * caught up.
+   * Whether this node has validly copied the records of enough members of the group, counting only members
+   * that had themselves caught up.
    */
   private relies(group: readonly string[], enough: number, pulledFrom: Map<string, Pulled>): boolean {
     const isAllNeeded = enough >= group.length - 1;
@@ -285,9 +305,9 @@ class CatchUpRules {
   }
 
   /**
-   * Whether this node is certainly not a member, and so has nothing to catch up on. Hearing from a majority of the members is
-   * enough: this node could have belonged to a newer configuration before its restart only if a majority had accepted or entered
-   * that configuration.
+   * Whether this node is certainly not a member, and so has nothing to catch up on. Hearing from a majority
+   * of the members is enough: this node could have belonged to a newer configuration before its restart only
+   * if a majority had accepted or entered that configuration.
    */
   private isKnownToBeOut({ catchUp }: CacheState): boolean {
     const { members, previous } = this.membership.configuration;
@@ -301,7 +321,10 @@ export function neededOf(groupSize: number): number {
   return Math.min(Math.ceil(groupSize / 2), groupSize - 1);
 }
 
-/** Whether the peer whose records were copied had itself caught up enough to vote in this replica group at that time. */
+/**
+ * Whether the peer whose records were copied had itself caught up enough to vote in this replica group at
+ * that time.
+ */
 function isReliable(giver: string, { missing }: Pulled, group: readonly string[], enough: number): boolean {
   if (missing.length === 0) return true;
   let relied = 0;
@@ -310,8 +333,8 @@ function isReliable(giver: string, { missing }: Pulled, group: readonly string[]
 }
 
 /**
- * Whether the peer `giver` has restarted since its records were copied, according to what another peer reported with its own
- * records.
+ * Whether the peer `giver` has restarted since its records were copied, according to what another peer
+ * reported with its own records.
  */
 export function isOutdated(
   giver: string,

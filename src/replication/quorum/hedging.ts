@@ -1,7 +1,7 @@
 /**
- * Hedged reads: contact only as many replicas as needed, and the others only if those are slow (J. Dean, L. Barroso, "The tail at
- * scale", Communications of the ACM 56(2), 2013). Latency is bounded by the slowest chosen replica, or by the hedging delay plus
- * one round trip.
+ * Hedged reads: contact only as many replicas as needed, and the others only if those are slow (J. Dean, L.
+ * Barroso, "The tail at scale", Communications of the ACM 56(2), 2013). Latency is bounded by the slowest
+ * chosen replica, or by the hedging delay plus one round trip.
  */
 import type { Atom } from "@phyxius/atom";
 import type { Clock, TimerHandle } from "@phyxius/clock";
@@ -23,8 +23,8 @@ export const HEDGE: PolicyParameter = {
 
 export interface Hedging {
   /**
-   * Returns the indexes of `targets` in the order in which to contact them: by health status, then by latency (unmeasured first),
-   * then by index.
+   * Returns the indexes of `targets` in the order in which to contact them: by health status, then by latency
+   * (unmeasured first), then by index.
    */
   order(targets: readonly string[]): readonly number[];
   nowMs(): number;

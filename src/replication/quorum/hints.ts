@@ -5,9 +5,9 @@ import { heapBytesOf } from "../../base/records/record-bytes.ts";
 import { COPIES_HEAP_BYTES } from "../../storage/store/heap-budget.ts";
 
 /**
- * Hinted handoff: records kept for a replica that did not acknowledge them, until it returns (G. DeCandia et al., "Dynamo:
- * Amazon's Highly Available Key-value Store", SOSP 2007). A hint only speeds up repair. It is never read, and no quorum may count
- * it.
+ * Hinted handoff: records kept for a replica that did not acknowledge them, until it returns (G. DeCandia et
+ * al., "Dynamo: Amazon's Highly Available Key-value Store", SOSP 2007). A hint only speeds up repair. It is
+ * never read, and no quorum may count it.
  */
 export interface Hints {
   readonly size: number;
@@ -26,7 +26,9 @@ export interface Hints {
   countSince(sinceMs: number): number;
   /** Drops the hints written before `oldestMs`. */
   dropOlder(oldestMs: number): void;
-  /** Drops the hints for nodes that are no longer replicas of the key, for example after a membership change. */
+  /**
+   * Drops the hints for nodes that are no longer replicas of the key, for example after a membership change.
+   */
   keepFor(isReplica: (node: string, key: string) => boolean): void;
   /** Drops the hint, because the replica now holds this record or a newer one. */
   settle(replica: string, record: CacheRecord): void;
@@ -41,7 +43,10 @@ interface Hint {
   readonly writtenMs: number;
 }
 
-/** This is a class so that all nodes share one V8 hidden class. The simulator reads `size` after every operation. */
+/**
+ * This is a class so that all nodes share one V8 hidden class. The simulator reads `size` after every
+ * operation.
+ */
 class HintsByReplica implements Hints {
   size = 0;
   private bytesLeft: number;

@@ -1,10 +1,11 @@
 /**
  * A hybrid logical clock: timestamps that follow the wall clock and respect causality.
  *
- * S. Kulkarni, M. Demirbas, D. Madappa, B. Avva, M. Leone, "Logical physical clocks" (OPODIS 2014). The physical part is the
- * highest wall time that the node has seen, and the logical part orders timestamps within it. As the paper suggests, both share
- * one number: milliseconds times 1024 plus the logical part, which overflows into the next millisecond. Timestamps are exact
- * until the year 2248, and serve as the counter of a `Version`, whose node and incarnation break ties.
+ * S. Kulkarni, M. Demirbas, D. Madappa, B. Avva, M. Leone, "Logical physical clocks" (OPODIS 2014). The
+ * physical part is the highest wall time that the node has seen, and the logical part orders timestamps
+ * within it. As the paper suggests, both share one number: milliseconds times 1024 plus the logical part,
+ * which overflows into the next millisecond. Timestamps are exact until the year 2248, and serve as the
+ * counter of a `Version`, whose node and incarnation break ties.
  */
 
 const STAMPS_PER_MS = 1024;
@@ -12,8 +13,8 @@ const STAMPS_PER_MS = 1024;
 export interface HybridClockOptions {
   readonly nowMs: () => number;
   /**
-   * Returns what the wall clock would show had it never been set back, so that timestamps from before such a step are still
-   * accepted. Default: `nowMs`.
+   * Returns what the wall clock would show had it never been set back, so that timestamps from before such a
+   * step are still accepted. Default: `nowMs`.
    */
   readonly latestMs?: (() => number) | undefined;
   /** How far ahead of this node's wall clock a stamp may be, in milliseconds. */
@@ -39,8 +40,8 @@ export class HybridClock {
   }
 
   /**
-   * Advances the clock to a remote timestamp. Returns false and ignores it if it is implausibly far ahead of the wall clock,
-   * since one wrong clock would otherwise drag all others along forever.
+   * Advances the clock to a remote timestamp. Returns false and ignores it if it is implausibly far ahead of
+   * the wall clock, since one wrong clock would otherwise drag all others along forever.
    */
   observe(stamp: number): boolean {
     if (stamp <= this.last) return true;

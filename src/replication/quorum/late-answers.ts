@@ -12,7 +12,10 @@ export interface LateListener {
   onSilent(targets: readonly string[]): void;
 }
 
-/** Keeps waiting for the remaining replies to quorum calls that have already completed. Only calls with `lingers` set are tracked. */
+/**
+ * Keeps waiting for the remaining replies to quorum calls that have already completed. Only calls with
+ * `lingers` set are tracked.
+ */
 export interface LateAnswers {
   size(): number;
   /** @param sinceMs when the call's operation began, on the monotonic clock */
@@ -118,8 +121,8 @@ class AwaitedCall implements PendingCall {
   }
 
   onReply(from: string, reply: ReplyMessage): void {
-    // Check the time explicitly, because after a process pause a very late response can arrive before the timeout fires. The
-    // record in such a response may have been garbage collected by now.
+    // Check the time explicitly, because after a process pause a very late response can arrive before the
+    // timeout fires. The record in such a response may have been garbage collected by now.
     if (!this.silent.includes(from) || this.isTooLate()) return;
     this.silent = this.silent.filter((target) => target !== from);
     if (this.silent.length === 0) this.end();
@@ -127,8 +130,8 @@ class AwaitedCall implements PendingCall {
   }
 
   onReset(): void {
-    // Keep waiting after a connection reset, because the peer may still reconnect and respond. If it does not, it is reported to
-    // `onSilent`.
+    // Keep waiting after a connection reset, because the peer may still reconnect and respond. If it does
+    // not, it is reported to `onSilent`.
   }
 
   giveUp(): void {

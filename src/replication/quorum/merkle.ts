@@ -1,13 +1,15 @@
 /**
  * A Merkle tree that finds the keys on which two replicas differ, without listing them all.
  *
- * R. Merkle, "A digital signature based on a conventional encryption function" (CRYPTO '87), as Dynamo uses it for anti-entropy.
- * The tree covers the keys in hash order, and each node has a digest of everything below it. Replicas compare digests from the
- * root down, so one difference among n records takes log16(n) comparisons and one leaf.
+ * R. Merkle, "A digital signature based on a conventional encryption function" (CRYPTO '87), as Dynamo uses
+ * it for anti-entropy. The tree covers the keys in hash order, and each node has a digest of everything below
+ * it. Replicas compare digests from the root down, so one difference among n records takes log16(n)
+ * comparisons and one leaf.
  *
- * A digest is the sum, modulo 2^53, of a hash of each key and version. So it is independent of the tree's depth, a change costs
- * one addition, and any range can be queried. A malicious writer could forge a sum. Between trusted replicas, different ranges
- * collide about once in 10^16 comparisons, and only until the next change.
+ * A digest is the sum, modulo 2^53, of a hash of each key and version. So it is independent of the tree's
+ * depth, a change costs one addition, and any range can be queried. A malicious writer could forge a sum.
+ * Between trusted replicas, different ranges collide about once in 10^16 comparisons, and only until the next
+ * change.
  */
 import { hashText, mix32 } from "../../base/hash.ts";
 import type { CacheRecord } from "../../base/record.ts";
@@ -38,8 +40,8 @@ export function childPaths({ depth, bits }: TreePath): TreePath[] {
 const STRIDE = 3;
 
 /**
- * Stores the sums of all ranges down to a fixed depth, and computes smaller ranges from the records on demand. A write updates
- * only its leaf. The ranges above it are updated lazily, when they are next read.
+ * Stores the sums of all ranges down to a fixed depth, and computes smaller ranges from the records on
+ * demand. A write updates only its leaf. The ranges above it are updated lazily, when they are next read.
  */
 export class MerkleTree {
   private readonly depth: number;
@@ -52,7 +54,10 @@ export class MerkleTree {
   /** Caches the digest of the last record's writer, which most records in a batch share. */
   private readonly writer = { node: "", incarnation: NaN, digest: 0 };
 
-  /** The caller must pass every change of an included record to `replace`. By default all records are included. */
+  /**
+   * The caller must pass every change of an included record to `replace`. By default all records are
+   * included.
+   */
   constructor(depth: number, records: () => RecordMap, includes?: (key: string) => boolean) {
     this.depth = depth;
     this.records = records;
@@ -87,8 +92,8 @@ export class MerkleTree {
     const { depth, bits } = path;
     const { includes } = this;
     if (depth <= this.depth && this.countAt(path) === 0) return [];
-    // A filtered tree may include only a few of the store's records, so use its record counts to skip empty ranges instead of
-    // scanning them.
+    // A filtered tree may include only a few of the store's records, so use its record counts to skip empty
+    // ranges instead of scanning them.
     if (depth < this.depth && includes !== undefined) {
       const found: CacheRecord[] = [];
       for (let child = bits * BRANCHES; child < (bits + 1) * BRANCHES; child++) {
@@ -161,7 +166,9 @@ function digestOf({ counter, revision }: Version, incarnationNumber: number, has
   return { low, high: mix32(low ^ mix32(time + 1)) & HIGH_MASK };
 }
 
-/** This must give the same result in all releases, or replicas with equal records would have different trees. */
+/**
+ * This must give the same result in all releases, or replicas with equal records would have different trees.
+ */
 function digestOfRevision(revision: Revision): number {
   const { number, node, incarnation } = plainRevision(revision);
   return mix32(mix32(hashText(node) + incarnation) + number);

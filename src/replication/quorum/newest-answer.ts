@@ -2,7 +2,9 @@ import type { CacheRecord } from "../../base/record.ts";
 import { compareVersions } from "../../base/version.ts";
 import type { ReplyMessage } from "../../base/messages.ts";
 
-/** Returns the newest record among the responses to a read, even if deleted or expired. Null if there is none. */
+/**
+ * Returns the newest record among the responses to a read, even if deleted or expired. Null if there is none.
+ */
 export function newestRecord(replies: readonly (ReplyMessage | null)[]): CacheRecord | null {
   let newest: CacheRecord | null = null;
   for (const reply of replies) {

@@ -34,14 +34,20 @@ export interface Granted {
 export interface QuorumCallOptions {
   /** The replicas to ask, which may include this node. Default: the key's current replicas. */
   readonly targets?: readonly string[] | undefined;
-  /** Further replicas to which the targets forward the request. All of them are needed, so errors name them too. */
+  /**
+   * Further replicas to which the targets forward the request. All of them are needed, so errors name them
+   * too.
+   */
   readonly passesThrough?: readonly string[] | undefined;
   /** How many must answer. During a change of members, each of the two groups of replicas needs this many. */
   readonly needed: number;
   readonly request: QuorumRequest;
   /** Responses that count from the start, taken from an earlier quorum call for the same key. */
   readonly granted?: Granted | undefined;
-  /** If true, the call accepts responses after it completes, until it is abandoned or another listener takes over. */
+  /**
+   * If true, the call accepts responses after it completes, until it is abandoned or another listener takes
+   * over.
+   */
   readonly lingers?: boolean;
   /** True if the request does not depend on anything that was read, and so may be resent after a flush. */
   readonly outlivesFlush?: boolean;
@@ -52,15 +58,17 @@ export interface QuorumCallOptions {
 }
 
 /**
- * Supplies details for timeout errors in calls where a healthy replica may stay silent, either because it need not respond or
- * because it is waiting for other nodes.
+ * Supplies details for timeout errors in calls where a healthy replica may stay silent, either because it
+ * need not respond or because it is waiting for other nodes.
  */
 export interface Diagnosis {
   /** Called when the request is resent. */
   onResend?(): void;
   /** Whether a replica without a reply responds at all; null if that is not known. */
   responds(node: string): boolean | null;
-  /** Text for a timeout error. It explains what the call may be waiting for when all replicas are responsive. */
+  /**
+   * Text for a timeout error. It explains what the call may be waiting for when all replicas are responsive.
+   */
   readonly hint?: string;
 }
 
@@ -74,13 +82,15 @@ export type QuorumCallEnd = "complete" | "refused" | "superseded";
 const NONE: readonly string[] = [];
 
 /**
- * Sends a request to several replicas and waits until enough of them have answered. There is one promise for all
- * messages. `resend` repeats the request to those that have not answered. The call never gives up by itself.
+ * Sends a request to several replicas and waits until enough of them have answered. There is one promise for
+ * all messages. `resend` repeats the request to those that have not answered. The call never gives up by
+ * itself.
  *
- * If this node moves on to another configuration, the call starts again there with the new replicas of the key, and
- * earlier answers no longer count.
+ * If this node moves on to another configuration, the call starts again there with the new replicas of the
+ * key, and earlier answers no longer count.
  *
- * An answer counts only while no newer incarnation of the replica is known. This example shows why (N = 3: r, a, b):
+ * An answer counts only while no newer incarnation of the replica is known. This example shows why (N = 3: r,
+ * a, b):
  *
  *     coordinator          r                    a                    b
  *     store W  ----------> keeps W, confirms
@@ -90,10 +100,10 @@ const NONE: readonly string[] = [];
  *                          votes again
  *     store W  (delayed) ------------------------------------------> keeps W, confirms
  *
- * Two of three replicas confirmed W, but only b stores it, so a read of r and a would miss it. The second incarnation of r
- * had asked b before b stored W. So the confirmation of b mentions that incarnation, the earlier confirmation of r no longer
- * counts, and W is sent to r again. (Michael, Ports, Sharma and Szekeres, "Recovering Shared Objects Without Stable
- * Storage", DISC 2017: crash-consistent quorums.)
+ * Two of three replicas confirmed W, but only b stores it, so a read of r and a would miss it. The second
+ * incarnation of r had asked b before b stored W. So the confirmation of b mentions that incarnation, the
+ * earlier confirmation of r no longer counts, and W is sent to r again. (Michael, Ports, Sharma and Szekeres,
+ * "Recovering Shared Objects Without Stable Storage", DISC 2017: crash-consistent quorums.)
  */
 export class QuorumCall implements PendingCall {
   targets: readonly string[];
@@ -101,7 +111,10 @@ export class QuorumCall implements PendingCall {
   request: QuorumRequest;
   /** The membership epoch in which the request is sent. */
   epoch: number;
-  /** The answer of each target, by its index in `targets`. Null if the target has not answered, or its answer no longer counts. */
+  /**
+   * The answer of each target, by its index in `targets`. Null if the target has not answered, or its answer
+   * no longer counts.
+   */
   replies: (ReplyMessage | null)[];
   readonly ended: Promise<QuorumCallEnd>;
   private readonly host: QuorumCallHost;
@@ -110,7 +123,10 @@ export class QuorumCall implements PendingCall {
   private readonly hasOwnTargets: boolean;
   /** True if enough replicas have answered. */
   isComplete = false;
-  /** Whether silent replicas have had time to respond. False once the call has ended, or if it began just before the deadline. */
+  /**
+   * Whether silent replicas have had time to respond. False once the call has ended, or if it began just
+   * before the deadline.
+   */
   hasWaited = true;
   diagnosis: Diagnosis | null = null;
   /** True if a flush has ended the call. */
@@ -162,7 +178,8 @@ export class QuorumCall implements PendingCall {
     if (!hooks.maybe("skip-own-vote")) this.askSelf();
     this.dropOutdated();
     this.settle();
-    // If this node's own copy was enough to complete the write, the write must still be sent to the other replicas.
+    // If this node's own copy was enough to complete the write, the write must still be sent to the other
+    // replicas.
     const mustSpread =
       this.isComplete && this.lingers && this.request.type === "store" && this.replies.includes(null);
     if (this.resolve === null && !mustSpread) return;
@@ -217,8 +234,8 @@ export class QuorumCall implements PendingCall {
   }
 
   /**
-   * Returns the peers that were sent the request and have not responded. If this node's own response completed a write before
-   * anything was sent, it returns all other replicas, because they lack the record.
+   * Returns the peers that were sent the request and have not responded. If this node's own response
+   * completed a write before anything was sent, it returns all other replicas, because they lack the record.
    */
   unanswered(): string[] {
     if (!this.sending.hasBegun && this.request.type === "read") return [];
@@ -249,7 +266,10 @@ export class QuorumCall implements PendingCall {
     };
   }
 
-  /** Like `answers`, but for a timeout error: a replica counts as silent only if it is down, or has had time to respond. */
+  /**
+   * Like `answers`, but for a timeout error: a replica counts as silent only if it is down, or has had time
+   * to respond.
+   */
   awaitedAnswers(): ReplicaAnswers {
     const answers = this.answers();
     const isToBlame = (node: string): boolean =>
@@ -269,7 +289,9 @@ export class QuorumCall implements PendingCall {
     return { epoch: this.epoch, replies };
   }
 
-  /** Takes the minimum of `numberOf` over each group's responses, and returns the largest of those minimums. */
+  /**
+   * Takes the minimum of `numberOf` over each group's responses, and returns the largest of those minimums.
+   */
   leastOf(numberOf: (reply: ReplyMessage) => number): number {
     return leastOf(this, numberOf);
   }
@@ -314,7 +336,8 @@ export class QuorumCall implements PendingCall {
   }
 
   onReply(from: string, reply: ReplyMessage): void {
-    // The peer rejected an outdated epoch. This node has already learned the new configuration from the reply.
+    // The peer rejected an outdated epoch. This node has already learned the new configuration from the
+    // reply.
     if (reply.type === "configuration" && !isAboutMembers(this.request)) return;
     const place = this.targets.indexOf(from);
     if (place < 0 || this.replies[place] !== null) return;
@@ -329,14 +352,14 @@ export class QuorumCall implements PendingCall {
   onOutdated(from: string): void {
     if (this.replies[this.targets.indexOf(from)] !== null) return;
     this.host.hooks.sometimes("outdated-answer");
-    // Limit immediate retries, because a node that was declared dead keeps responding from its old incarnation until it finds
-    // out.
+    // Limit immediate retries, because a node that was declared dead keeps responding from its old
+    // incarnation until it finds out.
     if (++this.outdatedAnswers <= OUTDATED_MAX) this.sending.to(from);
   }
 
   onReset(peer: string): void {
-    // Do not fail the call: the peer may restart within the deadline, and a resend will then reach it. Meanwhile, send the
-    // request to the replicas that were held in reserve.
+    // Do not fail the call: the peer may restart within the deadline, and a resend will then reach it.
+    // Meanwhile, send the request to the replicas that were held in reserve.
     if (this.sending.isSparing && this.unanswered().includes(peer)) this.sending.toSpared(this.isSilent);
     if (!this.isOver) this.whenReset?.(peer);
   }
@@ -353,7 +376,8 @@ export class QuorumCall implements PendingCall {
     const place = this.targets.indexOf(this.host.self);
     const { replies } = this;
     if (place < 0 || replies[place] !== null) return;
-    // A node with a write-ahead log returns null and responds through `onReply`, which may happen before this call returns.
+    // A node with a write-ahead log returns null and responds through `onReply`, which may happen before this
+    // call returns.
     const reply = this.host.answerLocally(this.request);
     if (reply !== null) replies[place] = reply;
   }
@@ -420,7 +444,10 @@ export class QuorumCall implements PendingCall {
   }
 }
 
-/** Avoids `map`, whose optimized form returns a different V8 elements kind and so deoptimizes all code that reads the array. */
+/**
+ * Avoids `map`, whose optimized form returns a different V8 elements kind and so deoptimizes all code that
+ * reads the array.
+ */
 function noReplies({ length }: readonly string[]): (ReplyMessage | null)[] {
   const replies: (ReplyMessage | null)[] = [];
   while (replies.length < length) replies.push(null);

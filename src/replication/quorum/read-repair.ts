@@ -4,14 +4,20 @@ import type { CacheRecord } from "../../base/record.ts";
 import { compareMaybeVersions, type Version } from "../../base/version.ts";
 import type { ReplyMessage } from "../../base/messages.ts";
 
-/** Sends the newest record of a read to each responding replica that lacks it, including replicas that respond late. */
+/**
+ * Sends the newest record of a read to each responding replica that lacks it, including replicas that respond
+ * late.
+ */
 export class ReadRepair implements LateListener {
   private newest: CacheRecord | null;
   /** The last known version on each replica that has responded. */
   private readonly held = new Map<string, Version | null>();
   private readonly handOver: (to: string, record: CacheRecord) => void;
 
-  /** @param newest the newest record among the responses that the quorum call counted, or null if there was none */
+  /**
+   * @param newest the newest record among the responses that the quorum call counted, or null if there was
+   * none
+   */
   constructor(
     { targets, replies }: QuorumCall,
     newest: CacheRecord | null,

@@ -13,7 +13,9 @@ export interface SendingHost {
   readonly hedging: Hedging | null;
 }
 
-/** Sends one request to replicas: to all at once, or to the nearest first and to the others if those are slow. */
+/**
+ * Sends one request to replicas: to all at once, or to the nearest first and to the others if those are slow.
+ */
 export class Sending {
   private readonly host: SendingHost;
   private readonly request: RequestMessage;
@@ -55,7 +57,10 @@ export class Sending {
     rpc.send(target, this.frame);
   }
 
-  /** Sends the request to the `count` nearest replicas that have not responded, and to the rest after the hedging delay. */
+  /**
+   * Sends the request to the `count` nearest replicas that have not responded, and to the rest after the
+   * hedging delay.
+   */
   toNearest(count: number, isSilent: (place: number) => boolean, hedging: Hedging): void {
     const { self } = this.host;
     this.askedMs = this.targets.map(() => null);

@@ -9,14 +9,17 @@ export interface SharedRecords {
   isLarge(): boolean;
   /** Returns the shared records with keys after `after`, ordered by UTF-16 code units. */
   inOrder(peer: string, after?: string | null): Iterable<CacheRecord>;
-  /** Returns one record that both this node and the peer replicate, or an empty list if a short search finds none. */
+  /**
+   * Returns one record that both this node and the peer replicate, or an empty list if a short search finds
+   * none.
+   */
   sample(peer: string): readonly CacheRecord[];
 }
 
 /**
- * Lists the records that this node shares with a peer, for that peer to pull page by page. A small store is sorted again for each
- * page. A large store is pulled in key order only by peers on an earlier release. It is then sorted once per pull, in one long
- * step, because a pull need not include keys added after it began.
+ * Lists the records that this node shares with a peer, for that peer to pull page by page. A small store is
+ * sorted again for each page. A large store is pulled in key order only by peers on an earlier release. It is
+ * then sorted once per pull, in one long step, because a pull need not include keys added after it began.
  */
 export function createSharedRecords(
   self: string,

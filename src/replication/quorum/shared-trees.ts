@@ -20,12 +20,15 @@ interface Trees extends Sums {
 }
 
 /**
- * The tree depth for a large store, which gives 65,536 leaves. A store that is filled in hash order needs this many early on,
- * because some hash ranges are dense long before it is full.
+ * The tree depth for a large store, which gives 65,536 leaves. A store that is filled in hash order needs
+ * this many early on, because some hash ranges are dense long before it is full.
  */
 const LARGE_DEPTH = 4;
 
-/** The trees are built on first use and after each membership change. In between, they are updated incrementally. */
+/**
+ * The trees are built on first use and after each membership change. In between, they are updated
+ * incrementally.
+ */
 export function createSharedTrees(
   self: string,
   state: Atom<CacheState>,
@@ -90,11 +93,12 @@ export function createSharedTrees(
   return {
     with: (peer) => current()?.with(peer) ?? null,
     note(changes, before, after) {
-      // A tree of depth 0 has a single leaf. Recomputing it in each repair round is cheaper than updating it on every write.
+      // A tree of depth 0 has a single leaf. Recomputing it in each repair round is cheaper than updating it
+      // on every write.
       if (depth === 0 || membership.epoch !== epoch) index.discard();
       else index.note(changes, before, after);
-      // Once the store is large enough to need deep trees, build them right away, while that is still quick enough to do without
-      // yielding.
+      // Once the store is large enough to need deep trees, build them right away, while that is still quick
+      // enough to do without yielding.
       if (depthFor(after.size) === LARGE_DEPTH && state.deref().nodes.size > 0) current();
     },
   };

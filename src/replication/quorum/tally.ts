@@ -1,4 +1,7 @@
-/** Counts the responses of replicas. During a membership change a key has two replica groups, and each needs a quorum. */
+/**
+ * Counts the responses of replicas. During a membership change a key has two replica groups, and each needs a
+ * quorum.
+ */
 import type { Owners } from "../../base/configuration.ts";
 import type { ReplyMessage } from "../../base/messages.ts";
 
@@ -11,7 +14,10 @@ export interface Answers {
 
 type Condition = (reply: ReplyMessage) => boolean;
 
-/** Returns `complete` if every group has a quorum, `refused` if some group can never have one, and null if that is undecided. */
+/**
+ * Returns `complete` if every group has a quorum, `refused` if some group can never have one, and null if
+ * that is undecided.
+ */
 export function verdictOf(
   { groups, replies, needed }: Answers,
   refuses: Condition,

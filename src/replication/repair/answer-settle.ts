@@ -5,8 +5,8 @@ import type { SettleRequest } from "../../base/messages.ts";
 import type { PullHost } from "./pull-host.ts";
 
 /**
- * Handles a peer's request to confirm tombstones before they are collected: stores the newer records, and responds once they are
- * durable.
+ * Handles a peer's request to confirm tombstones before they are collected: stores the newer records, and
+ * responds once they are durable.
  */
 export function answerSettle(
   { rpc, store, catchUp, incarnations, hooks, takeOver, evictions }: PullHost,
@@ -22,8 +22,8 @@ export function answerSettle(
   if (!own.every(isHeld)) hooks.sometimes("settled-late");
   takeOver(own, () => {
     if (membership.epoch !== epoch) return;
-    // Also evict here the values that the peer has evicted. Otherwise those values could come back from this store or its log
-    // once the stubs (the records left by an eviction) are purged.
+    // Also evict here the values that the peer has evicted. Otherwise those values could come back from this
+    // store or its log once the stubs (the records left by an eviction) are purged.
     const stubs = own.filter((record) => store.isStub(record));
     if (stubs.length > 0) store.evictLike(stubs);
     if (evictions === undefined) reply();

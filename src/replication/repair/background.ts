@@ -1,6 +1,6 @@
 /**
- * Each kind of background work is a supervised `Process` that schedules its own next round. If a round throws, the
- * supervisor in `start.ts` restarts the process. Stopping the node stops all processes.
+ * Each kind of background work is a supervised `Process` that schedules its own next round. If a round
+ * throws, the supervisor in `start.ts` restarts the process. Stopping the node stops all processes.
  */
 import type { ProcessSpec } from "@phyxius/process";
 import type { EvictionLog } from "../../storage/wal/eviction-log.ts";
@@ -70,7 +70,10 @@ export function createPeriodicProcess({ emit, random }: PolicyKit, options: Peri
   };
 }
 
-/** A random delay from 1 to `periodMs`. As `firstMs`, it keeps nodes that start together from working in lockstep. */
+/**
+ * A random delay from 1 to `periodMs`. As `firstMs`, it keeps nodes that start together from working in
+ * lockstep.
+ */
 export function somewhereWithin(periodMs: number, random: () => number): number {
   return 1 + Math.floor(random() * periodMs);
 }

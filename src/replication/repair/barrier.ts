@@ -1,14 +1,15 @@
 /**
- * A cluster-wide barrier: waits until all work that any node had begun is finished, and ensures that none of its messages can
- * still take effect. After that, no replica can receive a record older than one that all hold, so tombstones may be dropped at
- * once.
+ * A cluster-wide barrier: waits until all work that any node had begun is finished, and ensures that none of
+ * its messages can still take effect. After that, no replica can receive a record older than one that all
+ * hold, so tombstones may be dropped at once.
  *
- * Each node reports when its oldest work in flight began (see `InFlight`), and its last request number. Once the work from its
- * first report has finished, only messages remain, numbered up to its request number at that time. Once the work begun by then
- * has finished too, no one waits for those requests. All nodes are then told to ignore them, and must confirm that.
+ * Each node reports when its oldest work in flight began (see `InFlight`), and its last request number. Once
+ * the work from its first report has finished, only messages remain, numbered up to its request number at
+ * that time. Once the work begun by then has finished too, no one waits for those requests. All nodes are
+ * then told to ignore them, and must confirm that.
  *
- * A silent node blocks the barrier indefinitely, and is retried with backoff. Only nodes outside a sealed `Fence` are left out.
- * In that case all others must confirm that they still have the same fence.
+ * A silent node blocks the barrier indefinitely, and is retried with backoff. Only nodes outside a sealed
+ * `Fence` are left out. In that case all others must confirm that they still have the same fence.
  */
 import type { PolicyKit } from "../policy-kit.ts";
 import { isCount, isObject, policyRequest, replyTo } from "../policy-bodies.ts";
@@ -36,15 +37,17 @@ interface NodeProgress {
   /** The barrier waits for the node's work that began before this time. */
   readonly untilMs: number;
   /**
-   * The number of the last request that the node had sent by the time its earlier work finished, or null until then. All nodes
-   * will ignore its requests up to this number.
+   * The number of the last request that the node had sent by the time its earlier work finished, or null
+   * until then. All nodes will ignore its requests up to this number.
    */
   readonly lastRequest: number | null;
   readonly isOver: boolean;
 }
 
 const KIND = "barrier";
-/** The value of a barrier request's `key` field when the barrier skips absent nodes that have been fenced off. */
+/**
+ * The value of a barrier request's `key` field when the barrier skips absent nodes that have been fenced off.
+ */
 const FENCED = "fenced";
 
 /** The number of unanswered requests per node whose responses are still accepted. */
@@ -114,8 +117,8 @@ export class Barrier implements PendingCall {
 
   isComplete(): boolean {
     const { incarnations } = this.kit;
-    // A node's confirmation counts only if it came from the node's latest incarnation, because a restarted node forgets which
-    // requests it agreed to ignore.
+    // A node's confirmation counts only if it came from the node's latest incarnation, because a restarted
+    // node forgets which requests it agreed to ignore.
     return (
       this.over() !== null &&
       this.others().every(
@@ -132,8 +135,8 @@ export class Barrier implements PendingCall {
 
   onReply(from: string, reply: ReplyMessage): void {
     if (reply.type !== "policy-reply") return;
-    // Stop waiting for this request and for earlier ones to the same node. They may have been lost, and their responses would be
-    // older than this one.
+    // Stop waiting for this request and for earlier ones to the same node. They may have been lost, and their
+    // responses would be older than this one.
     for (const [request, node] of this.asked) {
       if (node === from && request <= reply.request) this.forget(request);
     }
@@ -168,8 +171,8 @@ export class Barrier implements PendingCall {
   }
 
   /**
-   * Returns the number of the last finished request of each node, or null while some node still has work in flight that the
-   * barrier must wait for.
+   * Returns the number of the last finished request of each node, or null while some node still has work in
+   * flight that the barrier must wait for.
    */
   private over(): readonly FinishedRequests[] | null {
     const over: FinishedRequests[] = [];
@@ -215,7 +218,10 @@ export class Barrier implements PendingCall {
   }
 }
 
-/** Responds to a barrier request. Returns null while this node catches up, because it may still receive old records. */
+/**
+ * Responds to a barrier request. Returns null while this node catches up, because it may still receive old
+ * records.
+ */
 export function answerBarrier(kit: PolicyKit, request: PolicyRequest): PolicyReply | null {
   if (!kit.catchUp.isDone()) return null;
   if (request.body === null) return replyTo(kit, request, { ...workReportOf(kit) });
@@ -230,8 +236,8 @@ function ignoreFinished({ rpc }: PolicyKit, over: readonly FinishedRequests[]): 
 }
 
 function workReportOf({ clock, rpc, underWay, fence, hints }: PolicyKit): WorkReport {
-  // Drop the writes that are queued for delivery to fenced-off nodes (hints), because the barrier would wait for them. Background
-  // repair sends those nodes the records later.
+  // Drop the writes that are queued for delivery to fenced-off nodes (hints), because the barrier would wait
+  // for them. Background repair sends those nodes the records later.
   if (fence !== undefined && fence.seal() !== null) hints.keepFor((node) => !fence.excludes(node));
   const sinceMs = underWay.oldestMs();
   return {

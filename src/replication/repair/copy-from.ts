@@ -5,9 +5,10 @@ import type { PullHost } from "./pull-host.ts";
 import { PullSession } from "./pull.ts";
 
 /**
- * Copies all of a peer's newer records for the keys that both nodes own. For large stores, the cost is proportional to the
- * differences. Calls back once, with false if the peer stayed silent or restarted, the membership changed, or a record could not
- * be stored. Returns a function that cancels the copy without calling back.
+ * Copies all of a peer's newer records for the keys that both nodes own. For large stores, the cost is
+ * proportional to the differences. Calls back once, with false if the peer stayed silent or restarted, the
+ * membership changed, or a record could not be stored. Returns a function that cancels the copy without
+ * calling back.
  */
 export type CopyFrom = (peer: string, done: (isWhole: boolean) => void) => () => void;
 
@@ -21,8 +22,8 @@ export function createCopyFrom(
 ): CopyFrom {
   const { clock, hooks } = host;
   /**
-   * The running state transfers, each with the time of its last progress. Their total duration has no limit, because it grows
-   * with the size of the store.
+   * The running state transfers, each with the time of its last progress. Their total duration has no limit,
+   * because it grows with the size of the store.
    */
   const sessions = new Map<PullSession, number>();
   underWay.include(() => oldestOf(sessions.keys(), ({ beganMs }) => beganMs));

@@ -11,7 +11,9 @@ const TIME_EVERY = 32;
 
 /** Scans the expired and deleted records in short steps, to find those that are due for collection. */
 export interface DueRecords {
-  /** The due records in the order in which they were found. The consumer removes those that it has handled. */
+  /**
+   * The due records in the order in which they were found. The consumer removes those that it has handled.
+   */
   found: readonly CacheRecord[];
   /** Starts another scan, unless one is in progress or the rest period after the last one has not ended. */
   begin(): void;
@@ -27,7 +29,9 @@ export function createDueRecords(
   isDue: (record: CacheRecord, nowMs: number) => boolean,
   candidates: (nowMs: number) => Partial<Selection> = () => ({}),
 ): DueRecords {
-  /** The limit on records checked in one step. The scan also pauses when this many due records are waiting. */
+  /**
+   * The limit on records checked in one step. The scan also pauses when this many due records are waiting.
+   */
   const lookedAtMax = sizeOf(hooks, "recordsPerLook");
   /** The key hash at which the scan continues, or null between scans. */
   let cursor: number | null = null;

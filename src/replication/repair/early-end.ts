@@ -1,8 +1,8 @@
 /**
- * Collects tombstones early when capacity is short. Otherwise many single-use keys would fill a node for an hour.
- * All replicas then confirm expired, deleted and evicted records at once, rather than after half the grace period (see
- * `tombstone-collection.ts`). The records are dropped as soon as every node has finished its earlier work, rather than after the
- * other half.
+ * Collects tombstones early when capacity is short. Otherwise many single-use keys would fill a node for an
+ * hour. All replicas then confirm expired, deleted and evicted records at once, rather than after half the
+ * grace period (see `tombstone-collection.ts`). The records are dropped as soon as every node has finished
+ * its earlier work, rather than after the other half.
  */
 import { sizeOf } from "../../base/hooks.ts";
 import type { CacheRecord } from "../../base/record.ts";
@@ -15,23 +15,28 @@ import type { Settled } from "./settled-records.ts";
 const SPARE = 1 / 256;
 
 /**
- * A barrier (a wait until all nodes have finished their earlier work) should complete within this time if all nodes are up.
- * Delivering a write that was kept for an unreachable replica can take a few rounds.
+ * A barrier (a wait until all nodes have finished their earlier work) should complete within this time if all
+ * nodes are up. Delivering a write that was kept for an unreachable replica can take a few rounds.
  */
 const LONG_MS = 8000;
 
 export interface EarlyEnd {
   /** Whether capacity is short and the record is no longer needed, so that it may be collected early. */
   isUseless(record: CacheRecord, nowMs: number): boolean;
-  /** Whether capacity is so short that this node should start collecting tombstones early, given its rank among the key's replicas. */
+  /**
+   * Whether capacity is so short that this node should start collecting tombstones early, given its rank
+   * among the key's replicas.
+   */
   isDue(place: number): boolean;
   /**
-   * Starts or advances a barrier, if one is needed. A barrier waits until all nodes have finished the work that they began before
-   * it.
+   * Starts or advances a barrier, if one is needed. A barrier waits until all nodes have finished the work
+   * that they began before it.
    * @param oldest the oldest record that all replicas have confirmed
    */
   goOn(oldest: Settled | undefined): void;
-  /** Returns a monotonic time. Any record that all replicas confirmed before that time may be dropped at once. */
+  /**
+   * Returns a monotonic time. Any record that all replicas confirmed before that time may be dropped at once.
+   */
   settledUntilMs(): number;
   /** Whether a barrier is in progress, so that `goOn` should be called again soon. */
   isWaiting(): boolean;
@@ -50,8 +55,9 @@ export function createEarlyEnd(kit: BackgroundKit): EarlyEnd {
 
   const shortShare = sizeOf(hooks, "shortPercent") / 100;
   /**
-   * Whether capacity is low enough for the replica of rank `place` to start collecting early. The first replica starts when the
-   * free fraction of its store falls below `shortShare`, the second at half of that, and the third at a third.
+   * Whether capacity is low enough for the replica of rank `place` to start collecting early. The first
+   * replica starts when the free fraction of its store falls below `shortShare`, the second at half of that,
+   * and the third at a third.
    */
   const isShort = (place = 0): boolean =>
     endsWithOperations &&
@@ -65,8 +71,8 @@ export function createEarlyEnd(kit: BackgroundKit): EarlyEnd {
   return {
     isUseless({ key, value, expireAtMs }, nowMs) {
       if (!isShort()) return false;
-      // The tombstone of a generation key identifies the current generation of a namespace or tag, so it is never collected
-      // early.
+      // The tombstone of a generation key identifies the current generation of a namespace or tag, so it is
+      // never collected early.
       return value === null ? !isGenerationKey(key) : expireAtMs + spareMs <= nowMs;
     },
     isDue: isShort,

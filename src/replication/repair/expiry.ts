@@ -4,8 +4,9 @@ import { TombstoneCollector, type CollectionStep } from "./tombstone-collection.
 import { sizeOf } from "../../base/hooks.ts";
 
 /**
- * Frees expired values, and drops records that expired or were deleted more than a grace period ago. If keys have fixed replicas,
- * all of them must agree to the drop (see `tombstone-collection.ts`); otherwise time alone decides.
+ * Frees expired values, and drops records that expired or were deleted more than a grace period ago. If keys
+ * have fixed replicas, all of them must agree to the drop (see `tombstone-collection.ts`); otherwise time
+ * alone decides.
  */
 export function createExpiryProcess(kit: BackgroundKit): BackgroundProcess {
   const { timing, store } = kit;

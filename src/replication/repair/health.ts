@@ -8,8 +8,9 @@ import { type BackgroundKit, type BackgroundProcess, createPeriodicProcess } fro
 type Peers = ReadonlyMap<string, number>;
 
 /**
- * Pings all peers in every round. A peer that has not responded by the next round, or whose connection was reset, counts as an
- * error. Results are applied to each peer's current entry, so that concurrent updates are not overwritten.
+ * Pings all peers in every round. A peer that has not responded by the next round, or whose connection was
+ * reset, counts as an error. Results are applied to each peer's current entry, so that concurrent updates are
+ * not overwritten.
  */
 export function createHealthProcess(
   kit: BackgroundKit,
@@ -108,8 +109,8 @@ class PingRound implements PendingCall {
   }
 
   /**
-   * Returns the peer's index in this round of pings. Returns undefined if the peer's result is already known, or if it joined
-   * after the round began.
+   * Returns the peer's index in this round of pings. Returns undefined if the peer's result is already known,
+   * or if it joined after the round began.
    */
   private openPlaceOf(peer: string): number | undefined {
     const place = this.peers.get(peer);

@@ -5,12 +5,18 @@ import type { ReplyMessage } from "../../base/messages.ts";
 import { type BackgroundKit, type BackgroundProcess, createPeriodicProcess } from "./background.ts";
 import { IN_FLIGHT } from "../../base/in-flight.ts";
 
-/** A reachable replica should accept at least one hint (a write kept for a replica that missed it) within this many repair rounds. */
+/**
+ * A reachable replica should accept at least one hint (a write kept for a replica that missed it) within this
+ * many repair rounds.
+ */
 const LONG_ROUNDS = 3;
 
 /** A value with more characters than this may take longer than one round to transfer. */
 const LONG_VALUE = 65_536;
-/** The slowest transfer rate that is expected of a reachable peer. It determines how long a large hint may still be in transit. */
+/**
+ * The slowest transfer rate that is expected of a reachable peer. It determines how long a large hint may
+ * still be in transit.
+ */
 const CHARACTERS_PER_MS_MIN = 16;
 
 export function createHintsProcess(kit: BackgroundKit): BackgroundProcess {
@@ -109,8 +115,8 @@ class HintRound implements PendingCall {
   }
 
   /**
-   * Ends the round. Returns the large hints that may still be in transit. Resending those would saturate the replica's link, and
-   * it would never acknowledge them.
+   * Ends the round. Returns the large hints that may still be in transit. Resending those would saturate the
+   * replica's link, and it would never acknowledge them.
    */
   end(): readonly (readonly [number, SentHint])[] {
     const nowMs = this.kit.clock.now().monoMs;

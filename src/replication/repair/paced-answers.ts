@@ -1,6 +1,7 @@
 /**
- * Paces the responses to range requests on a large store, which take milliseconds each. Peers send several at once and retry,
- * which could block a busy node. So responses are interleaved with other work, and a duplicate request is served only once.
+ * Paces the responses to range requests on a large store, which take milliseconds each. Peers send several at
+ * once and retry, which could block a busy node. So responses are interleaved with other work, and a
+ * duplicate request is served only once.
  */
 import type { FetchRequest, ReplyMessage, TreeRequest } from "../../base/messages.ts";
 import type { PullHost } from "./pull-host.ts";

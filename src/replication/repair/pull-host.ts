@@ -29,7 +29,10 @@ export interface PullHost {
   readonly store: Store;
   /** Persists evictions. Undefined unless the node has both eviction and a write-ahead log. */
   readonly evictions?: EvictionLog | undefined;
-  /** The highest version counter up to which this node has promised to reject proposals, or 0 if it has made no such promise. */
+  /**
+   * The highest version counter up to which this node has promised to reject proposals, or 0 if it has made
+   * no such promise.
+   */
   readonly promised: () => number;
   readonly onFetched?: (count: number) => void;
   readonly hooks: Hooks;

@@ -10,16 +10,17 @@ import { type PullHost, RECORD_CHARACTERS } from "./pull-host.ts";
 import { TreePull } from "./tree-pull.ts";
 
 /**
- * A key that sorts before all real keys. A peer with a large store replies with a page that ends at this key, to request a switch
- * to Merkle tree comparison.
+ * A key that sorts before all real keys. A peer with a large store replies with a page that ends at this key,
+ * to request a switch to Merkle tree comparison.
  */
 const NO_KEY = "";
 
 /**
- * Fetches a peer's newer records for the keys that both nodes own, one page at a time in key order. Records are applied by
- * version, so concurrent writes and duplicate pages are harmless.
+ * Fetches a peer's newer records for the keys that both nodes own, one page at a time in key order. Records
+ * are applied by version, so concurrent writes and duplicate pages are harmless.
  *
- * If either store is large, a `TreePull` transfers the records. An empty page before and after it reports the peer's status.
+ * If either store is large, a `TreePull` transfers the records. An empty page before and after it reports the
+ * peer's status.
  */
 export class PullSession implements PendingCall {
   readonly peer: string;
@@ -43,7 +44,9 @@ export class PullSession implements PendingCall {
   /** False if the peer restarted during the pull, or a record could not be stored. */
   isWhole = true;
 
-  /** @param onEnd called when all pages have arrived, even if some records could not be stored: see `isWhole` */
+  /**
+   * @param onEnd called when all pages have arrived, even if some records could not be stored: see `isWhole`
+   */
   constructor(host: PullHost, peer: string, onEnd: () => void = () => undefined) {
     this.host = host;
     this.onEnd = onEnd;
@@ -69,7 +72,8 @@ export class PullSession implements PendingCall {
 
   end(): void {
     this.isOver = true;
-    // Release the list of records to free its memory, because this session object is kept until the next pull from the same peer.
+    // Release the list of records to free its memory, because this session object is kept until the next pull
+    // from the same peer.
     this.shared = [];
     this.byTrees?.end();
     this.host.rpc.forget(this.request.request);
@@ -79,13 +83,17 @@ export class PullSession implements PendingCall {
     if (from === this.peer && reply.type === "pull-reply") this.take(reply);
   }
 
-  /** Ends the pull on a membership change. Received records stay, but the rest must be pulled in the new configuration. */
+  /**
+   * Ends the pull on a membership change. Received records stay, but the rest must be pulled in the new
+   * configuration.
+   */
   onMove(): void {
     this.end();
   }
 
   onReset(): void {
-    // Nothing to do on a connection reset. The code that started this pull will see no progress, and resend the request.
+    // Nothing to do on a connection reset. The code that started this pull will see no progress, and resend
+    // the request.
   }
 
   private take(reply: PullReply): void {
@@ -103,8 +111,8 @@ export class PullSession implements PendingCall {
     const epoch = this.host.epoch();
     this.host.takeOver(reply.records, (isWhole) => {
       this.isTakingOver = false;
-      // End the pull if the membership epoch changed while the records were being stored. `onMove` reports such a change only
-      // while a request is open.
+      // End the pull if the membership epoch changed while the records were being stored. `onMove` reports
+      // such a change only while a request is open.
       if (this.host.epoch() !== epoch) this.end();
       if (!isWhole) this.isWhole = false;
       if (!this.isOver) this.tookOver(reply, this.given as Pulled);
@@ -166,7 +174,10 @@ export class PullSession implements PendingCall {
     this.send();
   }
 
-  /** Builds a request that lists this node's versions of the keys after `after`, as many as fit. The last page is open-ended. */
+  /**
+   * Builds a request that lists this node's versions of the keys after `after`, as many as fit. The last page
+   * is open-ended.
+   */
   private page(after: string | null): PullRequest {
     if (after !== null) this.skipTo(after);
     const heldMax = this.host.hooks.maybe("short-lists") ? 1 : sizeOf(this.host.hooks, "versionsPerPull");
@@ -195,8 +206,8 @@ function pageFor(
   request: PullRequest,
 ): Pick<PullReply, "records" | "coveredTo"> {
   if (isRollCall(request)) return { records: [], coveredTo: null };
-  // Reply with one record instead of none, because a peer on an earlier release would conclude from an empty first page that the
-  // store is empty. That peer then fetches the rest in key order.
+  // Reply with one record instead of none, because a peer on an earlier release would conclude from an empty
+  // first page that the store is empty. That peer then fetches the rest in key order.
   if (request.after === null && host.shared.isLarge())
     return { records: host.shared.sample(from), coveredTo: NO_KEY };
   const held = new Map<string, Version>(request.held.map(({ key, version }) => [key, version]));
@@ -234,8 +245,9 @@ export function answerPull(host: PullHost, from: string, request: PullRequest): 
     coveredTo,
     missing: catchUp.reserves(),
     votes: host.votes(),
-    // Report the highest version counter as `promised` if no record has been purged. Reporting it as `forgotten` would suggest
-    // that tombstones were dropped, and then no backup could be imported after an election.
+    // Report the highest version counter as `promised` if no record has been purged. Reporting it as
+    // `forgotten` would suggest that tombstones were dropped, and then no backup could be imported after an
+    // election.
     ...(highest > 0 && (forgotten > 0 ? { forgotten: highest } : { promised: highest })),
   };
 }

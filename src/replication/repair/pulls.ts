@@ -2,7 +2,10 @@ import { PullSession } from "./pull.ts";
 import { oldestOf } from "../../base/in-flight.ts";
 import type { PullHost } from "./pull-host.ts";
 
-/** Manages a node's pulls, which are sessions that copy records from a peer. There is at most one for each peer. */
+/**
+ * Manages a node's pulls, which are sessions that copy records from a peer. There is at most one for each
+ * peer.
+ */
 export interface Pulls {
   /** Starts a pull if none is running, and resends its request if it has made no progress. */
   urge(peer: string): void;
@@ -12,13 +15,14 @@ export interface Pulls {
    */
   begin(peer: string, isAgain: boolean): void;
   /**
-   * Starts copying the peer's records from the beginning, and calls `onEnd` once everything that the peer held at that time is
-   * stored on this node.
+   * Starts copying the peer's records from the beginning, and calls `onEnd` once everything that the peer
+   * held at that time is stored on this node.
    */
   beginAnew(peer: string, onEnd: () => void): void;
   /**
-   * Resends stalled pulls, and ends those whose peer is gone. Call it periodically once the node has caught up, because nothing
-   * else drives the remaining pulls then, and all work in flight must end (see `InFlight`).
+   * Resends stalled pulls, and ends those whose peer is gone. Call it periodically once the node has caught
+   * up, because nothing else drives the remaining pulls then, and all work in flight must end (see
+   * `InFlight`).
    */
   tend(isGone: (peer: string) => boolean): void;
   /** Ends the pull from a peer that has left for good, without calling back. */
@@ -46,7 +50,10 @@ export function createPulls(host: PullHost): Pulls {
     session.send();
   }
 
-  /** Copies records again from each peer that has restarted since they were last copied, without waiting for the next repair round. */
+  /**
+   * Copies records again from each peer that has restarted since they were last copied, without waiting for
+   * the next repair round.
+   */
   function askAgain(): void {
     for (const peer of host.catchUp.outdated()) if (sessions.get(peer)?.isOver !== false) start(peer);
   }
@@ -57,8 +64,8 @@ export function createPulls(host: PullHost): Pulls {
       const session = sessions.get(peer);
       if (session === undefined || session.isOver || !session.isWhole) start(peer);
       else if (session.hasProgressed) session.hasProgressed = false;
-      // Resend the request rather than restart the pull, because under load one page may take longer than two intervals between
-      // calls of `urge`.
+      // Resend the request rather than restart the pull, because under load one page may take longer than two
+      // intervals between calls of `urge`.
       else if (!session.isTakingOver) session.send();
     },
     beginAnew(peer, onEnd) {

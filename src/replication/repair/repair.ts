@@ -10,19 +10,22 @@ import type { PullHost } from "./pull-host.ts";
 
 export interface RepairHost extends PullHost {
   readonly pulls: Pulls;
-  /** Checks whether this node should stop waiting to catch up, because no node has data for it. See `Arrival`. */
+  /**
+   * Checks whether this node should stop waiting to catch up, because no node has data for it. See `Arrival`.
+   */
   readonly seekVotes: () => void;
   /** Does the periodic membership work, such as completing a change whose coordinator has failed. */
   readonly tendMembers: () => void;
 }
 
 /**
- * Anti-entropy repair. Each round compares the shared keys with the next peer in turn, and fetches its newer records (see
- * `TreeSession`). Since every node does this, replicas converge after a fault without tracking who missed what.
+ * Anti-entropy repair. Each round compares the shared keys with the next peer in turn, and fetches its newer
+ * records (see `TreeSession`). Since every node does this, replicas converge after a fault without tracking
+ * who missed what.
  *
- * A node that restarted empty, or a new member, instead pulls from all peers at once until it has caught up. It retries with
- * backoff, since it may be cut off for long, but at least twice per usual round. So it catches up within one round of the network
- * healing.
+ * A node that restarted empty, or a new member, instead pulls from all peers at once until it has caught up.
+ * It retries with backoff, since it may be cut off for long, but at least twice per usual round. So it
+ * catches up within one round of the network healing.
  */
 export function createRepairProcess(kit: BackgroundKit, host: RepairHost): BackgroundProcess {
   const { catchUp, handover, incarnations, membership, timing } = kit;
@@ -45,8 +48,8 @@ export function createRepairProcess(kit: BackgroundKit, host: RepairHost): Backg
     const { others } = membership;
     const peer = others[turn++ % others.length];
     if (peer === undefined || catchUp.missing().includes(peer)) return;
-    // If the store is large, skip a peer whose records are still being copied to this node, because the copying already compares
-    // the same Merkle trees.
+    // If the store is large, skip a peer whose records are still being copied to this node, because the
+    // copying already compares the same Merkle trees.
     if (!host.shared.isLarge() || !handover.missing().includes(peer)) compare(peer);
   }
 
@@ -57,8 +60,8 @@ export function createRepairProcess(kit: BackgroundKit, host: RepairHost): Backg
   let isApart = isOpen;
 
   /**
-   * Requests the records of every peer whose data this node still lacks, with backoff. Returns the delay until the next attempt,
-   * in milliseconds.
+   * Requests the records of every peer whose data this node still lacks, with backoff. Returns the delay
+   * until the next attempt, in milliseconds.
    */
   function hurry(): number {
     host.seekVotes();
@@ -95,8 +98,8 @@ export function createRepairProcess(kit: BackgroundKit, host: RepairHost): Backg
         isApart = false;
         return somewhereWithin(timing.repairMs, kit.random);
       }
-      // The simulator may skip a repair round here. It does so only once the node has caught up, because policies assume that
-      // catching up takes a bounded time.
+      // The simulator may skip a repair round here. It does so only once the node has caught up, because
+      // policies assume that catching up takes a bounded time.
       if (!kit.hooks.maybe("skip-repair")) takeTurn();
       return timing.repairMs;
     },

@@ -10,8 +10,8 @@ export class SettleBatch implements PendingCall {
   readonly records: readonly CacheRecord[];
   readonly sinceMs: number;
   /**
-   * The latest monotonic time at which tombstone collection gives up on this batch. It runs every `expiryMs` and gives up on
-   * batches older than that, hence two periods after the start.
+   * The latest monotonic time at which tombstone collection gives up on this batch. It runs every `expiryMs`
+   * and gives up on batches older than that, hence two periods after the start.
    */
   readonly waitsUntilMs: number;
   readonly answers = new Map<string, SettleReply>();
@@ -32,7 +32,8 @@ export class SettleBatch implements PendingCall {
     this.waitsUntilMs = this.sinceMs + 2 * kit.timing.expiryMs;
     this.onAnswered = onAnswered;
     for (const record of records) {
-      // Send the record without its expired value. Its other fields still matter, for example to detect duplicate writes.
+      // Send the record without its expired value. Its other fields still matter, for example to detect
+      // duplicate writes.
       for (const replica of othersOf(record.key)) push(this.byReplica, replica, { ...record, value: null });
     }
   }

@@ -10,14 +10,14 @@ export interface Settled extends HeldVersion {
 }
 
 /**
- * The number of maps over which the entries are spread. Growing a single map of 100,000 entries would block the event loop for 10
- * ms or more.
+ * The number of maps over which the entries are spread. Growing a single map of 100,000 entries would block
+ * the event loop for 10 ms or more.
  */
 const PARTS = 64;
 
 /**
- * For each key, the latest record that all replicas have confirmed, in insertion order. Each operation takes O(1), without long
- * pauses.
+ * For each key, the latest record that all replicas have confirmed, in insertion order. Each operation takes
+ * O(1), without long pauses.
  */
 export class SettledRecords {
   private parts: Map<string, Settled>[] = [];

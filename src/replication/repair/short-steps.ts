@@ -5,12 +5,14 @@ const STEP_MS = 2;
 export const PAUSE_MS = 10;
 /** Scans may use at most 1 / `SHARE` of the node's time. */
 const SHARE = 20;
-/** A step is counted as at most this long. Any more means that the process was paused, rather than working. */
+/**
+ * A step is counted as at most this long. Any more means that the process was paused, rather than working.
+ */
 const WORK_MS_MAX = 50;
 
 /**
- * Limits the impact of scans over many records. Steps are short, and each scan is followed by a rest proportional to its cost. In
- * simulations time stands still during a step, so this limits nothing there.
+ * Limits the impact of scans over many records. Steps are short, and each scan is followed by a rest
+ * proportional to its cost. In simulations time stands still during a step, so this limits nothing there.
  */
 export interface ShortSteps {
   begin(): void;

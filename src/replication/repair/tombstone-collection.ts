@@ -1,19 +1,21 @@
 /**
  * Garbage collection of tombstones and expired records.
  *
- * Such a record keeps older versions out, so no replica may drop it alone: an absent replica could resurrect the value that it
- * replaced. Instead one replica asks all others to store the record or a newer one. Once all have confirmed, the record is
- * settled, and an older version can arrive only in a delayed message. After waiting half the grace period for those, the replica
- * tells all to drop the record. Nothing is dropped while one of its replicas is unreachable.
+ * Such a record keeps older versions out, so no replica may drop it alone: an absent replica could resurrect
+ * the value that it replaced. Instead one replica asks all others to store the record or a newer one. Once
+ * all have confirmed, the record is settled, and an older version can arrive only in a delayed message. After
+ * waiting half the grace period for those, the replica tells all to drop the record. Nothing is dropped while
+ * one of its replicas is unreachable.
  *
- * As in `QuorumCall`, the confirmations must come from incarnations that were alive at the same time. A restarted replica may
- * have copied an older record from one that had not confirmed yet, which then reports the new incarnation.
+ * As in `QuorumCall`, the confirmations must come from incarnations that were alive at the same time. A
+ * restarted replica may have copied an older record from one that had not confirmed yet, which then reports
+ * the new incarnation.
  *
- * A replica that misses the drop message keeps its record, which is harmless. It may spread the record again, and later settles
- * it itself. The first replica acts first, and each further one a grace period later.
+ * A replica that misses the drop message keeps its record, which is harmless. It may spread the record again,
+ * and later settles it itself. The first replica acts first, and each further one a grace period later.
  *
- * When capacity is short, a barrier replaces both waits (see `early-end.ts`). Before the store fills up, an absent replica is
- * fenced and then left out (see `Fence`).
+ * When capacity is short, a barrier replaces both waits (see `early-end.ts`). Before the store fills up, an
+ * absent replica is fenced and then left out (see `Fence`).
  */
 import { type CacheRecord, isLive } from "../../base/record.ts";
 import type { HeldVersion } from "../../base/messages.ts";
@@ -32,8 +34,8 @@ import { HEAP_BYTES } from "../../storage/store/heap-budget.ts";
 const LATE_ROUNDS = 3;
 
 /**
- * The limit on confirmed records that wait to be dropped. Each takes about 200 bytes, so together they take up to a tenth of the
- * heap.
+ * The limit on confirmed records that wait to be dropped. Each takes about 200 bytes, so together they take
+ * up to a tenth of the heap.
  */
 const SETTLED_MAX = HEAP_BYTES / 2048;
 
@@ -52,8 +54,8 @@ export class TombstoneCollector {
   private readonly droppedMax: number;
   private readonly togetherMax: number;
   /**
-   * Some confirmed records are skipped because a newer version has replaced them since. After this many skips, the step checks
-   * whether its time is up.
+   * Some confirmed records are skipped because a newer version has replaced them since. After this many
+   * skips, the step checks whether its time is up.
    */
   private readonly replacedMax: number;
   private readonly steps: ShortSteps;
@@ -89,7 +91,10 @@ export class TombstoneCollector {
     kit.onStop(() => this.giveUp());
   }
 
-  /** Call this periodically. It takes a bounded step: it asks the replicas to confirm due tombstones, and drops confirmed ones. */
+  /**
+   * Call this periodically. It takes a bounded step: it asks the replicas to confirm due tombstones, and
+   * drops confirmed ones.
+   */
   step(): CollectionStep {
     const { membership, catchUp, timing, clock } = this.kit;
     if (membership.configuration.previous !== null || !catchUp.isDone()) {
@@ -143,28 +148,29 @@ export class TombstoneCollector {
   }
 
   /**
-   * Counts the records that should have been confirmed by all replicas or dropped by now, had all replicas been reachable in
-   * recent rounds.
+   * Counts the records that should have been confirmed by all replicas or dropped by now, had all replicas
+   * been reachable in recent rounds.
    */
   private countLate(): number {
     const { timing, state, hooks, ttl, clock, membership, self } = this.kit;
     const { graceMs, expiryMs } = timing;
     const records = recordsOf(state).observed();
     const roundMs = Math.floor(records.size / sizeOf(hooks, "recordsPerLook")) * PAUSE_MS;
-    // Allow two more scans of the store, because a record may have become collectable just after a scan had passed it.
+    // Allow two more scans of the store, because a record may have become collectable just after a scan had
+    // passed it.
     const lateMs = LATE_ROUNDS * expiryMs + 2 * roundMs;
     const nowMs = ttl.nowMs() - lateMs;
     const monoMs = clock.now().monoMs - lateMs;
-    // After a replica has been unreachable, the backlog of records needs one round trip per batch. While batches keep being
-    // confirmed, do not count unconfirmed records as overdue.
+    // After a replica has been unreachable, the backlog of records needs one round trip per batch. While
+    // batches keep being confirmed, do not count unconfirmed records as overdue.
     const isWorking = this.batch !== null && clock.now().monoMs - this.lastSettledMs < expiryMs;
     let count = 0;
     for (const { key, version, expireAtMs } of records.values()) {
       if (expireAtMs + graceMs / 2 > nowMs) continue;
       const sinceMs = this.settled.sinceMs(key, version);
       const place = membership.ownersOf(key).indexOf(self);
-      // How many grace periods may pass before the record is overdue. Replicas further down the key's list start collecting it
-      // later.
+      // How many grace periods may pass before the record is overdue. Replicas further down the key's list
+      // start collecting it later.
       const graces = place === 0 ? 0.5 : place + 1;
       if (sinceMs === null)
         count += !isWorking && place >= 0 && expireAtMs + graces * graceMs <= nowMs ? 1 : 0;
@@ -178,8 +184,8 @@ export class TombstoneCollector {
   }
 
   /**
-   * Asks the replicas to confirm the next due records. Keys with a single replica need no request, so the loop continues while
-   * the step has time.
+   * Asks the replicas to confirm the next due records. Keys with a single replica need no request, so the
+   * loop continues while the step has time.
    */
   private askNext(): void {
     while (this.mayAsk() && !this.steps.isLong()) {
@@ -195,8 +201,8 @@ export class TombstoneCollector {
       const next = new SettleBatch(this.kit, records, othersOf, () => {
         this.conclude(next);
         this.steps.begin();
-        // Resume the scan for collectable records now. It was paused until this batch was answered, and should not also wait for
-        // the next periodic call.
+        // Resume the scan for collectable records now. It was paused until this batch was answered, and
+        // should not also wait for the next periodic call.
         while (this.due.found.length === 0 && !this.steps.isLong() && this.due.goOn());
         this.askNext();
         this.steps.end();
@@ -223,8 +229,8 @@ export class TombstoneCollector {
   }
 
   /**
-   * Drops the records that all replicas confirmed so long ago that no older version can be in flight. Stops when the step's time
-   * is up.
+   * Drops the records that all replicas confirmed so long ago that no older version can be in flight. Stops
+   * when the step's time is up.
    */
   private dropSettled(): CollectionStep {
     let dropped = 0;
@@ -246,14 +252,16 @@ export class TombstoneCollector {
     const dropped: Settled[] = [];
     let replaced = 0;
     let isMore = false;
-    // While absent nodes are fenced off, waiting is not enough. Only a barrier confirms that all other nodes still exclude them.
+    // While absent nodes are fenced off, waiting is not enough. Only a barrier confirms that all other nodes
+    // still exclude them.
     const waitMs = this.isFenced() ? Infinity : timing.graceMs / 2;
     for (const entry of this.settled.entries()) {
       if (entry.sinceMs + waitMs > monoMs && entry.sinceMs >= this.early.settledUntilMs()) break;
       isMore = dropped.length === this.togetherMax || replaced === this.replacedMax;
       if (isMore) break;
       const record = records.get(entry.key);
-      // Discard the entry if its record was replaced, or its evicted value came back from a peer. It would block later barriers.
+      // Discard the entry if its record was replaced, or its evicted value came back from a peer. It would
+      // block later barriers.
       if (
         record === undefined ||
         isLive(record, nowMs) ||

@@ -1,9 +1,10 @@
 /**
- * The main phase of a pull between large stores. It compares Merkle trees, so its cost is proportional to the differences.
+ * The main phase of a pull between large stores. It compares Merkle trees, so its cost is proportional to the
+ * differences.
  *
- * It uses the anti-entropy messages of `tree-session.ts`, but must miss nothing. So it retries requests, and repeats the ranges
- * that a truncated response did not reach. Several requests are open at once, which keeps both nodes busy and lets them share
- * disk syncs.
+ * It uses the anti-entropy messages of `tree-session.ts`, but must miss nothing. So it retries requests, and
+ * repeats the ranges that a truncated response did not reach. Several requests are open at once, which keeps
+ * both nodes busy and lets them share disk syncs.
  */
 import { sizeOf } from "../../base/hooks.ts";
 import type { FetchRequest, PullReply, ReplyMessage, TreeReply, TreeRequest } from "../../base/messages.ts";
@@ -13,12 +14,15 @@ import type { PendingCall } from "../../wire/transport/rpc.ts";
 import { childPaths, type MerkleTree, ROOT } from "../quorum/merkle.ts";
 import type { PullHost } from "./pull-host.ts";
 
-/** The limit on open requests across all peers, since their responses may arrive in one turn of the event loop. */
+/**
+ * The limit on open requests across all peers, since their responses may arrive in one turn of the event
+ * loop.
+ */
 const REQUESTS_MAX = 8;
 
 /**
- * Returns the top-level hash ranges as a stack. The copy from each peer starts at a different range, so that most ranges are
- * already up to date when the copy from a second peer reaches them.
+ * Returns the top-level hash ranges as a stack. The copy from each peer starts at a different range, so that
+ * most ranges are already up to date when the copy from a second peer reaches them.
  */
 export function firstRangesFor(host: Pick<PullHost, "others">, peer: string): TreePath[] {
   const others = host.others();
@@ -56,7 +60,10 @@ export class TreePull implements PendingCall {
     this.ranges = firstRangesFor(host, peer);
   }
 
-  /** Starts copying the peer's records. Later calls resend the requests that were already unanswered at the previous call. */
+  /**
+   * Starts copying the peer's records. Later calls resend the requests that were already unanswered at the
+   * previous call.
+   */
   urge(): void {
     const { rpc } = this.host;
     for (const open of this.asked.values()) {
@@ -100,8 +107,8 @@ export class TreePull implements PendingCall {
   private goOn(): void {
     const { rpc, trees, hooks, epoch } = this.host;
     const { ranges, wanted, incarnation } = this;
-    // Check for a new epoch here too, because `onMove`, which handles membership changes, is called only while a request is
-    // unanswered.
+    // Check for a new epoch here too, because `onMove`, which handles membership changes, is called only
+    // while a request is unanswered.
     if (epoch() !== this.epoch || rpc.incarnation !== incarnation) this.finish(false);
     const openMax = Math.ceil(REQUESTS_MAX / Math.max(2, this.host.others().length));
     const fetchedMax = sizeOf(hooks, "keysPerFetch");

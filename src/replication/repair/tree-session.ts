@@ -18,15 +18,15 @@ import { type PullHost, RECORD_CHARACTERS } from "./pull-host.ts";
 import { firstRangesFor } from "./tree-pull.ts";
 
 /**
- * A session stops after the peer has listed this many keys without a newer record, because then the peer is the one that is
- * behind. The next session resumes there.
+ * A session stops after the peer has listed this many keys without a newer record, because then the peer is
+ * the one that is behind. The next session resumes there.
  */
 const NAMED_IN_VAIN_MAX = 1024;
 
 /**
- * One round of anti-entropy with a peer: compares the Merkle trees of the shared keys from the root down, and fetches the peer's
- * newer records. If all are equal, that costs one short message each way. The peer fetches this node's newer records in its own
- * round.
+ * One round of anti-entropy with a peer: compares the Merkle trees of the shared keys from the root down, and
+ * fetches the peer's newer records. If all are equal, that costs one short message each way. The peer fetches
+ * this node's newer records in its own round.
  */
 export class TreeSession implements PendingCall {
   readonly peer: string;
@@ -140,8 +140,8 @@ export class TreeSession implements PendingCall {
     }
     if (characters >= sizeOf(hooks, "charactersPerPage")) {
       this.isCut = true;
-      // A local digest that changed since the request also counts as progress: the missing records that filled the response may
-      // have arrived from another peer.
+      // A local digest that changed since the request also counts as progress: the missing records that
+      // filled the response may have arrived from another peer.
       this.hasGained ||= ranges.some((range) => range.digest !== tree.digestAt(range));
     }
     if (this.namedInVain > NAMED_IN_VAIN_MAX && this.wanted.length === 0) this.end();
@@ -150,7 +150,8 @@ export class TreeSession implements PendingCall {
 
   private take({ records, coveredTo }: PullReply, { keys }: FetchRequest): void {
     const done = coveredTo === null ? keys.length : keys.indexOf(coveredTo) + 1;
-    // Give up if the reply covers none of the requested keys. Otherwise the same request would repeat forever.
+    // Give up if the reply covers none of the requested keys. Otherwise the same request would repeat
+    // forever.
     if (done === 0) {
       this.end();
       return;
@@ -160,12 +161,12 @@ export class TreeSession implements PendingCall {
     const epoch = this.host.epoch();
     this.host.takeOver(records, (isWhole) => {
       if (!isWhole) this.isWhole = false;
-      // End the session if the configuration changed while the records were being stored. `onMove` does not cover that, because
-      // it is called only while a request is open.
+      // End the session if the configuration changed while the records were being stored. `onMove` does not
+      // cover that, because it is called only while a request is open.
       if (this.host.epoch() !== epoch) this.end();
       const { store } = this.host;
-      // The session has made progress if the store now has any of the fetched records or a newer version, even if that came from
-      // another peer.
+      // The session has made progress if the store now has any of the fetched records or a newer version,
+      // even if that came from another peer.
       this.hasGained ||= records.some(({ key, version }) => {
         const own = store.peek(key);
         return own !== undefined && compareVersions(own.version, version) >= 0;
@@ -176,8 +177,8 @@ export class TreeSession implements PendingCall {
 }
 
 /**
- * Responds to a tree request. For each differing range, sends its subrange digests or, if small, its keys. Null while the tree is
- * being built.
+ * Responds to a tree request. For each differing range, sends its subrange digests or, if small, its keys.
+ * Null while the tree is being built.
  */
 export function answerTree(host: PullHost, from: string, request: TreeRequest): TreeReply | null {
   const tree = host.trees.with(from);

@@ -9,7 +9,10 @@ import { failureOf } from "./failures.ts";
 import type { KeyCommand } from "./key-command.ts";
 import { hasSeveralKeys, isChange, KeyPlan, type Plan, planFor } from "./plan.ts";
 
-/** When the size of a batch is measured, this many bytes of a command's arguments count as much as one more key. */
+/**
+ * When the size of a batch is measured, this many bytes of a command's arguments count as much as one more
+ * key.
+ */
 const LENGTH_PER_KEY = 256;
 
 export function keyPlanOf(
@@ -37,7 +40,10 @@ export function admitSplit({ splitGuard }: ServerHost, plan: Plan): void {
   if (hasSeveralKeys(plan) && plan.uses.some(isChange)) splitGuard.admit();
 }
 
-/** A key command that runs in a batch. This is the hot path, so one object is both the job and its pending reply, with no promise. */
+/**
+ * A key command that runs in a batch. This is the hot path, so one object is both the job and its pending
+ * reply, with no promise.
+ */
 export class BatchedCommand extends LateReply implements BatchJob<Reply> {
   readonly client: Client;
   readonly plan: Plan;

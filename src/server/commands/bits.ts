@@ -29,7 +29,10 @@ export function setBit(bytes: Uint8Array, offset: number, bit: number): void {
   bytes[byte] = bit === 1 ? (bytes[byte] as number) | mask : (bytes[byte] as number) & ~mask;
 }
 
-/** Resolves a BYTE or BIT range, whose negative indexes count from the end, to its first bit and exclusive end bit. */
+/**
+ * Resolves a BYTE or BIT range, whose negative indexes count from the end, to its first bit and exclusive end
+ * bit.
+ */
 type Range = (bytes: Uint8Array) => readonly [first: number, end: number];
 
 function rangeOf([from = "0", to = "-1", unit = "BYTE"]: readonly Text[]): Range {

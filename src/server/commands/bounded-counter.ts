@@ -57,8 +57,8 @@ function optionsOf([, , ...words]: readonly Text[]): Options {
 }
 
 /**
- * Stores a counter's value. A new counter is stored as a number, which is what programs that embed the cache expect. A counter
- * that a client set as text stays text, and an integer too large for a double becomes text.
+ * Stores a counter's value. A new counter is stored as a number, which is what programs that embed the cache
+ * expect. A counter that a client set as text stays text, and an integer too large for a double becomes text.
  */
 export function putCount(slot: Slot, total: bigint): void {
   const isExact = Number.isSafeInteger(Number(total));

@@ -1,4 +1,6 @@
-/** COMMAND and its subcommands, which client libraries and redis-cli use to discover the available commands. */
+/**
+ * COMMAND and its subcommands, which client libraries and redis-cli use to discover the available commands.
+ */
 import { createGlob } from "../glob.ts";
 import { Failure, Pairs, type Reply } from "../protocol/reply.ts";
 import { optionOf, type Text, wordOf } from "../text.ts";
@@ -68,7 +70,10 @@ function docsOf({ key }: Command): Reply {
   ]);
 }
 
-/** Parses the FILTERBY option of COMMAND LIST. This server has no modules or ACL categories, so those filters match nothing. */
+/**
+ * Parses the FILTERBY option of COMMAND LIST. This server has no modules or ACL categories, so those filters
+ * match nothing.
+ */
 function filterOf([, , option, kind, value, ...more]: readonly Text[]): (name: string) => boolean {
   if (option === undefined) return () => true;
   if (optionOf(option) !== "FILTERBY" || kind === undefined || value === undefined || more.length > 0) {

@@ -110,7 +110,10 @@ const FILTERS: Readonly<Record<string, (value: Text, self: Client) => ClientFilt
   },
 };
 
-/** Parses the filters of CLIENT KILL. A client must match all of them. If a filter is repeated, the last one wins. @throws Failure */
+/**
+ * Parses the filters of CLIENT KILL. A client must match all of them. If a filter is repeated, the last one
+ * wins. @throws Failure
+ */
 export function killedBy(self: Client, words: readonly Text[]): ClientFilter {
   const filters = new Map([["SKIPME", (client: Client) => client !== self]]);
   for (let at = 2; at < words.length; at += 2) {

@@ -28,7 +28,9 @@ function kill(host: ServerHost, client: Client, words: readonly Text[]): Reply {
   return OK;
 }
 
-/** For each CLIENT REPLY mode, the number of replies to suppress, including the reply to CLIENT REPLY itself. */
+/**
+ * For each CLIENT REPLY mode, the number of replies to suppress, including the reply to CLIENT REPLY itself.
+ */
 const REPLIES_TO_SKIP: Readonly<Record<string, (before: number) => number>> = {
   ON: () => 0,
   OFF: () => Number.POSITIVE_INFINITY,

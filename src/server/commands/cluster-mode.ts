@@ -1,9 +1,11 @@
 /**
- * Supports clients in Redis Cluster mode, which ask which node owns which slots. Every node can serve every key, so each node
- * names itself for all slots. When that node fails, the client asks the next node that it knows.
+ * Supports clients in Redis Cluster mode, which ask which node owns which slots. Every node can serve every
+ * key, so each node names itself for all slots. When that node fails, the client asks the next node that it
+ * knows.
  *
- * Other clients use these commands to detect the kind of server. They must not mistake it for Redis Cluster, which has only one
- * database and rejects commands across slots. For that reason no reply claims cluster mode, and CLUSTER NODES is rejected.
+ * Other clients use these commands to detect the kind of server. They must not mistake it for Redis Cluster,
+ * which has only one database and rejects commands across slots. For that reason no reply claims cluster
+ * mode, and CLUSTER NODES is rejected.
  */
 import { Failure, OK, type Reply } from "../protocol/reply.ts";
 import { optionOf, type Text } from "../text.ts";

@@ -41,7 +41,10 @@ export function removeFrom(
   return held.size - next.size;
 }
 
-/** HSCAN and SSCAN return everything in one page, as Redis does for small collections, because each page would read it all. */
+/**
+ * HSCAN and SSCAN return everything in one page, as Redis does for small collections, because each page would
+ * read it all.
+ */
 export function scanner(type: CollectionType): KeyCommand {
   return {
     arity: -3,
@@ -69,7 +72,9 @@ export function scanner(type: CollectionType): KeyCommand {
   };
 }
 
-/** Limits the size of a sample with repetitions, because a tiny request could otherwise demand a huge reply. */
+/**
+ * Limits the size of a sample with repetitions, because a tiny request could otherwise demand a huge reply.
+ */
 const REPEATS_MAX = 100_000;
 const SAMPLE_LENGTH_MAX = 67_108_864;
 
@@ -79,11 +84,16 @@ export function sampleCountOf(text: Text): number {
   throw new Failure(`ERR value is out of range, must be at least -${REPEATS_MAX}`);
 }
 
-/** Picks up to `count` distinct random entries. A negative count picks exactly `-count` entries, which may repeat. @throws Failure */
+/**
+ * Picks up to `count` distinct random entries. A negative count picks exactly `-count` entries, which may
+ * repeat. @throws Failure
+ */
 export function sample(collection: Collection, count: number, random: () => number): readonly Field[] {
   let left = collection.size;
   if (left === 0 || count >= left) return fieldsOf(collection);
-  /** A sparse Fisher-Yates shuffle: each index that was drawn maps to the last index that has not been drawn. */
+  /**
+   * A sparse Fisher-Yates shuffle: each index that was drawn maps to the last index that has not been drawn.
+   */
   const swapped = new Map<number, number>();
   const places = Array.from({ length: Math.abs(count) }, () => {
     const at = Math.floor(random() * left);

@@ -1,4 +1,7 @@
-/** BITOP and LCS, which compute a result from several values. When they run key by key, another client may write between the reads. */
+/**
+ * BITOP and LCS, which compute a result from several values. When they run key by key, another client may
+ * write between the reads.
+ */
 import type { Client } from "../client.ts";
 import type { ServerHost } from "../host.ts";
 import { Failure, Pairs, type Reply } from "../protocol/reply.ts";

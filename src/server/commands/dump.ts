@@ -1,4 +1,7 @@
-/** DUMP and RESTORE, which move values to and from Redis. The MIGRATE command of Redis sends RESTORE to its target. */
+/**
+ * DUMP and RESTORE, which move values to and from Redis. The MIGRATE command of Redis sends RESTORE to its
+ * target.
+ */
 import { payloadOf, type Restored, restoredFrom } from "../dumps/payload.ts";
 import { Failure, OK } from "../protocol/reply.ts";
 import { optionOf, type Text } from "../text.ts";

@@ -1,4 +1,7 @@
-/** Runs commands key by key. Each key is read or changed atomically, but a command on several keys is not atomic as a whole. */
+/**
+ * Runs commands key by key. Each key is read or changed atomically, but a command on several keys is not
+ * atomic as a whole.
+ */
 import type { Clock } from "@phyxius/clock";
 import { eachOf } from "../../operations/many.ts";
 import type { KeyQueues, KeyStep } from "../key-queues.ts";
@@ -27,7 +30,10 @@ export const CONCURRENCY = 64;
 
 const only = ([reply = null]: readonly Reply[]): Reply => reply;
 
-/** Computes the expiry at execution time, so that queueing and retries do not shorten a lock or a rate limit window. */
+/**
+ * Computes the expiry at execution time, so that queueing and retries do not shorten a lock or a rate limit
+ * window.
+ */
 function plannedAtExecution(
   plan: KeyCommand["plan"],
   words: readonly Text[],
@@ -44,7 +50,8 @@ export function partOf(
 ): Part {
   const isOverwrite = isBlind?.(words, nowMs) === true;
   const key = keyOf(words[1] as Text);
-  // Call `plan` even if it is called again at execution, because it rejects invalid arguments before the command is queued.
+  // Call `plan` even if it is called again at execution, because it rejects invalid arguments before the
+  // command is queued.
   const work = plan(words, nowMs, sources.random);
   return {
     key,
@@ -74,7 +81,9 @@ function wordsPerKey(step: number, words: readonly Text[]): readonly (readonly T
   return parts;
 }
 
-/** Runs one command, queued behind earlier commands on the same keys. Single-key commands take a fast path. */
+/**
+ * Runs one command, queued behind earlier commands on the same keys. Single-key commands take a fast path.
+ */
 export function runKeyCommand(
   { keyed, queues }: Database,
   command: KeyCommand,
@@ -121,16 +130,20 @@ export async function change<Result>(
   return queues.run(keyed, { key, kind: "write", isUnconditional, work });
 }
 
-/** Whether a sequence of steps on one key is independent of the key's old value. Steps after an overwrite never see that value. */
+/**
+ * Whether a sequence of steps on one key is independent of the key's old value. Steps after an overwrite
+ * never see that value.
+ */
 function areUnconditional(parts: readonly Part[]): boolean {
   const first = parts.find(({ kind, isUnconditional }) => kind === "overwrite" || isUnconditional !== true);
   return first === undefined || first.kind === "overwrite" || !parts.some(isChange);
 }
 
 /**
- * Runs several commands. All steps on one key form one atomic change, and different keys run concurrently. A failing command does
- * not affect the results of the others.
- * @param guard checks each key before its steps run. If it throws, the error is passed on and the key is unchanged.
+ * Runs several commands. All steps on one key form one atomic change, and different keys run concurrently. A
+ * failing command does not affect the results of the others.
+ * @param guard checks each key before its steps run. If it throws, the error is passed on and the key is
+ * unchanged.
  */
 export async function runTogether(
   database: Database,

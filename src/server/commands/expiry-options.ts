@@ -4,7 +4,9 @@ import { type Expiry, NEVER } from "./expiry.ts";
 import { invalidExpiry, syntaxError } from "./failures.ts";
 import { countOf, integerOf } from "./numbers.ts";
 
-/** The unit's length in milliseconds, and whether the time is an absolute timestamp rather than a duration. */
+/**
+ * The unit's length in milliseconds, and whether the time is an absolute timestamp rather than a duration.
+ */
 type Unit = readonly [unitMs: number, isPoint: boolean];
 
 const UNITS: Readonly<Record<string, Unit>> = {
@@ -26,7 +28,8 @@ export interface ExpiryOption {
 }
 
 /**
- * Parses the expiry option at index `at`. If an option is repeated, the last one wins. Two different options are a syntax error.
+ * Parses the expiry option at index `at`. If an option is repeated, the last one wins. Two different options
+ * are a syntax error.
  *
  * @param alone the name of the option that takes no time argument
  * @throws Failure

@@ -7,8 +7,8 @@ export interface Expiry {
   /** The wall-clock time of the expiry. It stays fixed however long the command waits. */
   readonly endMs: number;
   /**
-   * The remaining TTL at the moment when this object was created, or at most 0 if the value had already expired. It caps the
-   * value's lifetime if the clock is set back.
+   * The remaining TTL at the moment when this object was created, or at most 0 if the value had already
+   * expired. It caps the value's lifetime if the clock is set back.
    */
   readonly ttlMs: number;
 }
@@ -21,7 +21,9 @@ export function expiryIn(entry: Entry | undefined): Expiry {
   return { endMs: endIn(entry) ?? Number.POSITIVE_INFINITY, ttlMs: entry.remainingMs };
 }
 
-/** The operation options that make a write expire at `expiry.endMs`. Pass `expiry.ttlMs` as the write's TTL. */
+/**
+ * The operation options that make a write expire at `expiry.endMs`. Pass `expiry.ttlMs` as the write's TTL.
+ */
 export function optionsFor(expiry: Expiry): OperationOptions | undefined {
   return expiry === NEVER ? undefined : endingAt(expiry.endMs);
 }

@@ -2,7 +2,10 @@
 import { CacheError, messageOf } from "../../base/errors.ts";
 import { Failure } from "../protocol/reply.ts";
 
-/** The cluster did not acknowledge a command. Other failures, such as WRONGTYPE, are results of commands that have executed. */
+/**
+ * The cluster did not acknowledge a command. Other failures, such as WRONGTYPE, are results of commands that
+ * have executed.
+ */
 export class StoreFailure extends Failure {}
 
 /** Some or all of the command's writes may have taken effect. */
@@ -22,8 +25,9 @@ export function invalidExpiry(name: string): Failure {
 }
 
 /**
- * Converts an error to a Redis error reply. CLUSTERDOWN means that nothing happened, so programs may retry, and Redis Cluster
- * clients do so automatically. UNCERTAIN, which Redis does not have, means that the command may have taken effect.
+ * Converts an error to a Redis error reply. CLUSTERDOWN means that nothing happened, so programs may retry,
+ * and Redis Cluster clients do so automatically. UNCERTAIN, which Redis does not have, means that the command
+ * may have taken effect.
  */
 export function failureOf(error: unknown): Failure {
   if (error instanceof Failure) return error;

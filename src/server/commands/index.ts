@@ -16,8 +16,8 @@ import { abortedBy } from "./transactions.ts";
 import { unknownCommand } from "./unsupported.ts";
 
 /**
- * These words start lines of an HTTP request. A malicious web page can make a browser send such a request to this port, with
- * commands in its body, so the connection is closed as soon as one of them arrives.
+ * These words start lines of an HTTP request. A malicious web page can make a browser send such a request to
+ * this port, with commands in its body, so the connection is closed as soon as one of them arrives.
  */
 const HTTP: ReadonlySet<string> = new Set(["POST", "HOST:"]);
 
@@ -35,7 +35,8 @@ export class Commands {
   /** Starts the command, or queues it if a transaction is open. @throws Failure */
   run(client: Client, words: readonly Text[]): Started {
     const command = this.commandOf(words);
-    // EXEC may need client-side cache tracking even if it is off now, because the transaction may contain CLIENT TRACKING ON.
+    // EXEC may need client-side cache tracking even if it is off now, because the transaction may contain
+    // CLIENT TRACKING ON.
     const mayTrack = client.tracker !== null || command?.name === "EXEC";
     if (!mayTrack || command?.name === "CLIENT") return this.runOrQueue(client, words, command);
     const endCommand = (): void => this.host.tracking.endCommand(client);
@@ -49,8 +50,8 @@ export class Commands {
       return reply;
     } finally {
       if (reply instanceof Promise) reply.then(endCommand, endCommand);
-      // Reset CLIENT CACHING now for a key command: it has already started its reads, and the next command may start before it
-      // ends. Other commands may start their reads later, so reset it when they end.
+      // Reset CLIENT CACHING now for a key command: it has already started its reads, and the next command
+      // may start before it ends. Other commands may start their reads later, so reset it when they end.
       if (reply instanceof Promise && command?.key === null)
         reply.then(endCachingOverride, endCachingOverride);
       else endCachingOverride();
@@ -70,7 +71,10 @@ export class Commands {
     return command?.key?.kind === "write" || command?.plain?.isWrite === true;
   };
 
-  /** Starts a command. A multi-key command runs atomically if the policy supports that, and otherwise key by key. */
+  /**
+   * Starts a command. A multi-key command runs atomically if the policy supports that, and otherwise key by
+   * key.
+   */
   private start(
     client: Client,
     { name, key, plain }: Command,
@@ -86,8 +90,8 @@ export class Commands {
     const run = (plan: Plan | null | undefined): Reply | Promise<Reply> => {
       if (!plan || !hasSeveralKeys(plan)) return apart();
       const split = (): Reply | Promise<Reply> => {
-        // Check that the command may fall back to running one key at a time. Lua scripts skip this check: they are never split,
-        // and fail instead if they declare more than one key.
+        // Check that the command may fall back to running one key at a time. Lua scripts skip this check:
+        // they are never split, and fail instead if they declare more than one key.
         if (!name.startsWith("EVAL")) admitSplit(host, plan);
         return apart();
       };

@@ -1,4 +1,7 @@
-/** INFO, with the Redis field names that dashboards expect. The figures describe this node, and their cost is independent of the key count. */
+/**
+ * INFO, with the Redis field names that dashboards expect. The figures describe this node, and their cost is
+ * independent of the key count.
+ */
 import { replicaOf } from "../../node/replica.ts";
 import { namespaceOf } from "../databases.ts";
 import type { ProcessInfo, ServerHost } from "../host.ts";

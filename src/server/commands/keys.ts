@@ -14,7 +14,8 @@ const remove: KeyCommand = {
   isUnconditional: () => true,
   plan: () => (slot) => {
     const isThere = !slot.isEmpty;
-    // Delete even a missing key, so that a `getOrLoad` in progress cannot store its stale value after the DEL.
+    // Delete even a missing key, so that a `getOrLoad` in progress cannot store its stale value after the
+    // DEL.
     slot.remove();
     return isThere ? 1 : 0;
   },

@@ -24,7 +24,9 @@ export function commonOf(one: Uint8Array, other: Uint8Array): Common {
     );
   }
   const width = other.length + 1;
-  /** The dynamic programming table: the length of the longest common subsequence for each pair of prefixes. */
+  /**
+   * The dynamic programming table: the length of the longest common subsequence for each pair of prefixes.
+   */
   const lengths = new Uint32Array((one.length + 1) * width);
   for (let row = 1; row <= one.length; row++) {
     for (let column = 1; column <= other.length; column++) {

@@ -6,7 +6,10 @@ import { clientKeyOf, wordOf } from "../text.ts";
 import type { PlainCommand, PlainCommands } from "./plain-command.ts";
 import { type Subcommands, withSubcommands } from "./subcommands.ts";
 
-/** The client's subscription count. As in Redis, shard channels are counted separately from channels and patterns. */
+/**
+ * The client's subscription count. As in Redis, shard channels are counted separately from channels and
+ * patterns.
+ */
 function countOf(topic: Topic, { channels, patterns, shards }: Client): number {
   return topic === "shards" ? shards.size : channels.size + patterns.size;
 }
@@ -26,7 +29,10 @@ function subscription(word: string, topic: Topic): PlainCommand {
   };
 }
 
-/** Creates an unsubscribe command. Without arguments, it cancels all of the client's subscriptions of that kind. */
+/**
+ * Creates an unsubscribe command. Without arguments, it cancels all of the client's subscriptions of that
+ * kind.
+ */
 function cancellation(word: string, topic: Topic): PlainCommand {
   return {
     arity: -1,

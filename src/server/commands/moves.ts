@@ -1,6 +1,7 @@
 /**
- * RENAME, MOVE and COPY. When they run key by key, each of the two keys is changed in its own atomic step. The value is written
- * to the destination before it is removed from the source, so a failure in between can duplicate it but never lose it.
+ * RENAME, MOVE and COPY. When they run key by key, each of the two keys is changed in its own atomic step.
+ * The value is written to the destination before it is removed from the source, so a failure in between can
+ * duplicate it but never lose it.
  */
 import type { Client } from "../client.ts";
 import type { ServerHost } from "../host.ts";
@@ -49,7 +50,10 @@ function isSame(from: KeyLocation, to: KeyLocation): boolean {
   return from.key === to.key && from.database === to.database;
 }
 
-/** Copies the entry to the destination. Returns null if `isKept` is set and the destination holds another value. */
+/**
+ * Copies the entry to the destination. Returns null if `isKept` is set and the destination holds another
+ * value.
+ */
 async function write(
   to: KeyLocation,
   entry: Entry,
@@ -93,7 +97,8 @@ function undo(to: KeyLocation, { version, before }: Copy): Promise<void> {
 }
 
 /**
- * Moves a value, and starts over if another client writes to the source meanwhile. Only one of several concurrent moves succeeds.
+ * Moves a value, and starts over if another client writes to the source meanwhile. Only one of several
+ * concurrent moves succeeds.
  *
  * @param isKept if true, an existing value at the destination is kept, and nothing is moved
  */

@@ -77,7 +77,9 @@ export function decimalSumOf(one: Text, other: Text): string {
   return sum < 0n && /[1-9]/.test(text) ? `-${text}` : text;
 }
 
-/** Returns -1, 0 or 1 if the first number is less than, equal to or greater than the second. @throws Failure */
+/**
+ * Returns -1, 0 or 1 if the first number is less than, equal to or greater than the second. @throws Failure
+ */
 export function compareDecimals(one: Text, other: Text): number {
   const [a, b] = [decimalOf(one), decimalOf(other)];
   if (a === null || b === null) throw new Failure("ERR value is not a valid float");

@@ -1,6 +1,7 @@
 /**
- * Decides which commands of a connection may be in flight together. A command may overlap with others if, as it starts, it either
- * joins a batch or the queues of all its keys (see `batches.ts` and `key-queues.ts`), or completes its effect on the connection.
+ * Decides which commands of a connection may be in flight together. A command may overlap with others if, as
+ * it starts, it either joins a batch or the queues of all its keys (see `batches.ts` and `key-queues.ts`), or
+ * completes its effect on the connection.
  */
 import type { Client } from "../client.ts";
 import { sha1 } from "../digests.ts";
@@ -35,8 +36,8 @@ export function createOverlapOf(
   const { scripts, cache, pipelineOrder, batches } = host;
 
   /**
-   * Whether this node has compiled the script. Only then may it overlap with other commands. Otherwise it must be fetched from
-   * peers or compiled, which would use up their deadlines.
+   * Whether this node has compiled the script. Only then may it overlap with other commands. Otherwise it
+   * must be fetched from peers or compiled, which would use up their deadlines.
    */
   function isCompiled(command: string, script: Text): boolean {
     return scripts.isHere(command.startsWith("EVALSHA") ? wordOf(script).toLowerCase() : sha1(script));
@@ -53,7 +54,10 @@ export function createOverlapOf(
     return { kind: "write", cost: Math.max(1, cost) };
   }
 
-  /** Whether the key queues are enough to keep a pipeline in order. They order commands only as seen by this node's clients. */
+  /**
+   * Whether the key queues are enough to keep a pipeline in order. They order commands only as seen by this
+   * node's clients.
+   */
   function isOrderedByQueues(): boolean {
     if (pipelineOrder === "node") return true;
     if (host.replica?.hasPeers() === true) return false;
@@ -83,8 +87,8 @@ export function createOverlapOf(
     if (key !== null) {
       const cost = costOf(keysIn(key, words), words);
       if (key.kind === "write") return { kind: "write", cost, isBatched: true };
-      // Add the stored value's size to the command's cost, because a batch produces all its replies at once, even if the client
-      // is not reading them.
+      // Add the stored value's size to the command's cost, because a batch produces all its replies at once,
+      // even if the client is not reading them.
       const length = isAlone ? 0 : (host.replica?.lengthOf(keyOf(words[1] ?? "")) ?? 0);
       return { kind: "read", cost: cost + Math.floor(length / LENGTH_PER_KEY), isBatched: true };
     }
@@ -111,7 +115,7 @@ export function createOverlapOf(
     const { tracker, transaction, watched } = client;
     const { key, name, plain } = command;
     const isRead = key !== null && key.kind !== "write";
-    // With client-side tracking on, a write must run alone, because its invalidation message must come right after its reply.
+    // With client-side tracking, a write runs alone, so that its invalidation comes right after its reply.
     if (tracker !== null && !isRead) return EXCLUSIVE;
     if (transaction !== null && plain?.isImmediate !== true) return LOCAL;
     if (key !== null) {

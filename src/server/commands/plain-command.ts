@@ -4,7 +4,10 @@ import { Failure, OK, type Reply } from "../protocol/reply.ts";
 import type { Text } from "../text.ts";
 import type { Plan } from "./plan.ts";
 
-/** The positions of a command's key arguments: the first, the last and the stride. A negative `last` counts from the end. */
+/**
+ * The positions of a command's key arguments: the first, the last and the stride. A negative `last` counts
+ * from the end.
+ */
 export interface KeyPlaces {
   readonly first: number;
   /** "counted" means that the argument before the first key gives the number of keys, as in EVAL. */
@@ -20,8 +23,8 @@ export interface PlainCommand {
   readonly check?: (words: readonly Text[]) => void;
   readonly run: (host: ServerHost, client: Client, words: readonly Text[]) => Reply | Promise<Reply>;
   /**
-   * Plans the command as one atomic step in the client's database, for batches and transactions. Returns null if that is
-   * impossible.
+   * Plans the command as one atomic step in the client's database, for batches and transactions. Returns null
+   * if that is impossible.
    * @throws Failure
    */
   readonly together?: (
@@ -35,7 +38,10 @@ export interface PlainCommand {
   readonly hasSubcommands?: boolean;
   /** Whether the command can have an effect that other clients see. */
   readonly isWrite?: boolean;
-  /** Whether the command waits for the earlier commands of its connection, without making later ones wait for it. */
+  /**
+   * Whether the command waits for the earlier commands of its connection, without making later ones wait for
+   * it.
+   */
   readonly isDeferred?: boolean;
   /** Whether the command runs immediately inside MULTI, instead of being queued until EXEC. */
   readonly isImmediate?: boolean;

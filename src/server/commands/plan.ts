@@ -1,4 +1,7 @@
-/** A plan describes a command as a function of the keys that it uses, so that it can run atomically on several keys. */
+/**
+ * A plan describes a command as a function of the keys that it uses, so that it can run atomically on several
+ * keys.
+ */
 import type { Access } from "../../policies/transaction.ts";
 import type { KeyStep } from "../key-queues.ts";
 import type { Reply } from "../protocol/reply.ts";
@@ -8,7 +11,10 @@ import type { Slot } from "./slot.ts";
 
 export interface KeyUse {
   readonly key: string;
-  /** How the key is used: see `KeyStep.kind`. An `overwrite` must happen regardless of the values of the other keys. */
+  /**
+   * How the key is used: see `KeyStep.kind`. An `overwrite` must happen regardless of the values of the other
+   * keys.
+   */
   readonly kind: "read" | "time" | "write" | "overwrite";
   /** True if a Lua script has read the key in addition to changing it. */
   isSeen?: boolean;
@@ -25,7 +31,10 @@ export interface Plan<Result = Reply> {
   readonly uses: readonly KeyUse[];
   /** Whether the plan compares the versions of watched keys, using `Slot.isAt`. */
   readonly isWatched?: boolean;
-  /** Runs the command, possibly more than once. Call it through `attempt`, which undoes its changes if it throws. */
+  /**
+   * Runs the command, possibly more than once. Call it through `attempt`, which undoes its changes if it
+   * throws.
+   */
   readonly run: (slots: Slots) => Result;
 }
 
@@ -117,7 +126,9 @@ export function attempt<Result>(plan: Plan<Result>, slots: Slots): Result {
   }
 }
 
-/** Combines plans into one that runs them in order. As in MULTI, a failing command does not stop the others. */
+/**
+ * Combines plans into one that runs them in order. As in MULTI, a failing command does not stop the others.
+ */
 export function inSequence(plans: readonly Plan[]): Plan<Reply[]> {
   return {
     uses: plans.flatMap(({ uses }) => uses),
@@ -125,7 +136,10 @@ export function inSequence(plans: readonly Plan[]): Plan<Reply[]> {
   };
 }
 
-/** Merges one more use into a key's overall access kind. If the first use is an overwrite, the old value is never needed. */
+/**
+ * Merges one more use into a key's overall access kind. If the first use is an overwrite, the old value is
+ * never needed.
+ */
 export function kindAfter(before: Access["kind"] | undefined, { kind }: KeyUse): Access["kind"] {
   const next = kind === "time" ? "read" : kind;
   if (before === undefined) return next;

@@ -1,7 +1,7 @@
 /**
- * EVAL and the other scripting commands. A whole script is atomic. It may use several keys only if the policy can change them
- * atomically. A script may be retried, so effects outside its keys are rejected. Each run reads the clock once, after its keys
- * have been read. A script that fails changes nothing.
+ * EVAL and the other scripting commands. A whole script is atomic. It may use several keys only if the policy
+ * can change them atomically. A script may be retried, so effects outside its keys are rejected. Each run
+ * reads the clock once, after its keys have been read. A script that fails changes nothing.
  */
 import type { Client } from "../client.ts";
 import type { ServerHost } from "../host.ts";
@@ -82,7 +82,8 @@ export function createScripting(commandOf: CommandLookup): PlainCommands {
 }
 
 /**
- * Implements `redis.call` for one run of a script, which may use PING, TIME and commands on its declared keys.
+ * Implements `redis.call` for one run of a script, which may use PING, TIME and commands on its declared
+ * keys.
  *
  * @param isReader whether write commands are rejected
  */

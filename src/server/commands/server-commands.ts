@@ -24,7 +24,10 @@ export const SERVER_COMMANDS: PlainCommands = {
     run: ({ expiryClock }) => timeReply(expiryClock.now().wallMs),
   },
   ROLE: { arity: 1, run: () => ["master", 0, []] },
-  /** An acknowledged write has already reached as many nodes as the policy requires, so WAIT returns immediately. */
+  /**
+   * An acknowledged write has already reached as many nodes as the policy requires, so WAIT returns
+   * immediately.
+   */
   WAIT: {
     arity: 3,
     run(_host, _client, [, replicas = "", timeout = ""]) {

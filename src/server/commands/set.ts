@@ -64,8 +64,8 @@ export const set: KeyCommand = {
     const { condition, returnsOld, expiry } = readOptions(words, nowMs);
     return condition === null && !returnsOld && expiry !== undefined && expiry.ttlMs > 0;
   },
-  // Whether the SET does not depend on the old value. Unlike `isBlind`, this is also true if the expiry is in the past, in which
-  // case the SET deletes the key instead of storing a value.
+  // Whether the SET does not depend on the old value. Unlike `isBlind`, this is also true if the expiry is in
+  // the past, in which case the SET deletes the key instead of storing a value.
   isUnconditional(words, nowMs) {
     const { condition, returnsOld, expiry } = readOptions(words, nowMs);
     return condition === null && !returnsOld && expiry !== undefined;

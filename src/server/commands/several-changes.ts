@@ -1,4 +1,6 @@
-/** Error handling for commands that change several keys one by one, where only some of the changes may fail. */
+/**
+ * Error handling for commands that change several keys one by one, where only some of the changes may fail.
+ */
 import { eachOf } from "../../operations/many.ts";
 import { Failure, type Reply } from "../protocol/reply.ts";
 import { failureOf, StoreFailure, UncertainFailure } from "./failures.ts";
@@ -11,7 +13,10 @@ const hadNoEffect = (reply: Reply): boolean =>
 const isRejected = (reply: Reply): boolean =>
   reply instanceof StoreFailure && !(reply instanceof UncertainFailure);
 
-/** Returns the command's error reply if any change failed. It reports "nothing happened" only if that is true for every key. */
+/**
+ * Returns the command's error reply if any change failed. It reports "nothing happened" only if that is true
+ * for every key.
+ */
 export function failureAmong(replies: readonly Reply[]): Failure | undefined {
   const failure = replies.find((reply) => reply instanceof Failure);
   if (!(failure instanceof StoreFailure) || replies.every(hadNoEffect)) return failure;
@@ -22,8 +27,8 @@ export function failureAmong(replies: readonly Reply[]): Failure | undefined {
 }
 
 /**
- * Applies the changes concurrently. After a failure no new change starts, and the error is thrown only once the running changes
- * have ended, so that none of them can overtake the client's next command.
+ * Applies the changes concurrently. After a failure no new change starts, and the error is thrown only once
+ * the running changes have ended, so that none of them can overtake the client's next command.
  *
  * @throws Failure
  */

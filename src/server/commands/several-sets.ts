@@ -1,4 +1,7 @@
-/** Commands on several sets. Run key by key, each key is read or changed atomically, but not all of them together. */
+/**
+ * Commands on several sets. Run key by key, each key is read or changed atomically, but not all of them
+ * together.
+ */
 import { emptyCollection, namesOf, valueOf, withMembers } from "../collection.ts";
 import type { KeyEvent } from "../notification-flags.ts";
 import { Failure, Members, type Reply } from "../protocol/reply.ts";
@@ -59,7 +62,8 @@ function stored(event: KeyEvent, combine: Combine): PlainCommand {
         database,
         key,
         (slot) => {
-          // If the target is also a source, use its current members, so that concurrent additions are not lost.
+          // If the target is also a source, use its current members, so that concurrent additions are not
+          // lost.
           const present = sets.map((members, at) =>
             keyOf(keys[at] as Text) === key ? membersIn(slot) : members,
           );
@@ -73,14 +77,18 @@ function stored(event: KeyEvent, combine: Combine): PlainCommand {
   };
 }
 
-/** SMOVE, key by key. The member is removed from the source first, so that only one of several concurrent moves succeeds. */
+/**
+ * SMOVE, key by key. The member is removed from the source first, so that only one of several concurrent
+ * moves succeeds.
+ */
 async function move(database: Database, from: string, to: string, member: Text): Promise<Reply> {
   const source = await read(database, from, (slot) => slot.collection("set"));
   if (source.size === 0) return 0;
   const target = await read(database, to, (slot) => slot.collection("set"));
   if (valueOf(source, member) === null) return 0;
   if (from === to) return 1;
-  // The result is unused. This call throws if the target set is full, before the member is removed from the source.
+  // The result is unused. This call throws if the target set is full, before the member is removed from the
+  // source.
   withMembers(target, [member]);
   const expiry = await change(database, from, (slot) => {
     const held = slot.expiry;

@@ -1,6 +1,7 @@
 /**
- * A slot is the working copy of one key, which a command reads and modifies. Commands touch nothing but slots, so one or several
- * of them can be applied as an atomic change, and can be retried after a conflicting write.
+ * A slot is the working copy of one key, which a command reads and modifies. Commands touch nothing but
+ * slots, so one or several of them can be applied as an atomic change, and can be retried after a conflicting
+ * write.
  */
 import { appended } from "../../base/iterables.ts";
 import { jsonOf } from "../../storage/store/whole-json.ts";
@@ -65,7 +66,9 @@ export class Slot {
     return isCollection(this.value) ? this.value : this.text;
   }
 
-  /** The value as a hash or set, which is empty if the key is missing. @throws Failure if it has another type */
+  /**
+   * The value as a hash or set, which is empty if the key is missing. @throws Failure if it has another type
+   */
   collection(type: CollectionType): Collection {
     if (this.isEmpty) return emptyCollection(type);
     if (typeOf(this.value) !== type) throw wrongType();
@@ -167,7 +170,10 @@ function clientTextOf(value: unknown): Text {
   return value instanceof Uint8Array ? textOf(value) : jsonOf(value);
 }
 
-/** A string whose JSON would exceed the size limit, such as a bitmap with many zeros, is stored as bytes if it then fits. */
+/**
+ * A string whose JSON would exceed the size limit, such as a bitmap with many zeros, is stored as bytes if it
+ * then fits.
+ */
 export function storedFormOf(value: unknown): unknown {
   if (typeof value !== "string" || value.length * ESCAPE_BYTES + 2 <= JSON_BYTES_MAX) return value;
   const base64Bytes = (Buffer.byteLength(value) * 4) / 3;

@@ -1,4 +1,7 @@
-/** Commands that Redis does not have. `phyxius-cache backup` and `restore` use them to transfer values as JSON. */
+/**
+ * Commands that Redis does not have. `phyxius-cache backup` and `restore` use them to transfer values as
+ * JSON.
+ */
 import type { Backups } from "../../operations/backup/backups.ts";
 import type { ImportMode } from "../../operations/backup/import-entry.ts";
 import type { SnapshotEntry } from "../../storage/wal/snapshot-format.ts";
@@ -45,8 +48,8 @@ function importCommand(mode: ImportMode): PlainCommand {
     arity: 3,
     run: async (host, _client, [, , entries = ""]) => {
       const results = await backupsOf(host).importBatch(parseEntries(entries), mode);
-      // Report "removed" as "superseded", because the `restore` command of earlier releases knows no other result for a skipped
-      // key and would not report it.
+      // Report "removed" as "superseded", because the `restore` command of earlier releases knows no other
+      // result for a skipped key and would not report it.
       return JSON.stringify(results.map((result) => (result === "removed" ? "superseded" : result)));
     },
   };

@@ -2,7 +2,10 @@ import { Failure } from "../protocol/reply.ts";
 
 /** The maximum size of a string value, which is the same as in Redis (512 MiB). */
 const VALUE_BYTES_MAX = 536_870_912;
-/** Limits zero padding, because a tiny SETRANGE or SETBIT request could otherwise block the node for a long time. */
+/**
+ * Limits zero padding, because a tiny SETRANGE or SETBIT request could otherwise block the node for a long
+ * time.
+ */
 const ZEROS_MAX = 4_194_304;
 
 export function requireLength(bytes: number): void {
@@ -10,7 +13,10 @@ export function requireLength(bytes: number): void {
   throw new Failure("ERR string exceeds maximum allowed size (proto-max-bulk-len)");
 }
 
-/** Returns a copy of the value, padded with zeros so that `bytes` bytes fit at offset `start`. @throws Failure if it is too long */
+/**
+ * Returns a copy of the value, padded with zeros so that `bytes` bytes fit at offset `start`. @throws Failure
+ * if it is too long
+ */
 export function paddedCopy(held: Uint8Array, start: number, bytes: number): Buffer {
   requireLength(start + bytes);
   if (start - held.length > ZEROS_MAX) {

@@ -1,4 +1,6 @@
-/** Runs the key commands of a transaction: atomically if the policy supports that, and otherwise key by key. */
+/**
+ * Runs the key commands of a transaction: atomically if the policy supports that, and otherwise key by key.
+ */
 import { WITH_END } from "../../operations/exact-end.ts";
 import type { Access } from "../../policies/transaction.ts";
 import type { Client } from "../client.ts";
@@ -86,8 +88,8 @@ export function runSteps(
 }
 
 /**
- * Whether `runApart` would split these steps into several operations even if they all use one key. It does so when a script is
- * combined with other commands.
+ * Whether `runApart` would split these steps into several operations even if they all use one key. It does so
+ * when a script is combined with other commands.
  */
 function isDividedOnOneKey(steps: readonly TransactionStep[]): boolean {
   const onKeys = steps.filter(({ plan }) => plan.uses.length > 0);
@@ -95,8 +97,8 @@ function isDividedOnOneKey(steps: readonly TransactionStep[]): boolean {
 }
 
 /**
- * For a transaction that ran key by key: returns one error for all of it if every write failed in the cluster, and otherwise
- * undefined. If it has no writes, its reads are checked instead.
+ * For a transaction that ran key by key: returns one error for all of it if every write failed in the
+ * cluster, and otherwise undefined. If it has no writes, its reads are checked instead.
  */
 function commonFailure(
   steps: readonly TransactionStep[],
@@ -112,7 +114,10 @@ function commonFailure(
   return new UncertainFailure(`UNCERTAIN ${uncertain.message.replace(/^UNCERTAIN /, "")}`);
 }
 
-/** Runs the steps key by key. Consecutive key commands are atomic per key, and any other command runs separately between them. */
+/**
+ * Runs the steps key by key. Consecutive key commands are atomic per key, and any other command runs
+ * separately between them.
+ */
 async function runApart(
   host: ServerHost,
   client: Client,
@@ -137,8 +142,9 @@ async function runApart(
 }
 
 /**
- * Recognizes a transaction that depends on the old value of only one key, because every other key is first overwritten and then
- * consumed by a multi-key command, as in `SET draft`, `RENAME draft key`. Returns that key, or null.
+ * Recognizes a transaction that depends on the old value of only one key, because every other key is first
+ * overwritten and then consumed by a multi-key command, as in `SET draft`, `RENAME draft key`. Returns that
+ * key, or null.
  */
 function targetOf(steps: readonly TransactionStep[]): string | null {
   const kinds = new Map<string, Access["kind"]>();
@@ -153,7 +159,10 @@ function targetOf(steps: readonly TransactionStep[]): string | null {
   return handed.size > 0 && target?.[1] === "write" && more.length === 0 ? target[0] : null;
 }
 
-/** Runs all commands within one atomic update of the key `target`, and then stores the final state of the other keys. */
+/**
+ * Runs all commands within one atomic update of the key `target`, and then stores the final state of the
+ * other keys.
+ */
 async function runAtTarget(
   host: ServerHost,
   client: Client,

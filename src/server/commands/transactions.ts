@@ -31,7 +31,9 @@ function takeTransaction(client: Client, name: string): QueuedTransaction {
   return transaction;
 }
 
-/** Plans a queued command as a transaction step. Returns null if it cannot be planned as an operation on keys. */
+/**
+ * Plans a queued command as a transaction step. Returns null if it cannot be planned as an operation on keys.
+ */
 function stepOf(
   host: ServerHost,
   client: Client,
@@ -54,7 +56,10 @@ function stepOf(
   }
 }
 
-/** Adds each command of a transaction to the statistics. Calls of commands without keys were already counted when they ran. */
+/**
+ * Adds each command of a transaction to the statistics. Calls of commands without keys were already counted
+ * when they ran.
+ */
 function countEach(
   { counts, commandStats }: ServerHost,
   commands: readonly (readonly Text[])[],
@@ -85,15 +90,20 @@ function usesKeys(command: Command): boolean {
   return command.key !== null || command.plain.keys !== undefined || writesKeys(command);
 }
 
-/** These commands use no keys. They run after the surrounding key commands, so that they do not split the transaction. */
+/**
+ * These commands use no keys. They run after the surrounding key commands, so that they do not split the
+ * transaction.
+ */
 const POSTPONED: ReadonlySet<string> = new Set(["PING", "ECHO", "UNWATCH", ...PUBLISHING]);
 
 const isPostponed = ([name = ""]: readonly Text[]): boolean => POSTPONED.has(optionOf(name));
 
 /**
- * Runs the queued commands so that they appear to run in order. A `POSTPONED` command waits for the key commands around it.
+ * Runs the queued commands so that they appear to run in order. A `POSTPONED` command waits for the key
+ * commands around it.
  *
- * @param runKeys runs the key commands. If it throws, the whole transaction fails, unless an earlier part has already run.
+ * @param runKeys runs the key commands. If it throws, the whole transaction fails, unless an earlier part has
+ * already run.
  */
 async function runAll(
   host: ServerHost,
@@ -117,7 +127,10 @@ async function runAll(
       return new Failure("ERR the message was not published, because a write of its transaction failed");
     return runner.run(client, words);
   };
-  /** Runs the commands before index `end` that have no reply yet. The key commands among them run first, together. */
+  /**
+   * Runs the commands before index `end` that have no reply yet. The key commands among them run first,
+   * together.
+   */
   const runBefore = async (end: number): Promise<void> => {
     const part = steps.splice(0);
     const ofKeys = await runKeys(part).catch((error: unknown) => {
@@ -142,8 +155,9 @@ async function runAll(
       stepped.add(place);
     } else if (!isPostponed(words)) {
       if (isWatched) throw crossSlot();
-      // A command between two key commands splits the transaction into parts, so check that splitting is allowed. No key command
-      // has run before the first split, so the whole transaction can still be rejected.
+      // A command between two key commands splits the transaction into parts, so check that splitting is
+      // allowed. No key command has run before the first split, so the whole transaction can still be
+      // rejected.
       if (firstOnKeys < lastOnKeys && firstOnKeys <= place && place <= lastOnKeys) host.splitGuard.admit();
       await runBefore(place + 1);
     }
@@ -171,8 +185,8 @@ async function runWatched(
     if (watched.some(({ database }) => database !== client.database)) return runOnOneKey(steps);
     const { uses, run } = inSequence(steps.map(({ plan }) => plan));
     const plan: Plan<Reply[]> = {
-      // Declare overwrites as ordinary writes, which read the key first, because the transaction may abort and must then keep the
-      // old value.
+      // Declare overwrites as ordinary writes, which read the key first, because the transaction may abort
+      // and must then keep the old value.
       uses: [
         ...watched.map(({ key }): KeyUse => ({ key, kind: "read" })),
         ...uses.map((use): KeyUse => (use.kind === "overwrite" ? { key: use.key, kind: "write" } : use)),
@@ -272,7 +286,8 @@ export function createTransactions(runner: CommandRunner): PlainCommands {
         const run = client.watched.size === 0 ? runAll : runWatched;
         return run(host, client, commands, runner).catch((error: unknown) => {
           const failure = failureOf(error);
-          // OOM aborts the transaction, as in Redis. Cluster errors keep the prefix that tells clients whether to retry.
+          // OOM aborts the transaction, as in Redis. Cluster errors keep the prefix that tells clients
+          // whether to retry.
           throw failure.message.startsWith("OOM ") ? abortedBy(client, failure) : failure;
         });
       },

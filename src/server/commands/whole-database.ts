@@ -83,7 +83,8 @@ async function keysLike(host: ServerHost, database: number, pattern: Text): Prom
 }
 
 async function randomKey(host: ServerHost, database: number): Promise<Reply> {
-  // Pick among several keys. Otherwise a key that follows a wide gap in the hash space would be chosen much too often.
+  // Pick among several keys. Otherwise a key that follows a wide gap in the hash space would be chosen much
+  // too often.
   const found = new Set<string>();
   for (const start of [Math.floor(host.random() * HASHES), 0]) {
     for await (const keys of pagesOf(host, database, start, RANDOM_AMONG - found.size)) {
@@ -97,21 +98,22 @@ async function randomKey(host: ServerHost, database: number): Promise<Reply> {
 }
 
 /**
- * Empties a database. Database 0 is no namespace and cannot be cleared like one, so its keys are deleted one by one if they are
- * few or no bulk flush is available.
+ * Empties a database. Database 0 is no namespace and cannot be cleared like one, so its keys are deleted one
+ * by one if they are few or no bulk flush is available.
  */
 async function flush(host: ServerHost, database: number): Promise<void> {
   const namespace = namespaceOf(database);
   const named = namespace === undefined ? null : host.cache.namespace(namespace);
-  // If the disk is full and the store is small, delete the keys one by one first. Clearing a namespace does not free its values
-  // in a small store, and so would free no disk space.
+  // If the disk is full and the store is small, delete the keys one by one first. Clearing a namespace does
+  // not free its values in a small store, and so would free no disk space.
   const { stats, records } = host.cache.getStateSnapshot();
   if (named !== null && stats.disk?.problem === "full" && records.size <= SIZES.recordsPerStep)
     await deleteEach(host, database, named).catch(() => {});
   try {
     if (named !== null) return await named.clear();
   } catch (error) {
-    // Clearing a namespace needs free capacity, but deleting a key does not, so fall back to deleting each key.
+    // Clearing a namespace needs free capacity, but deleting a key does not, so fall back to deleting each
+    // key.
     if (!(error instanceof StoreFullError)) throw error;
   }
   const flusher = named === null ? flusherOf(host.cache) : null;

@@ -1,4 +1,7 @@
-/** The checksum of a DUMP payload: reflected CRC-64 (Jones polynomial), in two 32-bit halves because a double holds only 53 bits. */
+/**
+ * The checksum of a DUMP payload: reflected CRC-64 (Jones polynomial), in two 32-bit halves because a double
+ * holds only 53 bits.
+ */
 const POLYNOMIAL = { high: 0x95ac9329, low: 0xac4bc9b5 };
 
 const TABLE = Array.from({ length: 256 }, (_, byte) => {

@@ -1,11 +1,16 @@
-/** The compact forms in which Redis 7 dumps small hashes and sets. Both readers throw a RangeError for malformed bytes. */
+/**
+ * The compact forms in which Redis 7 dumps small hashes and sets. Both readers throw a RangeError for
+ * malformed bytes.
+ */
 import { type Text, textOf } from "../text.ts";
 
 const HEADER_BYTES = 6;
 const END = 0xff;
 const LONG_TEXT = 0xf0;
 const INTEGER_BYTES: Readonly<Record<number, number>> = { 0xf1: 2, 0xf2: 3, 0xf3: 4, 0xf4: 8 };
-/** Each entry is followed by its own length. That length field grows by one byte at each of these entry sizes. */
+/**
+ * Each entry is followed by its own length. That length field grows by one byte at each of these entry sizes.
+ */
 const BACK_LENGTH_STEPS = [0, 128, 16_383, 2_097_151, 268_435_455];
 
 function integerAt(bytes: Buffer, at: number, size: number): string {

@@ -1,4 +1,7 @@
-/** Decompresses Redis's LZF data, which consists of literal runs and back-references. Returns null if it is malformed. */
+/**
+ * Decompresses Redis's LZF data, which consists of literal runs and back-references. Returns null if it is
+ * malformed.
+ */
 export function unpackLzf(packed: Uint8Array, length: number): Buffer | null {
   const result = Buffer.alloc(length);
   let at = 0;

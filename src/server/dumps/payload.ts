@@ -1,4 +1,7 @@
-/** The payload format of DUMP and RESTORE: a value encoded as in a Redis RDB file, followed by the RDB version and a checksum. */
+/**
+ * The payload format of DUMP and RESTORE: a value encoded as in a Redis RDB file, followed by the RDB version
+ * and a checksum.
+ */
 import {
   type Collection,
   type CollectionType,
@@ -21,7 +24,10 @@ const VERSION = 9;
 const VERSION_BYTES = 2;
 const CHECKSUM_BYTES = 8;
 
-/** The marker bytes that replace a string's length if it is stored as an integer, each with the integer's size in bytes. */
+/**
+ * The marker bytes that replace a string's length if it is stored as an integer, each with the integer's size
+ * in bytes.
+ */
 const INTEGER_BYTES: Readonly<Record<number, 1 | 2 | 4>> = { 0xc0: 1, 0xc1: 2, 0xc2: 4 };
 const LIMITS = { 1: 0x80, 2: 0x8000, 4: 0x80000000 };
 const PACKED = 0xc3;

@@ -18,7 +18,10 @@ export type ProtocolVersion = 2 | 3;
 
 /** A longer string is kept as a separate buffer instead of being copied into the joined output. */
 const JOINED_LENGTH_MAX = 16_384;
-/** Output beyond this size is flushed even in the middle of a reply, which could exceed the maximum string length. */
+/**
+ * Output beyond this size is flushed even in the middle of a reply, which could exceed the maximum string
+ * length.
+ */
 const FLUSH_BYTES = 65_536;
 
 export class ReplyWriter {

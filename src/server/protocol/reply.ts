@@ -1,7 +1,8 @@
 import type { Text } from "../text.ts";
 
 /**
- * Texts are sent as bulk strings, numbers as integers, and null as the protocol's null. RESP2 clients receive booleans as 1 and
+ * Texts are sent as bulk strings, numbers as integers, and null as the protocol's null. RESP2 clients receive
+ * booleans as 1 and
  * 0. A `Failure` inside a list is one result among several, while a thrown `Failure` is the whole reply.
  */
 export type Reply =
@@ -48,7 +49,10 @@ export class Verbatim {
 }
 
 export const OK: Status = { status: "OK" };
-/** The null reply of a command that otherwise returns an array. RESP2 encodes it differently from a null string. */
+/**
+ * The null reply of a command that otherwise returns an array. RESP2 encodes it differently from a null
+ * string.
+ */
 export const NO_LIST: Status = { status: "" };
 export const QUEUED: Status = { status: "QUEUED" };
 

@@ -1,6 +1,6 @@
 /**
- * Parses commands from a connection's bytes, which arrive in chunks of any size. Complete arguments are consumed immediately, so
- * nothing is parsed twice, and at most one incomplete argument is buffered.
+ * Parses commands from a connection's bytes, which arrive in chunks of any size. Complete arguments are
+ * consumed immediately, so nothing is parsed twice, and at most one incomplete argument is buffered.
  */
 import { isAscii } from "node:buffer";
 import { WORD_OVERHEAD_BYTES } from "../input-sizes.ts";
@@ -10,12 +10,16 @@ import { ProtocolError } from "./protocol-error.ts";
 
 export interface Request {
   readonly words: readonly Text[];
-  /** The total size of the arguments that were discarded for being too long, or 0 if the request is complete. */
+  /**
+   * The total size of the arguments that were discarded for being too long, or 0 if the request is complete.
+   */
   readonly droppedBytes: number;
 }
 
 export interface RequestLimits {
-  /** Longer arguments are dropped, and so are those that would make a command longer than `commandBytesMax`. */
+  /**
+   * Longer arguments are dropped, and so are those that would make a command longer than `commandBytesMax`.
+   */
   readonly wordBytesMax: number;
   readonly commandBytesMax: number;
 }
@@ -29,7 +33,10 @@ const LINE_BYTES_MAX = 65_536;
 /** Up to this many bytes, a JavaScript loop is faster than a native Buffer method. */
 const SHORT_BYTES = 12;
 
-/** The approximate memory overhead of each buffered chunk. It matters because a client may send one byte at a time. */
+/**
+ * The approximate memory overhead of each buffered chunk. It matters because a client may send one byte at a
+ * time.
+ */
 const PIECE_OVERHEAD_BYTES = 256;
 
 const STAR = 42;
@@ -122,7 +129,10 @@ export class RequestReader {
     }
   }
 
-  /** Decodes an ASCII word. A repeated command name reuses the last string, which is cheaper than creating and hashing a new one. */
+  /**
+   * Decodes an ASCII word. A repeated command name reuses the last string, which is cheaper than creating and
+   * hashing a new one.
+   */
   private plainWord(data: Buffer, start: number, end: number): string {
     if (this.words.length > 0 || end - start > SHORT_BYTES) return data.toString("latin1", start, end);
     const { lastName } = this;

@@ -1,4 +1,7 @@
-/** Meters Lua pattern matching by counting the reads of the pattern, because the step hook does not fire during a match. */
+/**
+ * Meters Lua pattern matching by counting the reads of the pattern, because the step hook does not fire
+ * during a match.
+ */
 import fengari, { type LuaState } from "fengari";
 import lstring from "fengari/src/lstring.js";
 

@@ -1,9 +1,10 @@
 /**
- * Patches fengari, which implements Lua 5.3 with 32-bit integers, to treat numbers like the Lua 5.1 of Redis: every number is a
- * double, and 5 is printed as "5". The patch is applied once, when this module is loaded.
+ * Patches fengari, which implements Lua 5.3 with 32-bit integers, to treat numbers like the Lua 5.1 of Redis:
+ * every number is a double, and 5 is printed as "5". The patch is applied once, when this module is loaded.
  */
 import { writeNumber } from "./printf.ts";
-// Import fengari before its circularly dependent internal modules. Keep these imports last, or the bundler reorders them.
+// Import fengari before its circularly dependent internal modules. Keep these imports last, or the bundler
+// reorders them.
 import fengari, { type LuaState, type LuaValue } from "fengari";
 import lobject from "fengari/src/lobject.js";
 import lstring from "fengari/src/lstring.js";
@@ -37,7 +38,10 @@ conversions.luaO_tostring = (state, value) => {
   value.setsvalue(lstring["luaS_bless"](state, text) as object);
 };
 
-/** fengari calls `tointeger` when a library function needs an integer argument. It returns false if the value cannot be converted. */
+/**
+ * fengari calls `tointeger` when a library function needs an integer argument. It returns false if the value
+ * cannot be converted.
+ */
 const machine = lvm as unknown as { tointeger: (value: LuaValue) => number | false };
 const toInteger = machine.tointeger;
 

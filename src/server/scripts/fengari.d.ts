@@ -1,4 +1,7 @@
-/** Types for the parts of the fengari Lua interpreter that we use, since it ships without any. Lua strings are byte arrays. */
+/**
+ * Types for the parts of the fengari Lua interpreter that we use, since it ships without any. Lua strings are
+ * byte arrays.
+ */
 declare module "fengari" {
   export interface LuaState {
     /** The call frame of the running function, with the stack offset at which its registers begin. */

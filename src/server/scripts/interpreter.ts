@@ -1,6 +1,6 @@
 /**
- * Runs Lua scripts. Each script is compiled once, in its own interpreter. Only its changes to globals and libraries persist
- * between runs. A run is aborted if it takes too many steps or allocates too many bytes.
+ * Runs Lua scripts. Each script is compiled once, in its own interpreter. Only its changes to globals and
+ * libraries persist between runs. A run is aborted if it takes too many steps or allocates too many bytes.
  */
 import fengari, { type LuaState } from "fengari";
 import type { ProtocolVersion } from "../protocol/reply-writer.ts";
@@ -32,11 +32,14 @@ const STEPS_MAX = 200_000;
 const STEPS = 10;
 const BYTES_MAX = 16_777_216;
 /**
- * Each time Lua's pattern matcher reads from its pattern, this many bytes are counted towards the script's byte limit, which
- * bounds the matcher's work.
+ * Each time Lua's pattern matcher reads from its pattern, this many bytes are counted towards the script's
+ * byte limit, which bounds the matcher's work.
  */
 const READ_BYTES = 4;
-/** Shorter strings are not counted against the byte limit, because the step limit already bounds their total size. */
+/**
+ * Shorter strings are not counted against the byte limit, because the step limit already bounds their total
+ * size.
+ */
 const COUNTED_LENGTH_MIN = 256;
 
 /**
@@ -156,7 +159,8 @@ class LuaScript implements Script {
   }
 
   private stop(problem: string): never {
-    // Check at every instruction from now on, so that a script that catches the error is stopped again immediately.
+    // Check at every instruction from now on, so that a script that catches the error is stopped again
+    // immediately.
     lua["lua_sethook"](this.state, this.checkLimits, lua["LUA_MASKCOUNT"], 1);
     return lauxlib["luaL_error"](this.state, bytes(problem)) as never;
   }

@@ -1,4 +1,7 @@
-/** The `cjson` library, which scripts use to encode and decode JSON. Error messages match those of the original. */
+/**
+ * The `cjson` library, which scripts use to encode and decode JSON. Error messages match those of the
+ * original.
+ */
 import { isUtf8 } from "node:buffer";
 import fengari, { type LuaState } from "fengari";
 import { bytes } from "./lua-values.ts";
@@ -6,9 +9,15 @@ import { bytes } from "./lua-values.ts";
 const { lua, lauxlib } = fengari;
 
 const DEPTH_MAX = 1000;
-/** An array is rejected as too sparse if its highest index exceeds both this number and twice its element count. */
+/**
+ * An array is rejected as too sparse if its highest index exceeds both this number and twice its element
+ * count.
+ */
 const PLACES_MIN = 10;
-/** The bytes charged per value in addition to its text, because a few tables that share references can expand to very many values. */
+/**
+ * The bytes charged per value in addition to its text, because a few tables that share references can expand
+ * to very many values.
+ */
 const VALUE_BYTES = 50;
 /** `cjson.null`, which represents JSON null because nil would leave a hole in a table. */
 const NULL = Object.freeze({});

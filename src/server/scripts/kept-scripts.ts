@@ -1,4 +1,7 @@
-/** The script cache for EVALSHA. Unknown scripts are fetched from peers, because a client may have loaded them on another node. */
+/**
+ * The script cache for EVALSHA. Unknown scripts are fetched from peers, because a client may have loaded them
+ * on another node.
+ */
 import { sha1 } from "../digests.ts";
 import { askOthers, decodeText, encodeText, type Nodes } from "../other-nodes.ts";
 import { Failure } from "../protocol/reply.ts";
@@ -19,7 +22,9 @@ export interface KeptScripts {
   stop(): void;
 }
 
-/** Beyond this many scripts, the least recently used one is evicted. Clients resend it after a NOSCRIPT error. */
+/**
+ * Beyond this many scripts, the least recently used one is evicted. Clients resend it after a NOSCRIPT error.
+ */
 const SCRIPTS_MAX = 500;
 const TOPIC = "script";
 const CLEAR = "clear-scripts";

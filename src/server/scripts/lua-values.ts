@@ -132,7 +132,9 @@ function replyOfTable(state: LuaState, at: number, protocol: ProtocolVersion, de
   }
 }
 
-/** Reads a table field if it has the given Lua type, and otherwise returns null. The stack is left unchanged. */
+/**
+ * Reads a table field if it has the given Lua type, and otherwise returns null. The stack is left unchanged.
+ */
 function field<Result>(
   state: LuaState,
   at: number,
@@ -147,7 +149,9 @@ function field<Result>(
   return result;
 }
 
-/** Converts a table that names a RESP3 type, such as `{ map = { a = 1 } }`. Returns null for a plain array. */
+/**
+ * Converts a table that names a RESP3 type, such as `{ map = { a = 1 } }`. Returns null for a plain array.
+ */
 function namedReplyOf(state: LuaState, at: number, protocol: ProtocolVersion, depth: number): Reply {
   const textHere = (): Text => textOf(lua["lua_tostring"](state, -1) as Uint8Array);
   const entriesHere = (): readonly (readonly [Reply, Reply])[] => {

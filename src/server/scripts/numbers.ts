@@ -1,6 +1,6 @@
 /**
- * Replacements for the number functions whose behavior in fengari differs from Lua 5.1. They are written in JavaScript because
- * scripts call them in loops, where a Lua version would use up the step limit.
+ * Replacements for the number functions whose behavior in fengari differs from Lua 5.1. They are written in
+ * JavaScript because scripts call them in loops, where a Lua version would use up the step limit.
  */
 import fengari, { type LuaState } from "fengari";
 import { bytes } from "./lua-values.ts";
@@ -26,7 +26,10 @@ function toNumber(state: LuaState): number {
   return 1;
 }
 
-/** `tonumber` with a base, for which fengari would keep only the low 32 bits. Returns false if the text is not a number. */
+/**
+ * `tonumber` with a base, for which fengari would keep only the low 32 bits. Returns false if the text is not
+ * a number.
+ */
 function wholeIn(state: LuaState, base: number): number | false {
   const text = Buffer.from(lauxlib["luaL_checkstring"](state, 1) as Uint8Array).toString("latin1");
   lauxlib["luaL_argcheck"](state, base >= 2 && base <= BASE_MAX, 2, bytes("base out of range"));
@@ -36,7 +39,10 @@ function wholeIn(state: LuaState, base: number): number | false {
   return Number.parseInt(digits, base) * (sign === "-" ? -1 : 1);
 }
 
-/** Creates `math.max` or `math.min`. It converts strings such as ARGV to numbers, which fengari would compare alphabetically. */
+/**
+ * Creates `math.max` or `math.min`. It converts strings such as ARGV to numbers, which fengari would compare
+ * alphabetically.
+ */
 function choosing(isBetter: (value: number, best: number) => boolean): (state: LuaState) => number {
   return (state) => {
     let best = lauxlib["luaL_checknumber"](state, 1) as number;

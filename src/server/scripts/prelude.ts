@@ -1,6 +1,7 @@
 /**
- * Lua code that runs before each script is compiled. It defines the `redis` API, and wraps library functions so that a single
- * call cannot exhaust memory or time. `charge(bytes)` counts allocations, and `write_number` is `writeNumber` from `printf.ts`.
+ * Lua code that runs before each script is compiled. It defines the `redis` API, and wraps library functions
+ * so that a single call cannot exhaust memory or time. `charge(bytes)` counts allocations, and `write_number`
+ * is `writeNumber` from `printf.ts`.
  */
 import { REDIS_VERSION } from "../redis-version.ts";
 

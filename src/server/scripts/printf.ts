@@ -86,7 +86,10 @@ function withPoint(digits: string, at: number, hasPoint: boolean): string {
   return at === digits.length && !hasPoint ? digits : `${digits.slice(0, at)}.${digits.slice(at)}`;
 }
 
-/** Returns the value in scientific notation: its first `places + 1` significant digits, and the decimal exponent. */
+/**
+ * Returns the value in scientific notation: its first `places + 1` significant digits, and the decimal
+ * exponent.
+ */
 function scientific(value: number, places: number): { readonly digits: string; readonly power: number } {
   if (value === 0) return { digits: "0".repeat(places + 1), power: 0 };
   let power = Math.floor(Math.log10(value));

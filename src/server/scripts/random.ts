@@ -1,6 +1,6 @@
 /**
- * The random number generator of scripts, which is the same as in Redis 7. Every server starts with the same state, and each
- * script continues the sequence where the previous one stopped.
+ * The random number generator of scripts, which is the same as in Redis 7. Every server starts with the same
+ * state, and each script continues the sequence where the previous one stopped.
  */
 
 const MULTIPLIER = 0x5_deec_e66dn;

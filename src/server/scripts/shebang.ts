@@ -1,4 +1,6 @@
-/** Parses a script's optional shebang line, which names its language and flags, as in `#!lua flags=no-writes`. */
+/**
+ * Parses a script's optional shebang line, which names its language and flags, as in `#!lua flags=no-writes`.
+ */
 import { Failure } from "../protocol/reply.ts";
 import { bytesOf, type Text, textOf } from "../text.ts";
 
@@ -6,7 +8,10 @@ import { bytesOf, type Text, textOf } from "../text.ts";
 export type ScriptAccess = "reads" | "writes" | null;
 
 const LINE_FEED = 10;
-/** The accepted flags. Only `no-writes` has an effect, because the others permit things that are always allowed here. */
+/**
+ * The accepted flags. Only `no-writes` has an effect, because the others permit things that are always
+ * allowed here.
+ */
 const FLAGS: ReadonlySet<string> = new Set([
   "no-writes",
   "allow-oom",

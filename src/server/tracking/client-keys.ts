@@ -1,4 +1,7 @@
-/** Wraps a database for a client with CLIENT TRACKING: its reads are registered, and its own writes invalidate its cached copies. */
+/**
+ * Wraps a database for a client with CLIENT TRACKING: its reads are registered, and its own writes invalidate
+ * its cached copies.
+ */
 import type { Cache } from "../../node/cache.ts";
 import { IndeterminateError } from "../../base/errors.ts";
 import { namedKeyOf } from "../../base/key-names.ts";
@@ -13,13 +16,19 @@ export interface ClientKeys extends Pick<
   KeyedOperations,
   "peek" | "get" | "read" | "set" | "delete" | "touch" | "compareAndSet" | "updateEntry"
 > {
-  /** Invalidates the client's copy of a key that it read inside a write, as a script can, because that version is unknown. */
+  /**
+   * Invalidates the client's copy of a key that it read inside a write, as a script can, because that version
+   * is unknown.
+   */
   readonly invalidateKey?: (key: string) => void;
   /** An untracked `read`, for values that the client does not see. Present only if `read` is tracked. */
   readonly readUntracked?: KeyedOperations["read"];
 }
 
-/** How many of a client's own write operations are remembered. Replicas report changes quickly, so older ones are not needed. */
+/**
+ * How many of a client's own write operations are remembered. Replicas report changes quickly, so older ones
+ * are not needed.
+ */
 const OWN_MAX = 1000;
 const WRITE_STARTS: ReadonlySet<string> = new Set([
   "cache.set.started",
@@ -29,7 +38,10 @@ const WRITE_STARTS: ReadonlySet<string> = new Set([
   "cache.compare_and_set.started",
 ]);
 
-/** Remembers the client's own operation, so that the client is not notified again when replicas report the write. */
+/**
+ * Remembers the client's own operation, so that the client is not notified again when replicas report the
+ * write.
+ */
 export function noteOwnOperation({ own }: Tracker, operation: string): void {
   own.set(operation, false);
   if (own.size > OWN_MAX) own.delete(own.keys().next().value as string);
@@ -59,7 +71,10 @@ export function trackedKeysOf(
     }
   }
 
-  /** Runs a write, and sends the client an invalidation after the reply, so that it does not keep using its old cached value. */
+  /**
+   * Runs a write, and sends the client an invalidation after the reply, so that it does not keep using its
+   * old cached value.
+   */
   async function write<A>(key: string, work: () => Promise<A>, hasChanged?: () => boolean): Promise<A> {
     const { own } = tracker;
     let started = 0;
@@ -71,8 +86,8 @@ export function trackedKeysOf(
       if (++started === 1) noteOwnOperation(tracker, (first = event.operation));
     });
     const working = work();
-    // Whether the write's operation id is known. In a namespace the operation starts asynchronously, so another client's write to
-    // the key may be mistaken for it.
+    // Whether the write's operation id is known. In a namespace the operation starts asynchronously, so
+    // another client's write to the key may be mistaken for it.
     const isIdentified = started > 0;
     if (isIdentified) endNoting();
     try {
@@ -108,7 +123,10 @@ export function trackedKeysOf(
   };
 }
 
-/** Runs each write operation through `write`, with a test of whether it has changed the key, unless it always does. */
+/**
+ * Runs each write operation through `write`, with a test of whether it has changed the key, unless it always
+ * does.
+ */
 function writesThrough(
   write: <A>(key: string, work: () => Promise<A>, hasChanged?: () => boolean) => Promise<A>,
   keyed: KeyedOperations,

@@ -1,9 +1,9 @@
 /**
- * The tracking table: which keys each client has read. A client is notified once when a key changes, and then not until it
- * rereads it.
+ * The tracking table: which keys each client has read. A client is notified once when a key changes, and then
+ * not until it rereads it.
  *
- * A key is tracked from before its read starts. Changes that arrive during the read are compared with its result when it
- * completes.
+ * A key is tracked from before its read starts. Changes that arrive during the read are compared with its
+ * result when it completes.
  */
 import { type Clock, inBackground, ms, type TimerHandle } from "@phyxius/clock";
 import type { KeyChange } from "../../operations/follow-changes.ts";
@@ -65,7 +65,10 @@ export class ReadKeys<Reader> {
     return [...this.ends.values()].reduce((sum, { size }) => sum + size, 0);
   }
 
-  /** Registers a read that is about to start. Call the returned function with the entry read, or with null after a failure. */
+  /**
+   * Registers a read that is about to start. Call the returned function with the entry read, or with null
+   * after a failure.
+   */
   begin(reader: Reader, database: number, key: string): (read: Entry | null) => void {
     const name = nameOf(database, key);
     const all = this.readers.get(name) ?? new Map<Reader, TrackedRead<Reader>>();
@@ -112,7 +115,9 @@ export class ReadKeys<Reader> {
     return [...(this.names.get(reader) ?? [])].slice(-countMax).map(keyOf);
   }
 
-  /** Sets the maximum number of tracked keys, or 0 for no limit. Beyond it, the oldest keys are invalidated. */
+  /**
+   * Sets the maximum number of tracked keys, or 0 for no limit. Beyond it, the oldest keys are invalidated.
+   */
   limit(keysMax: number): void {
     this.keysMax = keysMax;
     this.trim();
@@ -141,7 +146,8 @@ export class ReadKeys<Reader> {
     const seen = this.readers.get(name)?.get(reader);
     if (seen === undefined) return;
     seen.first = undefined;
-    // Unschedule the invalidation for this value's expiry now. Otherwise the entry could stay in memory for days.
+    // Unschedule the invalidation for this value's expiry now. Otherwise the entry could stay in memory for
+    // days.
     const others = this.ends.get(seen.endTick);
     others?.delete(seen);
     if (others?.size === 0) this.ends.delete(seen.endTick);
@@ -194,7 +200,10 @@ export class ReadKeys<Reader> {
   }
 }
 
-/** Whether a change makes the entry stale. Replicas may report old changes late, so this compares the version counters. */
+/**
+ * Whether a change makes the entry stale. Replicas may report old changes late, so this compares the version
+ * counters.
+ */
 function makesStale({ version, hasValue }: KeyChange, { version: known, value }: Entry): boolean {
   if (!hasValue && value === undefined) return false;
   if (known === null) return true;

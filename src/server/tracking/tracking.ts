@@ -1,9 +1,10 @@
 /**
  * CLIENT TRACKING: notifies clients when values that they have cached change anywhere in the cluster.
  *
- * The guarantee is that a client that obeys its invalidations never keeps a replaced value forever, despite node and network
- * failures. If this node may have missed a change, it tells its clients to discard everything (`near/following.ts` decides when).
- * A client whose own node fails notices that through its connection.
+ * The guarantee is that a client that obeys its invalidations never keeps a replaced value forever, despite
+ * node and network failures. If this node may have missed a change, it tells its clients to discard
+ * everything (`near/following.ts` decides when). A client whose own node fails notices that through its
+ * connection.
  */
 import { type Clock, ms } from "@phyxius/clock";
 import type { Cache } from "../../node/cache.ts";
@@ -18,7 +19,10 @@ const CHANNEL = "__redis__:invalidate";
 const FLUSHED = "flushed";
 /** Changes are collected for this long, so that one invalidation message can carry many keys. */
 const COALESCE_MS = 5;
-/** Before a client is told to discard everything, up to this many of its recently read keys are invalidated by name. */
+/**
+ * Before a client is told to discard everything, up to this many of its recently read keys are invalidated by
+ * name.
+ */
 const RECENT_KEYS_MAX = 1024;
 
 /** Encodes a text with one character per byte, so that `startsWith` compares byte prefixes. */
@@ -26,7 +30,10 @@ export function byteStringOf(text: Text): string {
   return bytesOf(text).toString("latin1");
 }
 
-/** Whether the change is the client's own write. An expiry or eviction carries the id of the write too, but must still be reported. */
+/**
+ * Whether the change is the client's own write. An expiry or eviction carries the id of the write too, but
+ * must still be reported.
+ */
 function isOwn({ tracker }: Client, { operation, hasValue }: KeyChange): boolean {
   const hadValue = tracker?.own.get(operation);
   if (hadValue === undefined) return false;
@@ -48,8 +55,8 @@ export class Tracking {
   /** The keys that the running command of each broadcast client has changed. */
   private readonly written = new Map<Client, Text[]>();
   /**
-   * The clients that will soon be told to discard everything that they have cached. The value is true if the client must be told
-   * even when it has no tracked keys.
+   * The clients that will soon be told to discard everything that they have cached. The value is true if the
+   * client must be told even when it has no tracked keys.
    */
   private readonly flushed = new Map<Client, boolean>();
   private following: Promise<() => void> | null = null;
@@ -116,7 +123,10 @@ export class Tracking {
     }
   }
 
-  /** Called when the client's command ends. In broadcast mode, this sends the invalidations for all keys that it changed. */
+  /**
+   * Called when the client's command ends. In broadcast mode, this sends the invalidations for all keys that
+   * it changed.
+   */
   endCommand(client: Client): void {
     const texts = this.written.get(client);
     if (texts === undefined) return;
@@ -127,15 +137,18 @@ export class Tracking {
     }
   }
 
-  /** Called when the client has flushed a database. Tracking clients on all nodes are told to discard everything. */
+  /**
+   * Called when the client has flushed a database. Tracking clients on all nodes are told to discard
+   * everything.
+   */
   noteFlush(client: Client): void {
     const { cache } = this;
     // Notify this client immediately, so that its next read cannot use a value cached before the flush.
     this.invalidateAll(client, false);
     this.invalidateEverybody(true);
     for (const { id } of cache.members().members) {
-      // Tell the other nodes about the flush. Errors are ignored, because a node that misses this request still learns of the
-      // deleted keys.
+      // Tell the other nodes about the flush. Errors are ignored, because a node that misses this request
+      // still learns of the deleted keys.
       if (id !== cache.self) void cache.ask(id, FLUSHED, null).catch(() => {});
     }
   }
@@ -172,8 +185,8 @@ export class Tracking {
     void this.clock.sleep(ms(COALESCE_MS)).then(() => {
       if ([...this.listeners].every((client) => this.flushed.has(client))) this.changed = [];
       for (const [client, wasCertain] of this.flushed) {
-        // When told to discard everything, node-redis keeps a reply that it is still processing, and would cache that value
-        // forever. It does discard the reply if the key is invalidated by name first.
+        // When told to discard everything, node-redis keeps a reply that it is still processing, and would
+        // cache that value forever. It does discard the reply if the key is invalidated by name first.
         const recent = this.keys.lastRead(client, RECENT_KEYS_MAX);
         if (recent.length > 0) this.invalidate(client, recent.map(clientKeyOf));
         this.invalidateAll(client, wasCertain);

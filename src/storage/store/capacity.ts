@@ -1,4 +1,6 @@
-/** Decides how much a store may hold, given its configured limits and the heap size. Every operation is O(1). */
+/**
+ * Decides how much a store may hold, given its configured limits and the heap size. Every operation is O(1).
+ */
 import { LOG_KEY } from "../../base/key-names.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import { bytesOf, type Content, heapBytesOf, isLarger } from "../../base/records/record-bytes.ts";
@@ -15,7 +17,10 @@ export interface CapacityOptions {
   readonly heapBytesPerKey?: number | undefined;
   /** Whether a full store rejects new keys or evicts values. Default: `refuse`. */
   readonly eviction?: Eviction | undefined;
-  /** With eviction, how many records without a value (of evicted or deleted keys) are kept in addition to `recordsMax`. */
+  /**
+   * With eviction, how many records without a value (of evicted or deleted keys) are kept in addition to
+   * `recordsMax`.
+   */
   readonly stubsMax?: number | undefined;
 }
 
@@ -25,12 +30,15 @@ export interface Growth {
 }
 
 /**
- * Whether a transaction's log entry fits into the store. With `full` it does not fit now, and the transaction is rejected. With
- * `small` it never fits, and the transaction is split.
+ * Whether a transaction's log entry fits into the store. With `full` it does not fit now, and the transaction
+ * is rejected. With `small` it never fits, and the transaction is split.
  */
 export type EntryCapacity = "enough" | "full" | "small";
 
-/** A full node may exceed its limits by this share, for deletions and for writes that other replicas have already accepted. */
+/**
+ * A full node may exceed its limits by this share, for deletions and for writes that other replicas have
+ * already accepted.
+ */
 const RESERVE = 0.5;
 const HEAP_RESERVE = 0.25;
 
@@ -65,8 +73,8 @@ export class Capacity {
     // With eviction, tombstones may use at most half of the heap budget, or they would displace all values.
     if (this.evicts) return held === undefined && this.tombstoneBytesOf(records) >= this.heapBytesMax / 2;
     if (records.bytes >= this.bytesMax || this.heapBytesIn(records) >= this.heapBytesMax) return true;
-    // The store also counts as full for a deleted key once it holds the maximum number of values. Otherwise alternating deletes
-    // and sets would exhaust the spare capacity that is reserved for deletions.
+    // The store also counts as full for a deleted key once it holds the maximum number of values. Otherwise
+    // alternating deletes and sets would exhaust the spare capacity that is reserved for deletions.
     return held?.value === null && records.valueCount >= this.keysMax;
   }
 
@@ -79,15 +87,15 @@ export class Capacity {
   forEntry(records: RecordMap, { keys, bytes }: Growth, entry: Growth): EntryCapacity {
     if (keys > 0 && records.size + keys > this.keysMax) return "full";
     if (!this.evicts) return bytes > 0 && records.bytes + bytes > this.bytesMax ? "full" : "enough";
-    // A transaction's log entry is briefly stored alongside the records that it writes, so the store must hold both without
-    // evicting those records.
+    // A transaction's log entry is briefly stored alongside the records that it writes, so the store must
+    // hold both without evicting those records.
     const bytesMax = Math.min(this.bytesMax, this.heapBytesMax / 2);
     return 4 * entry.bytes <= bytesMax && entry.keys < this.recordsMax ? "enough" : "small";
   }
 
   /**
-   * Whether the record fits within the limits plus reserve. With eviction, only deletions and transaction entries may use the
-   * reserve.
+   * Whether the record fits within the limits plus reserve. With eviction, only deletions and transaction
+   * entries may use the reserve.
    */
   takes(records: RecordMap, record: CacheRecord, held: CacheRecord | undefined): boolean {
     const mayUseReserve = !this.evicts || record.value === null || record.key === LOG_KEY;

@@ -1,6 +1,7 @@
 /**
- * The JSON encoding of the Redis server's hashes and sets (see `src/server/collection.ts`). Parsing and serializing a large
- * collection would take far longer than a command on one field, so its entries stay JSON-escaped until `packed` is read.
+ * The JSON encoding of the Redis server's hashes and sets (see `src/server/collection.ts`). Parsing and
+ * serializing a large collection would take far longer than a command on one field, so its entries stay
+ * JSON-escaped until `packed` is read.
  */
 export type CollectionType = "hash" | "set";
 
@@ -31,7 +32,9 @@ export function collectionOf(type: CollectionType, size: number, parts: readonly
   return withJson(type, size, [`${START}"${type}","size":${size},"packed":"`, ...parts, END].join(""));
 }
 
-/** Wraps the JSON of a collection without parsing its entries. Returns null if the JSON is not a collection. */
+/**
+ * Wraps the JSON of a collection without parsing its entries. Returns null if the JSON is not a collection.
+ */
 export function collectionIn(json: string): Collection | null {
   const head =
     json.startsWith(START) && json.endsWith(END) ? HEAD.exec(json.slice(0, HEAD_LENGTH_MAX)) : null;
@@ -45,8 +48,8 @@ export function jsonOfCollection(value: unknown): string | undefined {
 }
 
 /**
- * Returns `collection.packed` escaped as in a JSON string. This takes O(1) if the collection has its JSON cached, which a copied
- * collection does not.
+ * Returns `collection.packed` escaped as in a JSON string. This takes O(1) if the collection has its JSON
+ * cached, which a copied collection does not.
  */
 export function escapedIn(collection: Collection): string {
   const json = jsonOfCollection(collection);

@@ -1,13 +1,15 @@
 /**
- * How a full replica handles a new key. With `refuse`, the write fails. With `lru`, the replica evicts an expired value, or else
- * the least recently used one.
+ * How a full replica handles a new key. With `refuse`, the write fails. With `lru`, the replica evicts an
+ * expired value, or else the least recently used one.
  *
- * Evicting a value must not expose an older one on another replica. So eviction leaves a stub: a record with the same version and
- * no value, which other nodes treat as a tombstone. A stub stays until the grace period after its expiry, has a separate limit,
- * and is logged, repaired and copied like any record. A read that finds both a value and its stub returns the value.
+ * Evicting a value must not expose an older one on another replica. So eviction leaves a stub: a record with
+ * the same version and no value, which other nodes treat as a tombstone. A stub stays until the grace period
+ * after its expiry, has a separate limit, and is logged, repaired and copied like any record. A read that
+ * finds both a value and its stub returns the value.
  *
- * A stub is not final, since a peer may still have the value. So a linearizable policy replaces it by a tombstone of a higher
- * version before it reports a miss, and a stub is dropped only when every replica has durably evicted the value.
+ * A stub is not final, since a peer may still have the value. So a linearizable policy replaces it by a
+ * tombstone of a higher version before it reports a miss, and a stub is dropped only when every replica has
+ * durably evicted the value.
  */
 import { hashText } from "../../base/hash.ts";
 import { LOG_KEY } from "../../base/key-names.ts";
@@ -17,7 +19,10 @@ import { SlotOrder } from "./slot-order.ts";
 
 export type Eviction = "refuse" | "lru";
 
-/** Chooses the next value to evict. It stores no keys: the `RecordMap` that each method receives holds each key's LRU slot. */
+/**
+ * Chooses the next value to evict. It stores no keys: the `RecordMap` that each method receives holds each
+ * key's LRU slot.
+ */
 export class LruEvictor {
   /** The LRU order. Each slot is labelled with the hash of its key. */
   private readonly order = new SlotOrder();
@@ -41,7 +46,10 @@ export class LruEvictor {
     records.markSlot(key, 0);
   }
 
-  /** Returns the key of an expired value, or else of the least recently used one, even if a flush has hidden it. O(log n). */
+  /**
+   * Returns the key of an expired value, or else of the least recently used one, even if a flush has hidden
+   * it. O(log n).
+   */
   next(records: RecordMap, nowMs: number): string | undefined {
     const { valueEndMs } = records;
     const ended = valueEndMs <= nowMs ? records.page({ ...VALUES, valueEndMs }, 1).records[0] : undefined;
@@ -64,7 +72,10 @@ export class LruEvictor {
     }
   }
 
-  /** A consistency check: counts the keys that are missing from the LRU order, superfluous or misplaced. It should return 0. */
+  /**
+   * A consistency check: counts the keys that are missing from the LRU order, superfluous or misplaced. It
+   * should return 0.
+   */
   differencesFrom(records: RecordMap): number {
     const listed = records.page(VALUES).records.filter(({ key }) => records.slotOf(key) !== 0).length;
     const exempt = (records.get(LOG_KEY)?.value ?? null) === null ? 0 : 1;

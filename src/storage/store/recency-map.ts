@@ -1,9 +1,9 @@
 /**
- * A map ordered by last use, with O(1) operations. (A `Map` also keeps insertion order, but finding its first key scans all
- * deleted entries before it.)
+ * A map ordered by last use, with O(1) operations. (A `Map` also keeps insertion order, but finding its first
+ * key scans all deleted entries before it.)
  *
- * Each key has a slot in a `SlotOrder`. So moving a key touches only a few nearby bytes, and no objects that the garbage
- * collector must trace.
+ * Each key has a slot in a `SlotOrder`. So moving a key touches only a few nearby bytes, and no objects that
+ * the garbage collector must trace.
  */
 import { SlotOrder } from "./slot-order.ts";
 
@@ -25,8 +25,8 @@ export class RecencyMap<Value> {
   }
 
   /**
-   * Marks the key as most recently used, and returns its slot: a small integer that is stable until the key is deleted, so
-   * callers can use it to index their own arrays.
+   * Marks the key as most recently used, and returns its slot: a small integer that is stable until the key
+   * is deleted, so callers can use it to index their own arrays.
    */
   useSlot(key: string): number | undefined {
     const slot = this.slots.get(key);

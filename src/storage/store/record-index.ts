@@ -1,7 +1,7 @@
 /**
- * Maintains aggregates over all records, such as Merkle trees. A rebuild, for example after a membership change, proceeds in
- * short steps in hash order. Meanwhile, changes behind the cursor are applied at once, and the rebuild picks up those ahead of
- * it.
+ * Maintains aggregates over all records, such as Merkle trees. A rebuild, for example after a membership
+ * change, proceeds in short steps in hash order. Meanwhile, changes behind the cursor are applied at once,
+ * and the rebuild picks up those ahead of it.
  */
 import type { Atom } from "@phyxius/atom";
 import { hashText } from "../../base/hash.ts";
@@ -11,7 +11,10 @@ import { type CacheState, recordsOf } from "../../base/state.ts";
 import type { Steps } from "../../base/steps.ts";
 
 export interface Sums {
-  /** Updates the aggregate when a record is added, replaced or removed. @param hash the hash of the record's key */
+  /**
+   * Updates the aggregate when a record is added, replaced or removed. @param hash the hash of the record's
+   * key
+   */
   replace(before: CacheRecord | undefined, after: CacheRecord | undefined, hash: number): void;
 }
 
@@ -41,7 +44,10 @@ export class RecordIndex<Kind extends Sums> {
     this.create = create;
   }
 
-  /** Returns the aggregates. If they are outdated, starts a rebuild and returns null. A small store is rebuilt synchronously. */
+  /**
+   * Returns the aggregates. If they are outdated, starts a rebuild and returns null. A small store is rebuilt
+   * synchronously.
+   */
   get(): Kind | null {
     if (!this.isBuilding && this.peek() === null) {
       this.isBuilding = true;
@@ -71,7 +77,8 @@ export class RecordIndex<Kind extends Sums> {
   /** Adds the next page of records to the aggregates. Returns whether more remain. */
   private step(): boolean {
     const all = recordsOf(this.state);
-    // Wait until flushed records have been swept away, because each step of that sweep would restart the rebuild.
+    // Wait until flushed records have been swept away, because each step of that sweep would restart the
+    // rebuild.
     if (all.hasHidden) return true;
     if (this.sums === null || all !== this.followed) {
       this.sums = this.create();

@@ -1,9 +1,10 @@
 /**
- * Encodes values as stored text, and decodes them. The default is JSON, restricted to values that it preserves exactly. A program
- * may supply its own serializer, whose texts get a marker prefix. So both formats can coexist, during a rolling configuration
- * change or in an older write-ahead log.
+ * Encodes values as stored text, and decodes them. The default is JSON, restricted to values that it
+ * preserves exactly. A program may supply its own serializer, whose texts get a marker prefix. So both
+ * formats can coexist, during a rolling configuration change or in an older write-ahead log.
  *
- * A value that is a `Uint8Array` is supported too. Nodes of earlier releases reject it as the text of an unknown serializer.
+ * A value that is a `Uint8Array` is supported too. Nodes of earlier releases reject it as the text of an
+ * unknown serializer.
  */
 import { isUint8Array } from "node:util/types";
 import { LONE_SURROGATE } from "../../base/arguments.ts";
@@ -13,7 +14,10 @@ import type { Limits } from "../../base/options.ts";
 import { collectionIn, jsonOfCollection } from "./collection-text.ts";
 import { jsonOf } from "./whole-json.ts";
 
-/** Converts values to text and back. `JSON` implements this interface, and so do many packages for richer values. */
+/**
+ * Converts values to text and back. `JSON` implements this interface, and so do many packages for richer
+ * values.
+ */
 export interface Serializer {
   stringify(value: unknown): string;
   parse(text: string): unknown;
@@ -23,15 +27,17 @@ export interface Values {
   /** @throws InvalidArgumentError if the value is too large, or would not survive encoding unchanged */
   encode(value: unknown): string;
   /**
-   * Captures a value for a later `encode`, so that the program may mutate it while a write waits. An invalid value is returned
-   * unchanged, so that `encode` rejects it then.
+   * Captures a value for a later `encode`, so that the program may mutate it while a write waits. An invalid
+   * value is returned unchanged, so that `encode` rejects it then.
    */
   keep(value: unknown): unknown;
   /** @throws UnreadableValueError if this node has no serializer that can parse the text */
   decode<T>(text: string): T;
 }
 
-/** A value that is already encoded. The class is private, so a program's value can never be mistaken for one. */
+/**
+ * A value that is already encoded. The class is private, so a program's value can never be mistaken for one.
+ */
 class KeptValue {
   readonly text: string;
 

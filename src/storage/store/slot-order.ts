@@ -1,8 +1,8 @@
 /**
  * Keeps slots in order of last use, with O(1) operations. A slot is a small positive integer.
  *
- * The order is a circular linked list with slot 0 as its sentinel. It is stored in a typed array, which the garbage collector
- * skips.
+ * The order is a circular linked list with slot 0 as its sentinel. It is stored in a typed array, which the
+ * garbage collector skips.
  */
 export class SlotOrder {
   size = 0;

@@ -1,6 +1,7 @@
 /**
- * Changes the store's records, which are part of the node's immutable state. Changes are collected in a draft, and
- * `commit` publishes the draft with one update of the `Atom`. So a reader of the state never sees half of a batch.
+ * Changes the store's records, which are part of the node's immutable state. Changes are collected in a
+ * draft, and `commit` publishes the draft with one update of the `Atom`. So a reader of the state never sees
+ * half of a batch.
  *
  * To "free" a value means to remove it but keep its version, so that an older record cannot take its place.
  */
@@ -23,13 +24,16 @@ export interface StoreOptions extends CapacityOptions {
   /** How long after its expiry a value is freed, unless the heap is nearly full. `Infinity` by default. */
   readonly freeAfterMs?: number | undefined;
   /**
-   * Called synchronously after each change to the records. It is not called for changes made by `dropForgotten`, or for evictions
-   * at startup.
+   * Called synchronously after each change to the records. It is not called for changes made by
+   * `dropForgotten`, or for evictions at startup.
    */
   readonly onChange?: NoteChanges | undefined;
 }
 
-/** How many expired values each write frees. More than one, so that values are freed faster than they are written. */
+/**
+ * How many expired values each write frees. More than one, so that values are freed faster than they are
+ * written.
+ */
 export const FREED_PER_WRITE = 2;
 
 interface Draft {
@@ -168,7 +172,9 @@ export class StoreWriter {
     return this.graceMs !== null && isForgotten(record, nowMs, this.graceMs);
   }
 
-  /** Whether the store can take the record. A transaction's log entry needs capacity as if it were a new key. */
+  /**
+   * Whether the store can take the record. A transaction's log entry needs capacity as if it were a new key.
+   */
   hasCapacityFor(records: RecordMap, record: CacheRecord, stored: CacheRecord | undefined): boolean {
     if (record.key !== LOG_KEY || record.value === null) return this.capacity.takes(records, record, stored);
     return record.operation === ENTRY.repeated
@@ -186,15 +192,16 @@ export class StoreWriter {
 
   freeValue(draft: Draft, key: string): void {
     const stored = draft.records.get(key);
-    // `get` does not return a record that a flush has already deleted. Remove such a record entirely, instead of keeping its
-    // version.
+    // `get` does not return a record that a flush has already deleted. Remove such a record entirely, instead
+    // of keeping its version.
     if (stored === undefined) this.remove(draft, key);
     else this.put(draft, stored, { ...stored, value: null });
   }
 
   /**
-   * Frees the stored transaction log entry once the store has a record with a later version. That record is the only proof that
-   * the entry must not be replayed, so the entry must be freed before the record can be dropped.
+   * Frees the stored transaction log entry once the store has a record with a later version. That record is
+   * the only proof that the entry must not be replayed, so the entry must be freed before the record can be
+   * dropped.
    */
   freeEntry(draft: Draft): void {
     if (this.entryPosition === null || draft.records.counterMax <= this.entryPosition) return;
@@ -241,8 +248,8 @@ export class StoreWriter {
   }
 
   /**
-   * Evicts values at startup until the store is within its limits. The replayed log may exceed them, because it may lack
-   * evictions and the limits may have changed.
+   * Evicts values at startup until the store is within its limits. The replayed log may exceed them, because
+   * it may lack evictions and the limits may have changed.
    */
   private evictAtStart(): void {
     const draft = this.begin();
@@ -272,8 +279,8 @@ export class StoreWriter {
   }
 
   /**
-   * Notifies the simulator, once, that writes may now be rejected. Policies reserve capacity, so that can happen before the store
-   * is full.
+   * Notifies the simulator, once, that writes may now be rejected. Policies reserve capacity, so that can
+   * happen before the store is full.
    */
   reportNearLimit(records: RecordMap, isTooLarge = false): void {
     if (

@@ -15,65 +15,85 @@ import { FREED_PER_WRITE, type StoreOptions, StoreWriter } from "./store-writer.
 export interface Store {
   /** Whether a full store evicts values. */
   readonly evicts: boolean;
-  /** Returns the key's record, even if expired or deleted, until its grace period ends. The expiry is corrected for clock steps. */
+  /**
+   * Returns the key's record, even if expired or deleted, until its grace period ends. The expiry is
+   * corrected for clock steps.
+   */
   get(key: string): CacheRecord | undefined;
   /** Like `get`, but does not update the LRU order. Background work uses this. */
   peek(key: string): CacheRecord | undefined;
   /** Returns all records for inspection, including the uncommitted ones of a running `together`. */
   observed(): RecordMap;
-  /** Yields keys with values, most recently used first, or nothing without eviction. The store must not change during iteration. */
+  /**
+   * Yields keys with values, most recently used first, or nothing without eviction. The store must not change
+   * during iteration.
+   */
   recentKeys(skipped: number): Iterable<string>;
-  /** Restores evicted values, if the store still has a record of exactly the same version. This may evict other values. */
+  /**
+   * Restores evicted values, if the store still has a record of exactly the same version. This may evict
+   * other values.
+   */
   restore(records: readonly CacheRecord[]): void;
   /**
-   * Whether a record (from any replica) is a stub: the version that remains of an evicted value. Another replica or a log may
-   * still have the value. A tombstone written by a fast clock briefly looks the same. Generation keys are never stubs, since only
-   * their versions matter.
+   * Whether a record (from any replica) is a stub: the version that remains of an evicted value. Another
+   * replica or a log may still have the value. A tombstone written by a fast clock briefly looks the same.
+   * Generation keys are never stubs, since only their versions matter.
    */
   isStub(record: CacheRecord): boolean;
-  /** Evicts the values that a peer has evicted. `stubs` are the peer's records of them, which have only the version. */
+  /**
+   * Evicts the values that a peer has evicted. `stubs` are the peer's records of them, which have only the
+   * version.
+   */
   evictLike(stubs: readonly CacheRecord[]): void;
-  /** Whether the store has no capacity for a new key or, if `held` is given, for a larger value in place of that record. */
+  /**
+   * Whether the store has no capacity for a new key or, if `held` is given, for a larger value in place of
+   * that record.
+   */
   isFull(held?: CacheRecord): boolean;
   /**
-   * Whether there is capacity to start a new write of this record. Writes that have already started may exceed the limits by a
-   * reserve, because a record that one replica has stored cannot be read until other replicas store it too.
+   * Whether there is capacity to start a new write of this record. Writes that have already started may
+   * exceed the limits by a reserve, because a record that one replica has stored cannot be read until other
+   * replicas store it too.
    */
   hasRoomFor(record: Content): boolean;
   /** Whether the store has capacity for a transaction entry of size `entry`, whose writes add `growth`. */
   roomForEntry(growth: Growth, entry: Growth): EntryCapacity;
   /**
-   * Whether the value would fit if all others were evicted. Without eviction this is always true, because the write that fills
-   * the store may exceed the limit.
+   * Whether the value would fit if all others were evicted. Without eviction this is always true, because the
+   * write that fills the store may exceed the limit.
    */
   fits(record: Content): boolean;
   /** The unused share of the capacity that eviction cannot reclaim, from 0 (full) to 1 (empty). */
   freeShare(): number;
   /**
-   * The unused fraction of the capacity for records of evicted and deleted keys. It is 1 unless values are evicted by a byte
-   * limit. A store with a byte limit may hold far fewer values than `recordsMax`, yet have no memory to fill the remaining slots
-   * with these records.
+   * The unused fraction of the capacity for records of evicted and deleted keys. It is 1 unless values are
+   * evicted by a byte limit. A store with a byte limit may hold far fewer values than `recordsMax`, yet have
+   * no memory to fill the remaining slots with these records.
    */
   freeStubShare(): number;
   /**
-   * The used fraction of the capacity for records of evicted and deleted keys, by count or by heap size. At 1, new keys are
-   * rejected. Without eviction, that capacity is whatever the values leave free. If they leave nothing, this returns 0, because
-   * dropping tombstones would not help.
+   * The used fraction of the capacity for records of evicted and deleted keys, by count or by heap size. At
+   * 1, new keys are rejected. Without eviction, that capacity is whatever the values leave free. If they
+   * leave nothing, this returns 0, because dropping tombstones would not help.
    */
   stubShare(): number;
   /** Whether the records use so much heap that expired data should be freed as early as possible. */
   isHeapShort(): boolean;
   /**
-   * Stores the record unless a newer one is stored already. Returns false if the key is new and the reserve is exhausted. Without
-   * eviction, no other record is removed, since a replica that forgets an acknowledged write breaks its quorum. With eviction, an
-   * expired or the least recently used value is replaced by a stub.
+   * Stores the record unless a newer one is stored already. Returns false if the key is new and the reserve
+   * is exhausted. Without eviction, no other record is removed, since a replica that forgets an acknowledged
+   * write breaks its quorum. With eviction, an expired or the least recently used value is replaced by a
+   * stub.
    */
   apply(record: CacheRecord): boolean;
-  /** Like `apply` for many records in one state change. Skips records past their grace period. Returns true if all fitted. */
+  /**
+   * Like `apply` for many records in one state change. Skips records past their grace period. Returns true if
+   * all fitted.
+   */
   applyAll(records: readonly CacheRecord[]): boolean;
   /**
-   * Batches all `apply` calls of `work` into one state change. Until then the node's state lacks these records, so code that
-   * reads the state directly must call `commit` first.
+   * Batches all `apply` calls of `work` into one state change. Until then the node's state lacks these
+   * records, so code that reads the state directly must call `commit` first.
    */
   together(work: () => void): void;
   commit(): void;
@@ -81,9 +101,14 @@ export interface Store {
   wants(record: CacheRecord): boolean;
   /** Returns the records that `applyAll` would store, ignoring capacity. */
   wanted(records: readonly CacheRecord[]): readonly CacheRecord[];
-  /** Drops the records whose grace period has passed, if the store has a fixed grace period. Returns their number. */
+  /**
+   * Drops the records whose grace period has passed, if the store has a fixed grace period. Returns their
+   * number.
+   */
   dropForgotten(countMax?: number): number;
-  /** Frees expired values but keeps their versions. Returns whether more remain. Each write also frees a few. */
+  /**
+   * Frees expired values but keeps their versions. Returns whether more remain. Each write also frees a few.
+   */
   freeExpired(countMax: number): boolean;
   /** Drops the records that have exactly these versions, and returns their number. */
   drop(held: readonly HeldVersion[]): number;
@@ -91,11 +116,14 @@ export interface Store {
   noteDropped(records: readonly CacheRecord[]): void;
   clear(): void;
   /**
-   * Drops the records of the keys on which this node has never voted since it started. No quorum has relied on those records, so
-   * dropping them does not raise `forgotten()`.
+   * Drops the records of the keys on which this node has never voted since it started. No quorum has relied
+   * on those records, so dropping them does not raise `forgotten()`.
    */
   dropUnvoted(mayVote: (key: string) => boolean): void;
-  /** Like `clear`, but in O(keys kept), for a node without peers. Listeners are not notified of individual records. */
+  /**
+   * Like `clear`, but in O(keys kept), for a node without peers. Listeners are not notified of individual
+   * records.
+   */
   dropAllBut(keys: readonly string[]): void;
   /**
    * Call this before a flush hides records, so that later writes get higher versions than any of them.
@@ -105,23 +133,25 @@ export interface Store {
   /** Frees the values of keys that will never be read again, but keeps their versions. */
   freeValues(keys: readonly string[]): void;
   /**
-   * The highest version counter of any record that was dropped by this node, or by a peer from which it copied its data. 0 if
-   * none.
+   * The highest version counter of any record that was dropped by this node, or by a peer from which it
+   * copied its data. 0 if none.
    */
   forgotten(): number;
   /**
-   * An upper bound on `forgotten()` that also covers the time before this node's restarts. A dropped record stays in the
-   * write-ahead log until its drop is logged, so the bound includes its version counter either way.
+   * An upper bound on `forgotten()` that also covers the time before this node's restarts. A dropped record
+   * stays in the write-ahead log until its drop is logged, so the bound includes its version counter either
+   * way.
    */
   forgottenEver(): number;
   /**
-   * The highest version counter for which this node may have made a Paxos promise or cast a vote that it no longer stores, or 0.
-   * Records that all replicas dropped together do not count, because no vote is lost then.
+   * The highest version counter for which this node may have made a Paxos promise or cast a vote that it no
+   * longer stores, or 0. Records that all replicas dropped together do not count, because no vote is lost
+   * then.
    */
   promisedUpTo(): number;
   /**
-   * Raises `forgotten()` to the value of a peer from which this node copies its data, since this node may have dropped the same
-   * records before a restart. `notePromised` does the same for `promisedUpTo()`.
+   * Raises `forgotten()` to the value of a peer from which this node copies its data, since this node may
+   * have dropped the same records before a restart. `notePromised` does the same for `promisedUpTo()`.
    */
   noteForgotten(counter: number): void;
   notePromised(counter: number): void;
@@ -180,7 +210,8 @@ export function createStore(
 
 function readMethods({ state, ttl, writer }: StoreParts) {
   function peek(key: string): CacheRecord | undefined {
-    // Read the clock even on a miss. A backward step must be detected before a new key is stored, or that key would expire early.
+    // Read the clock even on a miss. A backward step must be detected before a new key is stored, or that key
+    // would expire early.
     const nowMs = ttl.nowMs();
     const record = (writer.pending ?? state.deref()).records.get(key);
     return record === undefined || writer.isPastGrace(record, nowMs) ? undefined : ttl.asSetNow(record);
@@ -222,7 +253,9 @@ function readMethods({ state, ttl, writer }: StoreParts) {
 }
 
 function capacityMethods({ state, ttl, capacity, writer }: StoreParts) {
-  /** Returns the records, after freeing some expired values if a lack of heap would otherwise reject a write. */
+  /**
+   * Returns the records, after freeing some expired values if a lack of heap would otherwise reject a write.
+   */
   function afterFreeingExpired(): RecordMap {
     const records = writer.latest();
     if (!capacity.isHeapShort(records) || !capacity.isFull(records)) return records;
@@ -242,8 +275,8 @@ function capacityMethods({ state, ttl, capacity, writer }: StoreParts) {
     roomForEntry(growth, entry) {
       const records = afterFreeingExpired();
       const found = capacity.forEntry(records, growth, entry);
-      // If the entry would fit but the store accepts no new entries right now, the shortage is temporary. So report `full`
-      // (reject the transaction) instead of `small` (split it).
+      // If the entry would fit but the store accepts no new entries right now, the shortage is temporary. So
+      // report `full` (reject the transaction) instead of `small` (split it).
       return found === "enough" && !capacity.takes(records, ANY_ENTRY, undefined) ? "full" : found;
     },
     hasRoomFor(record) {
@@ -338,8 +371,8 @@ function removalMethods({ state, ttl, writer }: StoreParts, graceMs: number | nu
     noteDropped(records) {
       for (const { key } of records) writer.evictor?.noteDropped(recordsOf(state), key);
     },
-    // Raise `forgotten()` to cover the dropped records. Peers may still hold older versions, and the lack of a record here must
-    // not count as a vote for those.
+    // Raise `forgotten()` to cover the dropped records. Peers may still hold older versions, and the lack of
+    // a record here must not count as a vote for those.
     clear: () => dropRecords(() => false, "forgotten"),
     dropUnvoted: (mayVote) => dropRecords(mayVote, "promised"),
     dropAllBut(keys) {

@@ -1,11 +1,12 @@
 /**
- * The format of a record's text. Usually it is just the value's JSON. A loaded value may also have a stale period, or be a
- * negative entry (a cached "no value"). Such a text starts with `@staleMs:`, which no JSON does.
+ * The format of a record's text. Usually it is just the value's JSON. A loaded value may also have a stale
+ * period, or be a negative entry (a cached "no value"). Such a text starts with `@staleMs:`, which no JSON
+ * does.
  *
  * The stale period is measured back from the record's expiry, so a touch moves both.
  *
- * Tags and their generations go between that prefix and the JSON. Nodes of releases without tags take this for the text of an
- * unknown serializer, and so reject it.
+ * Tags and their generations go between that prefix and the JSON. Nodes of releases without tags take this
+ * for the text of an unknown serializer, and so reject it.
  */
 import type { CacheRecord } from "../../base/record.ts";
 
@@ -35,7 +36,10 @@ export function isValue(text: string | null): text is string {
   return text !== null && (isPlain(text) || decodeStored(text).json !== null);
 }
 
-/** Whether the value is in its stale period, when `get` misses and a load refreshes it. @param remainingMs from the `TtlClock` */
+/**
+ * Whether the value is in its stale period, when `get` misses and a load refreshes it. @param remainingMs
+ * from the `TtlClock`
+ */
 export function isStale({ value }: CacheRecord, remainingMs: number): boolean {
   return value !== null && !isPlain(value) && remainingMs <= decodeStored(value).staleMs;
 }

@@ -1,14 +1,15 @@
 /**
- * Serializes a value as JSON only if it survives a round trip. `JSON.stringify` silently drops or alters unsupported data: a
- * `Map` becomes `{}`, and `NaN` becomes null. This module rejects such values, and reports the path of the offending part.
+ * Serializes a value as JSON only if it survives a round trip. `JSON.stringify` silently drops or alters
+ * unsupported data: a `Map` becomes `{}`, and `NaN` becomes null. This module rejects such values, and
+ * reports the path of the offending part.
  *
  * A property whose value is undefined is allowed and omitted, since reading it gives the same result.
  */
 import { InvalidArgumentError, messageOf } from "../../base/errors.ts";
 
 /**
- * Arrays up to this length are checked for named properties, such as those on the result of `String.match`. For longer arrays,
- * the check would take several times as long as serializing them.
+ * Arrays up to this length are checked for named properties, such as those on the result of `String.match`.
+ * For longer arrays, the check would take several times as long as serializing them.
  */
 const NAMED_LIST_LENGTH_MAX = 1000;
 
@@ -38,13 +39,19 @@ interface Level {
   next: number;
 }
 
-/** Checks every part of a value. It uses no recursion, which would overflow the stack earlier than `JSON.stringify` does. */
+/**
+ * Checks every part of a value. It uses no recursion, which would overflow the stack earlier than
+ * `JSON.stringify` does.
+ */
 class Walk {
   hasNegativeZero = false;
   private level: Level | null = null;
   private readonly around = new Set<object>();
 
-  /** Describes the first part that JSON would lose, or returns null. Afterwards, `place` returns the path to that part. */
+  /**
+   * Describes the first part that JSON would lose, or returns null. Afterwards, `place` returns the path to
+   * that part.
+   */
   lossIn(value: unknown): string | null {
     let loss = this.lossOf(value);
     while (loss === null && this.level !== null) {
@@ -127,14 +134,20 @@ function refusal(problem: string): InvalidArgumentError {
   return new InvalidArgumentError("invalid-value", problem);
 }
 
-/** Whether the object is a literal or has no prototype. It may come from another realm, such as a test runner's. */
+/**
+ * Whether the object is a literal or has no prototype. It may come from another realm, such as a test
+ * runner's.
+ */
 function isPlainObject(value: object): boolean {
   const prototype: unknown = Object.getPrototypeOf(value);
   if (prototype === null || prototype === Object.prototype) return true;
   return Object.getPrototypeOf(prototype) === null && Object.hasOwn(prototype as object, "isPrototypeOf");
 }
 
-/** Detects subclasses of `Array` in any realm: `Array.prototype` is an array itself, but a subclass's prototype is not. */
+/**
+ * Detects subclasses of `Array` in any realm: `Array.prototype` is an array itself, but a subclass's
+ * prototype is not.
+ */
 function isPlainList(value: readonly unknown[]): boolean {
   return Array.isArray(Object.getPrototypeOf(value));
 }

@@ -1,17 +1,18 @@
 /**
  * Estimates the offset between this node's monotonic clock and each peer's, from the timestamps of messages.
  *
- * A peer p stamps each message with its own time b, and this node handles it at its own time c. Whatever the message delay, p's
- * clock shows at least b from then on. So if a value expires at time e on this node's clock, then p's clock, which may run slower
- * by the factor k, shows at that moment at least
+ * A peer p stamps each message with its own time b, and this node handles it at its own time c. Whatever the
+ * message delay, p's clock shows at least b from then on. So if a value expires at time e on this node's
+ * clock, then p's clock, which may run slower by the factor k, shows at that moment at least
  *
  *     b + k (e - c)  =  k e + (b - k c).
  *
- * With this expiry time, the value expires early on p, and never late. The error is the message delay plus the allowance for
- * drift. The best message is the one with the largest b - k c, which was fast and recent. Only that number is kept for each peer.
+ * With this expiry time, the value expires early on p, and never late. The error is the message delay plus
+ * the allowance for drift. The best message is the one with the largest b - k c, which was fast and recent.
+ * Only that number is kept for each peer.
  *
- * Wall clocks are not used. (This is one bound of the interval that K. Marzullo and S. Owicki keep for the difference of two
- * clocks, in "Maintaining the time in a distributed system", PODC 1983.)
+ * Wall clocks are not used. (This is one bound of the interval that K. Marzullo and S. Owicki keep for the
+ * difference of two clocks, in "Maintaining the time in a distributed system", PODC 1983.)
  */
 import { slowestRate, TICK_MS } from "./ttl-clock.ts";
 import type { PeerClock } from "../../wire/stamp.ts";
@@ -19,7 +20,10 @@ import type { PeerClock } from "../../wire/stamp.ts";
 export interface PeerClocks {
   /** Returns the peer's clock offset, or null if no message from it has arrived yet. */
   of(peer: string): PeerClock | null;
-  /** Updates the peer's clock offset from a message that was sent at `sentMs` on its clock, and is being handled now. */
+  /**
+   * Updates the peer's clock offset from a message that was sent at `sentMs` on its clock, and is being
+   * handled now.
+   */
   note(peer: string, incarnation: number, sentMs: number): void;
 }
 

@@ -1,10 +1,12 @@
 /**
- * Wraps the transport and codec for the `relative` TTL mode. Outgoing frames get a timestamp, and expiry times in incoming
- * messages are converted to this node's monotonic clock. The rest of the node is unaware that peers have different clocks.
+ * Wraps the transport and codec for the `relative` TTL mode. Outgoing frames get a timestamp, and expiry
+ * times in incoming messages are converted to this node's monotonic clock. The rest of the node is unaware
+ * that peers have different clocks.
  *
- * An expiry time cannot be converted if its sender has no reading of this incarnation's clock. Such a message is dropped like a
- * lost one, which the sender retries, and a ping is sent back to provide the reading. This is rare, because a starting node pings
- * all peers. It never happens to a response, since the request had a timestamp.
+ * An expiry time cannot be converted if its sender has no reading of this incarnation's clock. Such a message
+ * is dropped like a lost one, which the sender retries, and a ping is sent back to provide the reading. This
+ * is rare, because a starting node pings all peers. It never happens to a response, since the request had a
+ * timestamp.
  */
 import type { Clock } from "@phyxius/clock";
 import type { Transport } from "../../wire/transport/transport.ts";
@@ -29,7 +31,10 @@ export interface RelativeLink {
   readonly codec: Codec;
 }
 
-/** The returned transport and codec share state, so each frame must be decoded before the next one is received. */
+/**
+ * The returned transport and codec share state, so each frame must be decoded before the next one is
+ * received.
+ */
 export function createRelativeLink(options: RelativeLinkOptions): RelativeLink {
   const { transport, codec, clock, incarnation, clockDriftPpm } = options;
   const nowMs = (): number => clock.now().monoMs;
@@ -91,8 +96,8 @@ class RelativeCodec implements Codec {
   decode(bytes: Uint8Array): Message {
     const { codec, sender, times } = this;
     const frame = withoutStamp(bytes);
-    // If the frame has no timestamp marker, decode it before `readStamp` rejects it, so that a corrupted marker is reported as
-    // corruption.
+    // If the frame has no timestamp marker, decode it before `readStamp` rejects it, so that a corrupted
+    // marker is reported as corruption.
     if (frame === bytes) codec.decode(frame);
     const stamp = readStamp(bytes);
     const message = codec.decode(frame);
@@ -113,8 +118,8 @@ function restatingOf({ sentMs, receiver }: Stamp, sender: string, times: LinkClo
           `cannot convert an expiry time from ${sender}, which has no reading of this node's clock since this node last started`,
         );
       }
-      // Cap the expiry time as if the message had taken no time. This matters only if two incarnations wrongly share a number.
-      // The value then expires late by at most the message delay.
+      // Cap the expiry time as if the message had taken no time. This matters only if two incarnations
+      // wrongly share a number. The value then expires late by at most the message delay.
       const atMostMs = nowMs() + slowest * (deadlineMs - sentMs);
       return Math.min(slowest * deadlineMs + receiver.aheadMs, atMostMs);
     },

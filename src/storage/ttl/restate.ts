@@ -4,11 +4,17 @@ import type { Message } from "../../base/messages.ts";
 export interface Restating {
   /** Converts an expiry time to the receiver's clock. The result may be early, but never late. */
   readonly deadline: (deadlineMs: number) => number;
-  /** Converts a duration on the sender's clock to the receiver's clock. The result may be too short, but never too long. */
+  /**
+   * Converts a duration on the sender's clock to the receiver's clock. The result may be too short, but never
+   * too long.
+   */
   readonly span: (spanMs: number) => number;
 }
 
-/** Converts every expiry time in the message to the receiver's clock. A message without any is returned unchanged. */
+/**
+ * Converts every expiry time in the message to the receiver's clock. A message without any is returned
+ * unchanged.
+ */
 export function restate(message: Message, times: Restating): Message {
   switch (message.type) {
     case "store":

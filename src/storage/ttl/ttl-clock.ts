@@ -6,25 +6,31 @@ import { WallSteps } from "./wall-steps.ts";
  * The clock that the expiry times of records refer to.
  *
  * - `absolute`: wall time, which all nodes share. Wall clocks may be wrong by up to `clockSkewMs`.
- * - `relative`: the monotonic clock of the node that holds the record. Expiry times are converted when a record is sent (see
- *   `peer-clocks.ts`). Wall clocks do not matter, and clock rates may be wrong by up to `clockDriftPpm`.
+ * - `relative`: the monotonic clock of the node that holds the record. Expiry times are converted when a
+ *   record is sent (see `peer-clocks.ts`). Wall clocks do not matter, and clock rates may be wrong by up to
+ *   `clockDriftPpm`.
  */
 export type TtlMode = "absolute" | "relative";
 
 /** The clock with which a node measures times to live. All times are in milliseconds. */
 export interface TtlClock {
-  /** Whether expiry times are converted to the receiver's clock when records are sent. They may then be early, but never late. */
+  /**
+   * Whether expiry times are converted to the receiver's clock when records are sent. They may then be early,
+   * but never late.
+   */
   readonly isRestated: boolean;
   /** Picks the wall or the monotonic time of the instant, whichever this node's expiry times use. */
   at(instant: Instant): number;
   nowMs(): number;
   /** Returns the expiry time of a value whose TTL counts from the start of the operation. */
   endMs(operation: { readonly startedMs: number }, ttlMs: number): number;
-  /** Returns a stored record with its expiry time corrected for any backward clock steps since it was stored. */
+  /**
+   * Returns a stored record with its expiry time corrected for any backward clock steps since it was stored.
+   */
   asSetNow(record: CacheRecord): CacheRecord;
   /**
-   * The total of all backward steps of this clock. If it grows while a record waits to be stored, that record must expire earlier
-   * by the same amount.
+   * The total of all backward steps of this clock. If it grows while a record waits to be stored, that record
+   * must expire earlier by the same amount.
    */
   setBackMs(): number;
   /** Whether the record's value may be served when this clock shows `nowMs`. */
@@ -33,16 +39,22 @@ export interface TtlClock {
   remainingMs(record: Pick<CacheRecord, "expireAtMs">): number;
 }
 
-/** An upper bound on the rounding error of a clock reading. It covers any clock with microsecond resolution. */
+/**
+ * An upper bound on the rounding error of a clock reading. It covers any clock with microsecond resolution.
+ */
 export const TICK_MS = 0.01;
 
-/** The default bound on clock drift. It exceeds the error of a poor quartz oscillator plus a time service's corrections. */
+/**
+ * The default bound on clock drift. It exceeds the error of a poor quartz oscillator plus a time service's
+ * corrections.
+ */
 export const DEFAULT_CLOCK_DRIFT_PPM = 1000;
 
 const MILLION = 1_000_000;
 
 /**
- * A TTL clock based on wall time. Values expire early by the skew, so that they are never served late by another node's clock.
+ * A TTL clock based on wall time. Values expire early by the skew, so that they are never served late by
+ * another node's clock.
  *
  * @param held returns this node's records, whose lifetime must not grow when the wall clock is set back
  */
@@ -61,8 +73,8 @@ export function createAbsoluteTtlClock(
     isRestated: false,
     at,
     nowMs,
-    // Count the TTL from now if that is earlier than the operation's start. The wall clock may have been set back meanwhile, for
-    // example during a load.
+    // Count the TTL from now if that is earlier than the operation's start. The wall clock may have been set
+    // back meanwhile, for example during a load.
     endMs: ({ startedMs }, ttlMs) => Math.min(startedMs, nowMs()) + ttlMs,
     asSetNow: (record) => steps.correct(record),
     setBackMs() {
@@ -75,8 +87,8 @@ export function createAbsoluteTtlClock(
 }
 
 /**
- * A TTL clock based on monotonic time. It shortens each TTL by the drift bound, so that values expire on time even on a slow
- * clock.
+ * A TTL clock based on monotonic time. It shortens each TTL by the drift bound, so that values expire on time
+ * even on a slow clock.
  */
 export function createRelativeTtlClock(
   clock: Pick<Clock, "now"> = createSystemClock(),

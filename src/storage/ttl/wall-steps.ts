@@ -1,6 +1,7 @@
 /**
- * Corrects expiry times after the wall clock is set back, which would otherwise extend the lifetime of every stored record. It
- * remembers which versions existed before the step, so that replicas report their true expiry to readers.
+ * Corrects expiry times after the wall clock is set back, which would otherwise extend the lifetime of every
+ * stored record. It remembers which versions existed before the step, so that replicas report their true
+ * expiry to readers.
  *
  * A forward step needs no correction. Values then expire early, as they must if the machine has slept.
  */
@@ -9,7 +10,9 @@ import type { CacheRecord } from "../../base/record.ts";
 import { compareVersions, type Version } from "../../base/version.ts";
 import { WallWatch } from "./wall-watch.ts";
 
-/** A correction for one key: `version` and all older versions expire `byMs` earlier than their records state. */
+/**
+ * A correction for one key: `version` and all older versions expire `byMs` earlier than their records state.
+ */
 interface Correction {
   readonly version: Version;
   readonly byMs: number;
@@ -37,7 +40,10 @@ export class WallSteps {
     this.held = held;
   }
 
-  /** Checks for a clock step. Call this with every clock reading. It takes O(records) if the wall clock was set back. */
+  /**
+   * Checks for a clock step. Call this with every clock reading. It takes O(records) if the wall clock was
+   * set back.
+   */
   look(now: Instant): void {
     const movedMs = this.watch.step(now);
     if (this.corrections.size > 0 && this.untilMs <= now.wallMs) this.corrections = new Map();
@@ -58,8 +64,8 @@ export class WallSteps {
   }
 
   /**
-   * Records that the wall clock was set back by `byMs`, so that the expiry times of all unexpired values can be corrected.
-   * Repeated steps add up to one correction for each version.
+   * Records that the wall clock was set back by `byMs`, so that the expiry times of all unexpired values can
+   * be corrected. Repeated steps add up to one correction for each version.
    */
   private remember(byMs: number, nowMs: number): void {
     const next = new Map<string, readonly Correction[]>();
@@ -71,7 +77,8 @@ export class WallSteps {
     const present = new Map<string, Correction>();
     for (const { key, version, value, expireAtMs } of this.held()) {
       if (value === null || expireAtMs <= nowMs) continue;
-      // A key occurs twice if a newer record is waiting for the disk. The newer one comes later, and replaces this entry.
+      // A key occurs twice if a newer record is waiting for the disk. The newer one comes later, and replaces
+      // this entry.
       present.set(key, { version, byMs, untilMs: Math.max(expireAtMs, present.get(key)?.untilMs ?? 0) });
     }
     for (const [key, now] of present) {

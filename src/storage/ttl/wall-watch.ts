@@ -1,12 +1,15 @@
 import type { Clock, Instant } from "@phyxius/clock";
 
-/** How often to re-read the clocks to confirm a step. A process pause between the two readings can fake one, but rarely repeatedly. */
+/**
+ * How often to re-read the clocks to confirm a step. A process pause between the two readings can fake one,
+ * but rarely repeatedly.
+ */
 const REREADS_MAX = 4;
 
 /**
- * Detects that the wall clock has jumped relative to the monotonic clock. That happens when it is set, after the machine has
- * slept (which stops the monotonic clock), and when a paused virtual machine corrects its time. A process cannot tell a sleep
- * from a wall clock that was set forward.
+ * Detects that the wall clock has jumped relative to the monotonic clock. That happens when it is set, after
+ * the machine has slept (which stops the monotonic clock), and when a paused virtual machine corrects its
+ * time. A process cannot tell a sleep from a wall clock that was set forward.
  */
 export class WallWatch {
   private readonly clock: Pick<Clock, "now">;
@@ -21,7 +24,8 @@ export class WallWatch {
   }
 
   /**
-   * Returns how far the wall clock has jumped since the last call: usually 0, and negative if it was set back.
+   * Returns how far the wall clock has jumped since the last call: usually 0, and negative if it was set
+   * back.
    *
    * @param now the current clock reading
    */
@@ -48,7 +52,9 @@ function aheadOf({ wallMs, monoMs }: Instant): number {
   return wallMs - monoMs;
 }
 
-/** Returns a function that reads wall time, compensated for later backward steps that exceed `toleranceMs`. */
+/**
+ * Returns a function that reads wall time, compensated for later backward steps that exceed `toleranceMs`.
+ */
 export function wallNotSetBack(clock: Pick<Clock, "now">, toleranceMs: number): () => number {
   const watch = new WallWatch(clock, toleranceMs);
   // Take a baseline reading now, because the clock may step before the first call.

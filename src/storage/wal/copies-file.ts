@@ -1,6 +1,7 @@
 /**
- * The file that records the replication factor with which a write-ahead log was written. With another factor, a node would look
- * for values on the wrong replicas, and drop copies that are needed. It is a separate file, so earlier releases ignore it.
+ * The file that records the replication factor with which a write-ahead log was written. With another factor,
+ * a node would look for values on the wrong replicas, and drop copies that are needed. It is a separate file,
+ * so earlier releases ignore it.
  */
 import { join } from "node:path";
 import { COMPUTER } from "./file-system.ts";
@@ -18,7 +19,10 @@ export async function readCopies(folder: string, computer = COMPUTER): Promise<n
   }
 }
 
-/** Records the replication factor. Errors such as a full disk are ignored, and the next start then finds no record. */
+/**
+ * Records the replication factor. Errors such as a full disk are ignored, and the next start then finds no
+ * record.
+ */
 export async function noteCopies(folder: string, copies: number, computer = COMPUTER): Promise<void> {
   await computer.writeFile(pathIn(folder), String(copies)).catch(() => {});
 }

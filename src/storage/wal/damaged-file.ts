@@ -2,8 +2,9 @@ import { join } from "node:path";
 import type { Computer } from "./file-system.ts";
 
 /**
- * Preserves a damaged file as a link or copy named `PATH.damaged-N`, and resolves to that path. Renaming it would be unsafe:
- * after a crash, the node would find no log, and assume that it is new and need not catch up.
+ * Preserves a damaged file as a link or copy named `PATH.damaged-N`, and resolves to that path. Renaming it
+ * would be unsafe: after a crash, the node would find no log, and assume that it is new and need not catch
+ * up.
  */
 export async function keepDamagedFile(computer: Computer, path: string): Promise<string | null> {
   if (computer.duplicate === undefined) return null;

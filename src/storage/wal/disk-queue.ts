@@ -1,6 +1,6 @@
 /**
- * Runs the calls of a `FileDisk` in order. Queued appends and syncs are merged into one write and one `fdatasync` (group commit), so
- * under load all writes that arrive during one sync share the next.
+ * Runs the calls of a `FileDisk` in order. Queued appends and syncs are merged into one write and one
+ * `fdatasync` (group commit), so under load all writes that arrive during one sync share the next.
  */
 import type { Computer } from "./file-system.ts";
 import { type AppendPurpose, DiskError } from "./disk.ts";
@@ -58,7 +58,10 @@ export class DiskQueue {
     return this.enqueue("other", NO_BYTES, run);
   }
 
-  /** Runs work in the job queue, between two writes. Resolves to false if the work fails or the disk is closed. */
+  /**
+   * Runs work in the job queue, between two writes. Resolves to false if the work fails or the disk is
+   * closed.
+   */
   async inTurn(run: () => Promise<boolean>): Promise<boolean> {
     let result = false;
     await this.runAlone(async () => void (result = await run())).catch(() => {});
@@ -101,7 +104,10 @@ export class DiskQueue {
     for (const { resolve } of appends) resolve();
   }
 
-  /** Refills the reserve before new data is appended, which would otherwise take the space meant for deletions or a compaction. */
+  /**
+   * Refills the reserve before new data is appended, which would otherwise take the space meant for deletions
+   * or a compaction.
+   */
   private async repayReserve(): Promise<void> {
     if (this.log.tail === null) await this.log.spare.restore();
     if (this.log.spare.hasLent)
@@ -109,8 +115,8 @@ export class DiskQueue {
   }
 
   /**
-   * Retries failed appends using the disk space reserved for a full disk. Rejects the appends that may not use that space, and
-   * all appends if the error is not a full disk.
+   * Retries failed appends using the disk space reserved for a full disk. Rejects the appends that may not
+   * use that space, and all appends if the error is not a full disk.
    */
   private async appendFromReserve(appends: readonly Job[], firstProblem: DiskError): Promise<void> {
     let problem = firstProblem;
@@ -128,8 +134,8 @@ export class DiskQueue {
   }
 
   /**
-   * Rejects the queued appends and syncs after a failed sync. Its data may be lost, and bytes after that hole would look like
-   * damage.
+   * Rejects the queued appends and syncs after a failed sync. Its data may be lost, and bytes after that hole
+   * would look like damage.
    */
   private rejectQueued(problem: DiskError): void {
     const otherAt = this.jobs.findIndex(({ kind }) => kind === "other");

@@ -1,8 +1,8 @@
 /**
  * A policy's own log, stored in the write-ahead log.
  *
- * Only one write is in flight, and it holds everything that changed since the last successful one. If writes overlapped, a full disk
- * could reject one and accept the next, which would leave a gap.
+ * Only one write is in flight, and it holds everything that changed since the last successful one. If writes
+ * overlapped, a full disk could reject one and accept the next, which would leave a gap.
  */
 import { InvalidArgumentError } from "../../base/errors.ts";
 import type { Json } from "../../base/messages.ts";
@@ -11,8 +11,9 @@ import { type EntriesChange, PolicyEntries } from "./policy-entries.ts";
 import type { EntriesWriter, WriteEnd } from "./record-log.ts";
 
 /**
- * JSON entries, numbered from 1, that survive a crash if the node has a journal. A change is visible at once, and `done` reports `kept`
- * when it and all earlier changes are synced. After `full` or `failed` it stays in memory, and the next change or `sync` writes it again.
+ * JSON entries, numbered from 1, that survive a crash if the node has a journal. A change is visible at once,
+ * and `done` reports `kept` when it and all earlier changes are synced. After `full` or `failed` it stays in
+ * memory, and the next change or `sync` writes it again.
  */
 export interface DurableLog {
   readonly firstIndex: number;
@@ -20,14 +21,19 @@ export interface DurableLog {
   readonly lastIndex: number;
   /** A copy of the entry, or undefined if the log does not have that index. */
   at(index: number): Json | undefined;
-  /** Copies of the entries that the log has from `fromIndex` up to, but excluding, `endIndex`. By default, all entries. */
+  /**
+   * Copies of the entries that the log has from `fromIndex` up to, but excluding, `endIndex`. By default, all
+   * entries.
+   */
   slice(fromIndex?: number, endIndex?: number): Json[];
   append(entries: readonly Json[], done: (end: WriteEnd) => void): void;
   /** Removes the entry at `fromIndex` and all later ones. */
   truncate(fromIndex: number, done: (end: WriteEnd) => void): void;
   /** Truncates and appends in one atomic step. */
   replace(fromIndex: number, entries: readonly Json[], done: (end: WriteEnd) => void): void;
-  /** Removes the entries before `index`. If that is past the end, the log is empty and continues at `index`. */
+  /**
+   * Removes the entries before `index`. If that is past the end, the log is empty and continues at `index`.
+   */
   dropBefore(index: number, done: (end: WriteEnd) => void): void;
   /** Calls back when all changes so far are synced, or could not be. */
   sync(done: (end: WriteEnd) => void): void;

@@ -1,4 +1,7 @@
-/** A policy's own state in the write-ahead log. It is written whole each time, so keep it small: a term, a vote, a view. */
+/**
+ * A policy's own state in the write-ahead log. It is written whole each time, so keep it small: a term, a
+ * vote, a view.
+ */
 import type { Json } from "../../base/messages.ts";
 import { jsonOf } from "../store/whole-json.ts";
 import type { RecordLog, WriteEnd } from "./record-log.ts";
@@ -6,11 +9,14 @@ import type { RecordLog, WriteEnd } from "./record-log.ts";
 /** One JSON value that survives a crash if the node has a journal. */
 export interface DurableState {
   /**
-   * The last saved value, which may be from before a restart, or null if there is none. A node whose write-ahead log is damaged
-   * may find an older value or none. In that case `catchUp.isDone()` is false.
+   * The last saved value, which may be from before a restart, or null if there is none. A node whose
+   * write-ahead log is damaged may find an older value or none. In that case `catchUp.isDone()` is false.
    */
   readonly value: Json;
-  /** Replaces `value` at once, and calls back when it is synced (immediately without a log). Tell peers of it only after `kept`. */
+  /**
+   * Replaces `value` at once, and calls back when it is synced (immediately without a log). Tell peers of it
+   * only after `kept`.
+   */
   save(value: Json, done: (end: WriteEnd) => void): void;
 }
 

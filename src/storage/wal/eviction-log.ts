@@ -1,8 +1,9 @@
 /**
  * Records evictions in the write-ahead log, so that a restart does not bring the values back.
  *
- * An eviction is logged as its stub: the same version without a value. Every release replays the last entry of a version. Stubs are
- * written in batches, and no write waits for them. Code that relies on an eviction being durable calls `flush` first.
+ * An eviction is logged as its stub: the same version without a value. Every release replays the last entry
+ * of a version. Stubs are written in batches, and no write waits for them. Code that relies on an eviction
+ * being durable calls `flush` first.
  */
 import { type Clock, inBackground, type TimerHandle } from "@phyxius/clock";
 import type { CacheRecord } from "../../base/record.ts";
@@ -12,7 +13,10 @@ export interface EvictionLog {
   add(stub: CacheRecord): void;
   /** Whether the key has an eviction that a crash would undo. */
   isPending(key: string): boolean;
-  /** Calls back when all evictions so far are durable, or the disk has rejected them. Rejected evictions stay pending. */
+  /**
+   * Calls back when all evictions so far are durable, or the disk has rejected them. Rejected evictions stay
+   * pending.
+   */
   flush(done: () => void): void;
   stop(): void;
 }

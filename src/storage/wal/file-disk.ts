@@ -1,6 +1,6 @@
 /**
- * A `Disk` that stores the file `log` in a dedicated folder. Only one process may use the folder at a time. Within a process, a
- * second disk on the same folder closes the first.
+ * A `Disk` that stores the file `log` in a dedicated folder. Only one process may use the folder at a time.
+ * Within a process, a second disk on the same folder closes the first.
  */
 import { resolve as absolutePath } from "node:path";
 import { InvalidArgumentError } from "../../base/errors.ts";
@@ -101,7 +101,8 @@ async function resizeReserve(
     if (log.tail !== null && log.spare.hasLent) return false;
     const hasGrown = await log.spare.growTo(Math.min(wanted, log.spare.bytes + RESERVE_STEP_BYTES));
     if (hasGrown && log.spare.bytes < wanted) return true;
-    // Keep the reserved space only if it is large enough for a compaction. A smaller reserve would only take space from the log.
+    // Keep the reserved space only if it is large enough for a compaction. A smaller reserve would only take
+    // space from the log.
     await (log.spare.bytes >= Math.max(BASE_BYTES, bytesMin) ? log.spare.claim(wanted) : log.spare.restore());
     return false;
   };

@@ -1,4 +1,7 @@
-/** The operating system calls that logs and snapshots need: files and Unix sockets. The simulator provides its own implementation. */
+/**
+ * The operating system calls that logs and snapshots need: files and Unix sockets. The simulator provides its
+ * own implementation.
+ */
 import { randomUUID } from "node:crypto";
 import { statSync } from "node:fs";
 import {
@@ -58,8 +61,8 @@ export interface Computer {
   open(path: string, flags: "r" | "r+" | "w+" | "wx"): Promise<OpenFile>;
   stat(path: string): Promise<FileStatus>;
   /**
-   * Much cheaper than `stat`, but blocks the process if the disk hangs. Call it only just after a sync of that file has returned,
-   * when the kernel has the result in memory.
+   * Much cheaper than `stat`, but blocks the process if the disk hangs. Call it only just after a sync of
+   * that file has returned, when the kernel has the result in memory.
    */
   readonly statSync?: (path: string) => FileStatus;
   lstat(path: string): Promise<{ isFile(): boolean }>;
@@ -83,8 +86,8 @@ export interface Computer {
   /** Returns eight random hex digits, for a unique file name. */
   drawDigits(): string;
   /**
-   * For each folder that this process has locked, a function that releases it. A program may restart a node without closing its
-   * disk.
+   * For each folder that this process has locked, a function that releases it. A program may restart a node
+   * without closing its disk.
    */
   readonly holders: Map<string, () => Promise<void>>;
 }
@@ -94,8 +97,9 @@ const FILE_MODE = 0o600;
 const FOLDER_MODE = 0o700;
 
 /**
- * The appends and syncs of this process that have not returned yet, oldest first. A hung disk reports no error, so this is the only
- * sign of it. A compaction's calls are left out, because they may take long on a healthy disk.
+ * The appends and syncs of this process that have not returned yet, oldest first. A hung disk reports no
+ * error, so this is the only sign of it. A compaction's calls are left out, because they may take long on a
+ * healthy disk.
  */
 export const PENDING_WRITES = new Set<Promise<unknown>>();
 

@@ -1,10 +1,11 @@
 /**
  * Locks a folder for one process at a time, even across containers on the same machine.
  *
- * Node.js has no file locks. So the owner listens on a Unix socket in the folder. The operating system closes it however the
- * process ends, and another process can connect to see whether the owner is alive. `owner-N` is a symbolic link to the socket of
- * the Nth owner. Links are created atomically, and the highest number holds the lock. A link stays until the next owner removes
- * it, so two processes that both find the owner dead cannot both take over.
+ * Node.js has no file locks. So the owner listens on a Unix socket in the folder. The operating system closes
+ * it however the process ends, and another process can connect to see whether the owner is alive. `owner-N`
+ * is a symbolic link to the socket of the Nth owner. Links are created atomically, and the highest number
+ * holds the lock. A link stays until the next owner removes it, so two processes that both find the owner
+ * dead cannot both take over.
  */
 import { join } from "node:path";
 import type { Computer } from "./file-system.ts";
@@ -56,10 +57,14 @@ export async function lockFolder(
   }
 }
 
-/** Takes the lock against other processes. If the file system supports no sockets or links, the folder stays unlocked. */
+/**
+ * Takes the lock against other processes. If the file system supports no sockets or links, the folder stays
+ * unlocked.
+ */
 async function lockAgainstProcesses(computer: Computer, folder: string): Promise<() => Promise<void>> {
   const handle = await computer.open(folder, "r");
-  // A socket's path is limited to about 100 bytes, so on Linux use a short path through the folder's descriptor.
+  // A socket's path is limited to about 100 bytes, so on Linux use a short path through the folder's
+  // descriptor.
   const at = (name: string): string =>
     process.platform === "linux" ? `/proc/self/fd/${handle.fd}/${name}` : join(folder, name);
   const name = `socket-${computer.drawDigits()}`;
@@ -99,8 +104,8 @@ async function claim(
       if (errorCode(error) === "EEXIST") continue;
       throw error;
     }
-    // The link with the highest number holds the lock, so check that this one is still the highest. Its number may have been
-    // available only because a later owner had removed an old link with that number.
+    // The link with the highest number holds the lock, so check that this one is still the highest. Its
+    // number may have been available only because a later owner had removed an old link with that number.
     if ((await ownersOf(computer, folder))[0] === number) {
       // Ignore cleanup errors, because leftover links are harmless.
       for (const owner of before) await removeOwner(computer, folder, at, owner).catch(() => {});
@@ -112,8 +117,8 @@ async function claim(
 }
 
 /**
- * Removes an earlier owner's link, and also its socket if no process listens on it. A process that lost the race for the lock is
- * alive and still needs its socket.
+ * Removes an earlier owner's link, and also its socket if no process listens on it. A process that lost the
+ * race for the lock is alive and still needs its socket.
  */
 async function removeOwner(
   computer: Computer,
@@ -150,8 +155,8 @@ async function isListening(computer: Computer, path: string): Promise<boolean> {
     await computer.call(path);
     return true;
   } catch (error) {
-    // Only these error codes prove that nobody is listening. Any other error, such as a denied permission or a full backlog,
-    // means that the socket is still in use.
+    // Only these error codes prove that nobody is listening. Any other error, such as a denied permission or
+    // a full backlog, means that the socket is still in use.
     return !NO_LISTENER_CODES.has(errorCode(error));
   }
 }

@@ -9,8 +9,8 @@ const DATA_FILE =
   /^(?:(?:log|policy|policy-name)(?:\.new)?|log\.(?:damaged|before-recovery)-\d+|spare|copies|recovering|recovered\.snapshot)$/;
 
 /**
- * Restricts the data files to their owner, since earlier releases made them world-readable. Never rejects: another user may own
- * them.
+ * Restricts the data files to their owner, since earlier releases made them world-readable. Never rejects:
+ * another user may own them.
  */
 export async function makeDataPrivate(computer: Computer, folder: string): Promise<void> {
   const names = await computer.readdir(folder).catch(() => []);

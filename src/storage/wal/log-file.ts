@@ -1,4 +1,7 @@
-/** The file operations of a `FileDisk`. `DiskQueue` calls them one at a time, except for the writes of a background compaction. */
+/**
+ * The file operations of a `FileDisk`. `DiskQueue` calls them one at a time, except for the writes of a
+ * background compaction.
+ */
 import { join } from "node:path";
 import type { Computer, FileStatus, OpenFile } from "./file-system.ts";
 import { DiskError, UnopenedError } from "./disk.ts";
@@ -43,7 +46,10 @@ export class LogFile {
   private file: OpenFile | null = null;
   /** The length of the file's valid contents, which is where the next append goes. */
   private length = 0;
-  /** Whether this process created the file. A file from an earlier process is never empty unless it was truncated. */
+  /**
+   * Whether this process created the file. A file from an earlier process is never empty unless it was
+   * truncated.
+   */
   private wasCreated = false;
   /** Whether this process has synced the folder since the file was created or renamed. */
   private isNameSynced = false;
@@ -97,7 +103,8 @@ export class LogFile {
       this.owner.onSyncFailure(this.explain(error));
       throw error;
     }
-    // An earlier process may have died between a rename and the folder sync. A power cut would then restore the old file.
+    // An earlier process may have died between a rename and the folder sync. A power cut would then restore
+    // the old file.
     if (!this.isNameSynced) await this.syncName();
   }
 
@@ -189,7 +196,9 @@ export class LogFile {
     this.lock = null;
   }
 
-  /** Describes how another program has removed, replaced or resized the file. Resolves to null if none has. */
+  /**
+   * Describes how another program has removed, replaced or resized the file. Resolves to null if none has.
+   */
   async findOutsideChange(
     stat: (path: string) => FileStatus | Promise<FileStatus> = (path) => this.computer.stat(path),
   ): Promise<string | null> {
@@ -259,7 +268,8 @@ export class LogFile {
     await fresh.close();
     await this.computer.rm(this.freshPath, { force: true });
     await this.spare.restore();
-    // If the disk filled up before any space was reserved, reserve its last free bytes so that deletions can still be logged.
+    // If the disk filled up before any space was reserved, reserve its last free bytes so that deletions can
+    // still be logged.
     await this.spare.growTo(BASE_BYTES);
     await this.spare.claim();
   }
@@ -307,7 +317,10 @@ function* joined(parts: Iterable<Uint8Array>, bytesPerPart: number): Generator<U
   if (size > 0) yield Buffer.concat(waiting);
 }
 
-/** Reports any error of `run` as `disk-failed`, never as `disk-full`, because the file's state is unknown afterwards. */
+/**
+ * Reports any error of `run` as `disk-failed`, never as `disk-full`, because the file's state is unknown
+ * afterwards.
+ */
 async function failingAsBroken(run: () => Promise<void>): Promise<void> {
   try {
     await run();

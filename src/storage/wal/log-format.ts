@@ -1,8 +1,9 @@
 /**
- * The binary format of the write-ahead log: a sequence of entries, each `length, checksum of the length, frame`.
+ * The binary format of the write-ahead log: a sequence of entries, each
+ * `length, checksum of the length, frame`.
  *
- * Frames use the wire format, including its checksum. The length has its own checksum so that a reader can tell a truncated
- * entry, which a crash can leave of unsynced data, from a damaged one, which it cannot.
+ * Frames use the wire format, including its checksum. The length has its own checksum so that a reader can
+ * tell a truncated entry, which a crash can leave of unsynced data, from a damaged one, which it cannot.
  */
 import { mix32 } from "../../base/hash.ts";
 import { InvalidArgumentError } from "../../base/errors.ts";
@@ -24,33 +25,40 @@ import { keyText } from "../../base/key-names.ts";
 /** The newest log version. It is written only if the policy has saved state of its own. */
 const LOG_VERSION = 7;
 /**
- * The log format version that is written if the node has made Paxos promises. In this version, a record may also list the changes
- * that were applied to it.
+ * The log format version that is written if the node has made Paxos promises. In this version, a record may
+ * also list the changes that were applied to it.
  */
 const LOG_VERSION_PROMISED = 6;
-/** The version written if the node has dropped records. The previous release can read it, so a rollback is possible. */
+/**
+ * The version written if the node has dropped records. The previous release can read it, so a rollback is
+ * possible.
+ */
 const LOG_VERSION_FORGOTTEN = 4;
 /** The last version without the `forgotten` counter. It is written if that counter is 0. */
 const LOG_VERSION_REVISIONS = 3;
-/** The last log format version in which the `Revision` part of a record's version may lack the name of the node that made it. */
+/**
+ * The last log format version in which the `Revision` part of a record's version may lack the name of the
+ * node that made it.
+ */
 const LOG_VERSION_MEMBERS = 2;
 /** The first version, which has no membership state. */
 const LOG_VERSION_FIRST = 1;
 
 /**
- * A record that is stored as a patch is written as an incarnation entry with this version number. An earlier release then reports
- * an unsupported version, whereas it would take an unknown entry type for damage.
+ * A record that is stored as a patch is written as an incarnation entry with this version number. An earlier
+ * release then reports an unsupported version, whereas it would take an unknown entry type for damage.
  */
 const LOG_VERSION_PATCH = 100;
 /**
- * A change to the policy's durable log is written as an incarnation entry with this version number. An earlier release then
- * reports an unsupported version, whereas it would take an unknown entry type for damage.
+ * A change to the policy's durable log is written as an incarnation entry with this version number. An
+ * earlier release then reports an unsupported version, whereas it would take an unknown entry type for
+ * damage.
  */
 const LOG_VERSION_ENTRIES = 101;
 
 /**
- * A `ClusterStamp` is written as the first known incarnation, under a node name that begins with this text. Earlier releases take it
- * for a node that has left and drop it, so a rollback needs no conversion.
+ * A `ClusterStamp` is written as the first known incarnation, under a node name that begins with this text.
+ * Earlier releases take it for a node that has left and drop it, so a rollback needs no conversion.
  */
 const STAMP_PREFIX = "\u0000cluster ";
 
@@ -59,36 +67,53 @@ export interface ClusterStamp {
   readonly id: string;
   /** A counter that grows as the log is written, so that peers can recognize an older copy of the log. */
   readonly sequence: number;
-  /** The other members whose logs are known to have this cluster id, with the last known position of each log. */
+  /**
+   * The other members whose logs are known to have this cluster id, with the last known position of each log.
+   */
   readonly peers: readonly PeerLog[];
 }
 
 type PeerLog = readonly [name: string, incarnation: number, sequence: number];
 
-/** A node's durable state apart from its records. A log begins with this state, and each later state entry replaces it. */
+/**
+ * A node's durable state apart from its records. A log begins with this state, and each later state entry
+ * replaces it.
+ */
 export interface IncarnationState {
   readonly node: string;
   readonly incarnation: number;
-  /** Whether the log holds every write that this node ever acknowledged. False while the node has to catch up. */
+  /**
+   * Whether the log holds every write that this node ever acknowledged. False while the node has to catch up.
+   */
   readonly isWhole: boolean;
   /** The latest known incarnation of each peer that has restarted. */
   readonly known: readonly KnownIncarnation[];
-  /** The cluster's members. Null in a version 1 log, in which case the configuration comes from the options. */
+  /**
+   * The cluster's members. Null in a version 1 log, in which case the configuration comes from the options.
+   */
   readonly membership: MembershipState | null;
-  /** The highest version counter of any dropped record (`CacheState.forgotten`). A rewritten log has it in its first entry. */
+  /**
+   * The highest version counter of any dropped record (`CacheState.forgotten`). A rewritten log has it in its
+   * first entry.
+   */
   readonly forgotten: number;
   /**
-   * The highest Paxos ballot counter that the node may have promised: see `promise-log.ts`. Earlier releases included it in
-   * `forgotten`.
+   * The highest Paxos ballot counter that the node may have promised: see `promise-log.ts`. Earlier releases
+   * included it in `forgotten`.
    */
   readonly promised?: number | undefined;
-  /** The signatures (`signOf`) of earlier records in the log that the node has voted for. Only present with `promised`. */
+  /**
+   * The signatures (`signOf`) of earlier records in the log that the node has voted for. Only present with
+   * `promised`.
+   */
   readonly votes?: readonly number[] | undefined;
   /** The policy's own durable state, as JSON: see `durable-state.ts`. */
   readonly policyState?: string | undefined;
   /** How often `policyState` has changed in this incarnation. It is not written to the log. */
   readonly policyRevision?: number | undefined;
-  /** The cluster that the log belongs to. Absent outside of `joinCluster`, and in logs of earlier releases. */
+  /**
+   * The cluster that the log belongs to. Absent outside of `joinCluster`, and in logs of earlier releases.
+   */
   readonly cluster?: ClusterStamp | undefined;
 }
 
@@ -96,7 +121,9 @@ export type LogEntry =
   | { readonly type: "state"; readonly state: IncarnationState }
   | { readonly type: "record"; readonly record: CacheRecord }
   | { readonly type: "entries"; readonly change: EntriesChange }
-  /** A record whose value is stored as a patch against the value of the version `base`: see `patch-writer.ts`. */
+  /**
+   * A record whose value is stored as a patch against the value of the version `base`: see `patch-writer.ts`.
+   */
   | { readonly type: "patch"; readonly record: CacheRecord; readonly base: Version; readonly patch: Patch };
 
 export type EntrySize = number | "incomplete" | "damaged";
@@ -208,7 +235,10 @@ function encodeNodeState(writer: FrameWriter, state: IncarnationState): Uint8Arr
   return prefixed(writer);
 }
 
-/** Returns a function that decodes the frames of one log in order. It throws a `WireError` for a damaged frame. */
+/**
+ * Returns a function that decodes the frames of one log in order. It throws a `WireError` for a damaged
+ * frame.
+ */
 function createDecoder(): (frame: Uint8Array) => LogEntry {
   const reader = createFrameReader(FRAME_BYTES_MAX);
   /** The version of the log being read, which its first entry sets. */
@@ -258,9 +288,9 @@ function createDecoder(): (frame: Uint8Array) => LogEntry {
 }
 
 /**
- * Throws if a record has a revision (from a load or a TTL change) in the format of log versions 1 and 2, which names neither the
- * revised write nor the revising node. Such a record cannot be ordered among other writes, and skipping it would lose an
- * acknowledged write.
+ * Throws if a record has a revision (from a load or a TTL change) in the format of log versions 1 and 2,
+ * which names neither the revised write nor the revising node. Such a record cannot be ordered among other
+ * writes, and skipping it would lose an acknowledged write.
  */
 function requireNoUnnamedRevision(reader: FrameReader, version: number): void {
   reader.byte();
@@ -284,10 +314,10 @@ function requireNoUnnamedRevision(reader: FrameReader, version: number): void {
 }
 
 /**
- * Encodes the votes and the `forgotten` counter as extra entries in the list of known incarnations, under the node's own name:
- * first the votes, then their count, then `forgotten`. The previous release ignores entries with the node's own name, and uses
- * one counter for both `forgotten` and `promised`, so it can still read the log. An ordinary list has at most one entry with that
- * name, so a reader can recognize the extra ones.
+ * Encodes the votes and the `forgotten` counter as extra entries in the list of known incarnations, under the
+ * node's own name: first the votes, then their count, then `forgotten`. The previous release ignores entries
+ * with the node's own name, and uses one counter for both `forgotten` and `promised`, so it can still read
+ * the log. An ordinary list has at most one entry with that name, so a reader can recognize the extra ones.
  */
 function countersAsEntries(
   node: string,
@@ -355,7 +385,10 @@ function prefixed(writer: FrameWriter): Uint8Array {
   return entry;
 }
 
-/** Writes a little-endian 32-bit word byte by byte, because creating a `DataView` costs more than encoding the whole entry. */
+/**
+ * Writes a little-endian 32-bit word byte by byte, because creating a `DataView` costs more than encoding the
+ * whole entry.
+ */
 function writeWord(bytes: Uint8Array, at: number, value: number): void {
   bytes[at] = value;
   bytes[at + 1] = value >>> 8;

@@ -1,4 +1,6 @@
-/** The size of a log's live data, from which `LogSpace` decides when to compact and how much space to reserve. */
+/**
+ * The size of a log's live data, from which `LogSpace` decides when to compact and how much space to reserve.
+ */
 
 export interface LiveSize {
   readonly size: number;
@@ -9,22 +11,28 @@ export interface LiveSize {
 /** A log is compacted when it exceeds this many times its last compacted size, plus the slack. */
 const GROWTH_MAX = 2;
 /**
- * When disk space is short, a compaction is worthwhile once the log has grown, or the live data has shrunk, by this fraction of
- * its size at the last compaction.
+ * When disk space is short, a compaction is worthwhile once the log has grown, or the live data has shrunk,
+ * by this fraction of its size at the last compaction.
  */
 const CHANGE_MIN = 1 / 16;
-/** The assumed size of an entry besides its key and value, until a rewrite of at least `recordsMin` records has measured it. */
+/**
+ * The assumed size of an entry besides its key and value, until a rewrite of at least `recordsMin` records
+ * has measured it.
+ */
 const OVERHEAD = { bytes: 64, recordsMin: 16 };
 /**
- * The size of the reserved disk space. It is `factor` times the live data, and is resized when that data has grown by the factor
- * `growsAt`. The base reserve is enough for `smallBytes` of data.
+ * The size of the reserved disk space. It is `factor` times the live data, and is resized when that data has
+ * grown by the factor `growsAt`. The base reserve is enough for `smallBytes` of data.
  */
 const RESERVE = { factor: 1.25, growsAt: 1.125, smallBytes: 16_384 };
-/** After a compaction, pause this many times its duration, so that compactions on a full disk take about a tenth of the time. */
+/**
+ * After a compaction, pause this many times its duration, so that compactions on a full disk take about a
+ * tenth of the time.
+ */
 const PAUSE_FACTOR = 10;
 /**
- * After a failed compaction, the pause before the next attempt ends early if the live data shrinks below this fraction of its
- * size at the failure.
+ * After a failed compaction, the pause before the next attempt ends early if the live data shrinks below this
+ * fraction of its size at the failure.
  */
 const PAUSE_ENDS_AT = 1 / 4;
 
@@ -36,8 +44,8 @@ export class LogSpace {
   private writtenBytes = 0;
   private overheadBytes = OVERHEAD.bytes;
   /**
-   * The estimated size of the live data at the last successful rewrite of the log. The next two fields hold the same estimate at
-   * the last attempted rewrite, and at the last reservation of disk space.
+   * The estimated size of the live data at the last successful rewrite of the log. The next two fields hold
+   * the same estimate at the last attempted rewrite, and at the last reservation of disk space.
    */
   private liveAtRewrite = 0;
   private liveAtAttempt = 0;
@@ -68,7 +76,10 @@ export class LogSpace {
     );
   }
 
-  /** Whether compacting the log may free enough disk space to be worth its cost. This applies when disk space is short. */
+  /**
+   * Whether compacting the log may free enough disk space to be worth its cost. This applies when disk space
+   * is short.
+   */
   mayReclaim(live: LiveSize, nowMs: number): boolean {
     if (this.isPaused(live, nowMs)) return false;
     if (this.hasFailed || this.bytes > this.writtenBytes * (1 + CHANGE_MIN)) return true;

@@ -1,6 +1,7 @@
 /**
- * Reconstructs patched values while a log is replayed. Until its last patch is known, a record has an empty placeholder value. So
- * each value is built only once, and its base is read from the file again instead of being kept in memory.
+ * Reconstructs patched values while a log is replayed. Until its last patch is known, a record has an empty
+ * placeholder value. So each value is built only once, and its base is read from the file again instead of
+ * being kept in memory.
  */
 import { type CacheRecord, isNewer } from "../../base/record.ts";
 import type { RecordMap } from "../../base/records/record-map.ts";
@@ -29,7 +30,10 @@ export class PatchReader {
     this.format = format;
   }
 
-  /** Registers a full (unpatched) record. Returns the key's previous chain if that is newer, and so must still be applied. */
+  /**
+   * Registers a full (unpatched) record. Returns the key's previous chain if that is newer, and so must still
+   * be applied.
+   */
   noteWhole(record: CacheRecord, offset: number, size: number): PatchChain | null {
     const { chains } = this;
     const ended = chains.size === 0 ? undefined : chains.get(record.key);
@@ -40,8 +44,9 @@ export class PatchReader {
   }
 
   /**
-   * Adds a patch to the key's chain of patches, and returns a record with an empty placeholder value. Returns null if the version
-   * that it patches is missing from the log, in which case the patch was never acknowledged.
+   * Adds a patch to the key's chain of patches, and returns a record with an empty placeholder value. Returns
+   * null if the version that it patches is missing from the log, in which case the patch was never
+   * acknowledged.
    */
   notePatch({ record, base, patch }: LogEntry & { readonly type: "patch" }): CacheRecord | null {
     const chain = this.chains.get(record.key);
@@ -56,8 +61,8 @@ export class PatchReader {
   }
 
   /**
-   * Replaces the chain's placeholder by the patched value, unless it was dropped or replaced. @throws if the base cannot be read
-   * or patched
+   * Replaces the chain's placeholder by the patched value, unless it was dropped or replaced. @throws if the
+   * base cannot be read or patched
    */
   async apply({ offset, size, patches, last }: PatchChain, records: RecordMap): Promise<RecordMap> {
     const held = records.get(last.key);

@@ -1,6 +1,6 @@
 /**
- * Logs a long value as a patch against the key's previous value in the log. Replay skips a patch whose base never reached the
- * file, so a patch counts as durable only if its base is.
+ * Logs a long value as a patch against the key's previous value in the log. Replay skips a patch whose base
+ * never reached the file, so a patch counts as durable only if its base is.
  */
 import { RecentValues } from "../../base/recent-values.ts";
 import { type CacheRecord, isNewer } from "../../base/record.ts";
@@ -24,7 +24,10 @@ export class PatchedWrite {
 interface Base extends CacheRecord {
   readonly value: string;
   readonly write: PatchedWrite;
-  /** How many more patches, and how many bytes of patches, may follow before the value is logged in full again. */
+  /**
+   * How many more patches, and how many bytes of patches, may follow before the value is logged in full
+   * again.
+   */
   readonly patchesLeft: number;
   readonly bytesLeft: number;
 }
@@ -40,7 +43,10 @@ export class PatchWriter {
     this.format = format;
   }
 
-  /** Encodes the records as log entries. The caller must append them, and then call `end` if `write` is not null. */
+  /**
+   * Encodes the records as log entries. The caller must append them, and then call `end` if `write` is not
+   * null.
+   */
   encode(records: readonly CacheRecord[]): {
     readonly entries: Uint8Array[];
     readonly write: PatchedWrite | null;

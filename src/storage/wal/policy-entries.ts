@@ -1,4 +1,7 @@
-/** The contents of a policy's durable log. A running node and the reader of the write-ahead log apply the same changes to it. */
+/**
+ * The contents of a policy's durable log. A running node and the reader of the write-ahead log apply the same
+ * changes to it.
+ */
 
 /** Drops the entries before `firstIndex`, and replaces all entries from `fromIndex` on with `texts`. */
 export interface EntriesChange {

@@ -1,8 +1,8 @@
 /**
- * A Paxos promise must be durable before it is sent, or the node could break it after a restart. Syncing each promise would cost
- * as much as syncing records. So the node persists a counter that is ahead of its promises, and promises up to it without further
- * writes. After a restart, it treats the whole range as promised (`Store.promisedUpTo`), which costs proposers with a lower
- * counter one retry.
+ * A Paxos promise must be durable before it is sent, or the node could break it after a restart. Syncing each
+ * promise would cost as much as syncing records. So the node persists a counter that is ahead of its
+ * promises, and promises up to it without further writes. After a restart, it treats the whole range as
+ * promised (`Store.promisedUpTo`), which costs proposers with a lower counter one retry.
  */
 import type { RecordLog } from "./record-log.ts";
 
@@ -11,11 +11,16 @@ export type KeepPromise = (counter: number, done: () => void) => void;
 
 export interface PromiseLog {
   readonly keep: KeepPromise;
-  /** The counter to persist, which a restarted node must treat as promised. Undefined if nothing was promised. */
+  /**
+   * The counter to persist, which a restarted node must treat as promised. Undefined if nothing was promised.
+   */
   upTo(): number | undefined;
 }
 
-/** How far the persisted counter runs ahead: one second, at 1024 counts per millisecond (see `hybrid-clock.ts`). */
+/**
+ * How far the persisted counter runs ahead: one second, at 1024 counts per millisecond (see
+ * `hybrid-clock.ts`).
+ */
 const COUNTER_HEADROOM = 1_024_000;
 
 export function createPromiseLog(log: Pick<RecordLog, "keepLife"> | null, promised = 0): PromiseLog {

@@ -2,18 +2,19 @@
  * The result of replaying a write-ahead log.
  *
  * Replay stops at the first invalid entry. There are two cases:
- * - The file ends within the entry, or has only zeros from there on. A crash leaves this of an unsynced append, which was never
- *   acknowledged. So nothing is lost, and the log is `whole`.
- * - The entry is complete, but a checksum does not match, so the log is `damaged`. Synced data may have been corrupted, and the
- *   unreadable entries may have replaced or deleted any earlier value. So none of the earlier values may be served.
+ * - The file ends within the entry, or has only zeros from there on. A crash leaves this of an unsynced
+ *   append, which was never acknowledged. So nothing is lost, and the log is `whole`.
+ * - The entry is complete, but a checksum does not match, so the log is `damaged`. Synced data may have been
+ *   corrupted, and the unreadable entries may have replaced or deleted any earlier value. So none of the
+ *   earlier values may be served.
  *
- * One kind of damage is only a torn tail: zeros from a sector boundary within the last entry, which a power cut leaves if the
- * file's length reached the disk before its data. The earlier values are kept then, but a node with peers still catches up before
- * it votes.
+ * One kind of damage is only a torn tail: zeros from a sector boundary within the last entry, which a power
+ * cut leaves if the file's length reached the disk before its data. The earlier values are kept then, but a
+ * node with peers still catches up before it votes.
  *
- * The log has no marker of how much was synced, because the last marker would itself need a sync. Instead it assumes that the
- * disk loses only a suffix of the unsynced bytes, or reads them as zeros. If a crash leaves other bytes, the log counts as
- * damaged, which loses its data but never yields a wrong value.
+ * The log has no marker of how much was synced, because the last marker would itself need a sync. Instead it
+ * assumes that the disk loses only a suffix of the unsynced bytes, or reads them as zeros. If a crash leaves
+ * other bytes, the log counts as damaged, which loses its data but never yields a wrong value.
  */
 import type { Clock } from "@phyxius/clock";
 import { type Disk, UnopenedError } from "./disk.ts";
@@ -26,13 +27,16 @@ import { PolicyEntries } from "./policy-entries.ts";
 import { ReplayedRecords } from "./replayed-records.ts";
 
 export interface FoundLog {
-  /** `none`: the file is missing or empty. `whole`: no synced entry is lost. `damaged`: synced entries may be lost. */
+  /**
+   * `none`: the file is missing or empty. `whole`: no synced entry is lost. `damaged`: synced entries may be
+   * lost.
+   */
   readonly status: "none" | "whole" | "damaged";
   /** The last readable node state in the log, or null if there is none. */
   readonly life: IncarnationState | null;
   /**
-   * The newest record of each key, with a mark on those that this node voted for. Among records of the same version, the last one
-   * in the log wins.
+   * The newest record of each key, with a mark on those that this node voted for. Among records of the same
+   * version, the last one in the log wins.
    */
   readonly records: RecordMap;
   /** The keys whose stored record this node has voted for. Reading this property takes O(records). */
@@ -43,9 +47,14 @@ export interface FoundLog {
   readonly droppedBytes: number;
   /** The file offset after the last valid entry, if any bytes were dropped. */
   readonly droppedAt?: number;
-  /** Whether the log stores any value as a patch to an earlier value. Earlier releases cannot read such entries. */
+  /**
+   * Whether the log stores any value as a patch to an earlier value. Earlier releases cannot read such
+   * entries.
+   */
   readonly hasPatches?: boolean;
-  /** True if the only damage is a torn, unsynced append from a power cut, so that the records are up to date. */
+  /**
+   * True if the only damage is a torn, unsynced append from a power cut, so that the records are up to date.
+   */
   readonly isTorn?: boolean;
   /** How many readable records were left out of `records`, because damage may have hidden later writes. */
   readonly discarded?: number;
@@ -57,8 +66,8 @@ const SECTOR_BYTES = 512;
 const NO_BYTES = new Uint8Array(0);
 
 /**
- * The getter for `FoundLog.votes`, shared by all instances. A getter defined in an object literal would keep the node in memory
- * until V8's next full garbage collection.
+ * The getter for `FoundLog.votes`, shared by all instances. A getter defined in an object literal would keep
+ * the node in memory until V8's next full garbage collection.
  */
 const VOTES: PropertyDescriptor = {
   enumerable: true,
@@ -73,10 +82,13 @@ const VOTES: PropertyDescriptor = {
 /**
  * Reads and replays a write-ahead log.
  *
- * @param keptKeys decides again which keys the node kept at each membership change, because the log does not record that
- * @param fitIntoHeap frees values to stay within the heap, because the log does not record every eviction or expiry
+ * @param keptKeys decides again which keys the node kept at each membership change, because the log does not
+ * record that
+ * @param fitIntoHeap frees values to stay within the heap, because the log does not record every eviction or
+ * expiry
  * @param giveWay yields to the event loop during long work
- * @throws InvalidArgumentError if a newer release wrote the log, or UnopenedError if the file cannot be opened
+ * @throws InvalidArgumentError if a newer release wrote the log, or UnopenedError if the file cannot be
+ * opened
  */
 export function readLog(
   disk: Disk,
@@ -122,7 +134,8 @@ class LogReplay {
       try {
         piece = await disk.read(this.offset, bytesPerRead);
       } catch (error) {
-        // A file that cannot be opened must not count as damaged, or the caller would overwrite a log that may be intact.
+        // A file that cannot be opened must not count as damaged, or the caller would overwrite a log that
+        // may be intact.
         if (error instanceof UnopenedError) throw error;
         return this.result("damaged", rest.length, error instanceof Error ? error.message : String(error));
       }
@@ -229,13 +242,17 @@ class LogReplay {
   }
 }
 
-/** Drops the records and policy entries of a damaged log, since the unreadable part may have replaced or deleted any of them. */
+/**
+ * Drops the records and policy entries of a damaged log, since the unreadable part may have replaced or
+ * deleted any of them.
+ */
 export function withoutOutdated(found: FoundLog): FoundLog {
   const { status, isTorn, life, records, droppedBytes, problem } = found;
   if (status !== "damaged" || isTorn === true) return found;
   return {
     status,
-    // Remember the highest version counter of the dropped records, so that later writes do not reuse their versions.
+    // Remember the highest version counter of the dropped records, so that later writes do not reuse their
+    // versions.
     life: life && { ...life, forgotten: Math.max(life.forgotten, records.counterMax) },
     records: records.emptied(),
     votes: new Set(),

@@ -1,14 +1,15 @@
 /**
  * The write-ahead log. A write survives a crash once it is reported as "kept".
  *
- * Each write is appended and synced at once, and the disk lets concurrent writes share a sync. The log is rewritten
- * from the node's live data:
+ * Each write is appended and synced at once, and the disk lets concurrent writes share a sync. The log is
+ * rewritten from the node's live data:
  * - at startup, which removes a torn tail (see `startRecordLog` for the exceptions);
  * - when it has grown to a multiple of the live data;
  * - when the disk is full and a rewrite may free space, for which the disk keeps a reserve;
  * - after any other disk error, because the file's contents are then unknown, even if a later sync succeeds.
  *
- * A failed write may still be on disk, and reappear after a crash. That is equivalent to a lost acknowledgement.
+ * A failed write may still be on disk, and reappear after a crash. That is equivalent to a lost
+ * acknowledgement.
  */
 import { type Clock, inBackground, type TimerHandle, ms } from "@phyxius/clock";
 import { type AppendPurpose, type Disk, DiskError, isDiskFull } from "./disk.ts";
@@ -38,15 +39,18 @@ export interface LogOwner {
   /** The size of `live`, for which the disk reserves space. O(1). */
   readonly liveSize?: () => LiveSize;
   /**
-   * Returns the reason why these records may use the space that is reserved for a full disk, or null if they may not (the
-   * default).
+   * Returns the reason why these records may use the space that is reserved for a full disk, or null if they
+   * may not (the default).
    */
   readonly purposeOf?: (records: readonly CacheRecord[]) => AppendPurpose | null;
   /** Whether this node has voted for the record in the consensus protocol. Default: false for all records. */
   readonly isVote?: ((record: CacheRecord) => boolean) | undefined;
   /** The epoch of the node's current configuration. Omitted if the configuration cannot change. */
   readonly epoch?: () => number;
-  /** Whether this node may still store the key: false if it has moved to other replicas, or was flushed after `sinceEpoch`. Default: true. */
+  /**
+   * Whether this node may still store the key: false if it has moved to other replicas, or was flushed after
+   * `sinceEpoch`. Default: true.
+   */
   readonly mayHold?: (key: string, sinceEpoch: number) => boolean;
   /** Stops the node if one of the log's assertions fails. Without it, they are not enforced. */
   readonly failStop?: FailStop;
@@ -59,7 +63,10 @@ export interface LogOwner {
   readonly onRewritten: (bytes: number) => void;
 }
 
-/** `kept`: the write is durable. `full`: nothing was written, for lack of space. `failed`: the outcome is unknown. */
+/**
+ * `kept`: the write is durable. `full`: nothing was written, for lack of space. `failed`: the outcome is
+ * unknown.
+ */
 export type WriteEnd = "kept" | "full" | "failed";
 
 /** Makes a record durable if the node has a write-ahead log, and then applies it to the store. */
@@ -75,13 +82,22 @@ export interface RecordLog {
   write(records: readonly CacheRecord[], done: (end: WriteEnd) => void): void;
   /** Makes the node's state (`LogOwner.life`) durable. Calls back synchronously if it is durable already. */
   keepLife(done: (end: WriteEnd) => void): void;
-  /** Logs that this node has voted for records that are already durable: see `vote-log.ts`. These log entries may be lost. */
+  /**
+   * Logs that this node has voted for records that are already durable: see `vote-log.ts`. These log entries
+   * may be lost.
+   */
   writeVotes(votes: readonly number[]): void;
-  /** Rewrites the log from the live data. If that fails, resolves to false, and writes fail until a retry succeeds. */
+  /**
+   * Rewrites the log from the live data. If that fails, resolves to false, and writes fail until a retry
+   * succeeds.
+   */
   readonly startOver?: () => Promise<boolean>;
   /** Starts a compaction, because much of the log is obsolete. Returns false if a rewrite is in progress. */
   readonly shrink?: () => boolean;
-  /** Rewrites the log if it has patches, which earlier releases cannot read. Null if it has none. Never rejects. */
+  /**
+   * Rewrites the log if it has patches, which earlier releases cannot read. Null if it has none. Never
+   * rejects.
+   */
   readonly dropPatches?: () => Promise<unknown> | null;
   follow(owner: LogOwner): void;
   /** Stops writing. The callbacks of pending writes are never called. */
@@ -113,8 +129,8 @@ export interface RecordLogOptions {
 }
 
 /**
- * The limits on the size of the test for free space on a full disk. Within them, the test asks for as much space as the last
- * rejected write needed.
+ * The limits on the size of the test for free space on a full disk. Within them, the test asks for as much
+ * space as the last rejected write needed.
  */
 const PROBE_BYTES = { min: 4096, max: 1_048_576 };
 const FILE_CHECK_MS = 1000;
@@ -138,8 +154,8 @@ interface Append {
 }
 
 /**
- * Opens the log for a new incarnation by rewriting it. If the log is large, or the disk has no space for a second
- * copy, appends to the existing file instead. Rejects with the disk's error.
+ * Opens the log for a new incarnation by rewriting it. If the log is large, or the disk has no space for a
+ * second copy, appends to the existing file instead. Rejects with the disk's error.
  *
  * @param canAppend whether the existing file ends with a complete entry
  */
@@ -188,26 +204,41 @@ class DiskLog implements RecordLog, EntriesWriter {
   /** The writes that had no result yet at the last successful rewrite, which therefore copied them. */
   private copiedWrites = new WeakSet<Append>();
   private readonly patches: PatchWriter;
-  /** The number of writes with patches so far, and how many of them a rewrite has since replaced by full values. */
+  /**
+   * The number of writes with patches so far, and how many of them a rewrite has since replaced by full
+   * values.
+   */
   private patchedWrites: number;
   private rewrittenPatchedWrites = 0;
   private durableState: IncarnationState | null = null;
   private stateWrite: Append | null = null;
   /** The node state that the owner returned last, whether or not it was written. */
   private latestState: IncarnationState | null = null;
-  /** The next free index of the replication policy's own log, as of the last change to it that reached the disk. */
+  /**
+   * The next free index of the replication policy's own log, as of the last change to it that reached the
+   * disk.
+   */
   private durableNextIndex: number;
   private readonly space: LogSpace;
-  /** The unfinished writes that the full disk has rejected, each with its error. They wait for a log rewrite that includes them. */
+  /**
+   * The unfinished writes that the full disk has rejected, each with its error. They wait for a log rewrite
+   * that includes them.
+   */
   private readonly parked = new Map<Append, unknown>();
   private rejectedBytes = 0;
   private spaceTimer: TimerHandle | null = null;
   private fileTimer: TimerHandle | null = null;
   private isProbing = false;
-  /** The trial append that tests for free space on a disk without a reserve, which has no other way to find out. */
+  /**
+   * The trial append that tests for free space on a disk without a reserve, which has no other way to find
+   * out.
+   */
   private probeWrite: Append | null = null;
   private isReserving = false;
-  /** Whether the log has failed since the last check of its file. The reserve may then have been deleted along with the file. */
+  /**
+   * Whether the log has failed since the last check of its file. The reserve may then have been deleted along
+   * with the file.
+   */
   private needsReserve = false;
   private isBroken = false;
   private isFull = false;
@@ -231,7 +262,8 @@ class DiskLog implements RecordLog, EntriesWriter {
     const { format } = this.options;
     const { entries, write: patched } = this.patches.encode(records);
     if (patched?.hasPatches === true) this.patchedWrites++;
-    // Replay needs the configuration that the records belong to, and a full disk may have rejected that entry.
+    // Replay needs the configuration that the records belong to, and a full disk may have rejected that
+    // entry.
     const epoch = this.owner.epoch?.();
     if (epoch !== undefined && epoch !== this.durableState?.membership?.configuration.epoch)
       entries.unshift(format.nodeState(this.currentState()));
@@ -280,8 +312,8 @@ class DiskLog implements RecordLog, EntriesWriter {
     const syncFailure = await syncing;
     // `fail` or `close` may have removed this write in the meantime.
     if (!this.unsettled.has(write)) {
-      // A failure still matters here. The write may have been queued behind a rewrite that repaired the log, and then it has
-      // damaged the new file.
+      // A failure still matters here. The write may have been queued behind a rewrite that repaired the log,
+      // and then it has damaged the new file.
       const failure = syncFailure ?? (isDiskFull(appendFailure?.reason) ? null : appendFailure);
       if (failure !== null && !this.isBroken) this.fail(failure.reason);
       return;
@@ -306,8 +338,8 @@ class DiskLog implements RecordLog, EntriesWriter {
     write.isSettled = true;
     this.unsettled.delete(write);
     if (end === "kept" && write.records.length > 0) this.recordWrites++;
-    // A write that a full disk rejected ("parked") becomes durable through a log rewrite. That rewrite stored a newer node state,
-    // so the write's own state must not replace `durableState` below.
+    // A write that a full disk rejected ("parked") becomes durable through a log rewrite. That rewrite stored
+    // a newer node state, so the write's own state must not replace `durableState` below.
     const wasParked = this.parked.delete(write);
     if (write.patched !== null) this.patches.end(write.patched, end === "kept");
     if (write === this.stateWrite) this.stateWrite = null;
@@ -332,8 +364,8 @@ class DiskLog implements RecordLog, EntriesWriter {
 
   writeEntries(change: EntriesChange, done: (end: WriteEnd) => void): void {
     const { firstIndex, fromIndex, texts } = change;
-    // Assert that the new entries leave no gap in the indexes. Recovery would treat a gap as corruption, and discard the whole
-    // log.
+    // Assert that the new entries leave no gap in the indexes. Recovery would treat a gap as corruption, and
+    // discard the whole log.
     if (fromIndex > Math.max(firstIndex, this.durableNextIndex))
       this.violated(
         `the policy's log continues at index ${fromIndex}, but is durable only before ${this.durableNextIndex}`,
@@ -348,8 +380,8 @@ class DiskLog implements RecordLog, EntriesWriter {
   // Assertions. They compare only this node's own bookkeeping, so no peer, client or disk can make them fail.
 
   /**
-   * Asserts that a write gets only one result, and is acknowledged only if a sync or a rewrite has made it durable in an intact
-   * file.
+   * Asserts that a write gets only one result, and is acknowledged only if a sync or a rewrite has made it
+   * durable in an intact file.
    */
   private maySettle(write: Append, end: WriteEnd): boolean {
     if (write.isSettled) return this.violated(`a write got a second result, "${end}"`);
@@ -363,8 +395,8 @@ class DiskLog implements RecordLog, EntriesWriter {
   }
 
   /**
-   * Returns the node's state, and asserts that none of its counters has decreased. Recovery relies on that, because it uses the
-   * last state in the log.
+   * Returns the node's state, and asserts that none of its counters has decreased. Recovery relies on that,
+   * because it uses the last state in the log.
    */
   private currentState(): IncarnationState {
     const last = this.latestState;
@@ -388,8 +420,8 @@ class DiskLog implements RecordLog, EntriesWriter {
   }
 
   /**
-   * Handles a failed assertion: stops the node, and closes the log so that nothing wrong is written. Returns true, and leaves the
-   * log open, if assertions are not enforced.
+   * Handles a failed assertion: stops the node, and closes the log so that nothing wrong is written. Returns
+   * true, and leaves the log open, if assertions are not enforced.
    */
   private violated(problem: string): boolean {
     const mayContinue = this.owner.failStop?.holds(false, () => `write-ahead log: ${problem}`) ?? true;
@@ -466,24 +498,26 @@ class DiskLog implements RecordLog, EntriesWriter {
     const isBackground = isLarge && this.options.disk.compact !== undefined;
     try {
       await this.rewrite(isBackground);
-      // Writes that the full disk rejected during a background rewrite are in neither file, so rewrite again in the foreground.
+      // Writes that the full disk rejected during a background rewrite are in neither file, so rewrite again
+      // in the foreground.
       if (isBackground && this.parked.size > 0) return void this.compact(false);
       this.afterRewrite();
     } catch (error) {
       if (!isDiskFull(error)) return this.fail(error);
-      // A background rewrite also needs space for the appends that arrive meanwhile, so retry in the foreground.
+      // A background rewrite also needs space for the appends that arrive meanwhile, so retry in the
+      // foreground.
       if (isBackground && this.options.disk.reserve !== undefined && this.canRewrite())
         return void this.compact(false);
-      // The rewrite failed for lack of space, so the old file remains in use. Decide what happens to the writes that waited for
-      // the rewrite, and test whether that file has space for appends.
+      // The rewrite failed for lack of space, so the old file remains in use. Decide what happens to the
+      // writes that waited for the rewrite, and test whether that file has space for appends.
       this.resolveParked();
       if (this.isFull && this.canRewrite() && !this.isProbing) void this.probe();
     }
   }
 
   /**
-   * Replaces the log file with one that holds the live records and the unfinished writes. Later appends go to the new file,
-   * because the disk executes calls in order.
+   * Replaces the log file with one that holds the live records and the unfinished writes. Later appends go to
+   * the new file, because the disk executes calls in order.
    * @param isBackground whether appends continue during the rewrite
    */
   async rewrite(isBackground = false): Promise<void> {
@@ -492,7 +526,8 @@ class DiskLog implements RecordLog, EntriesWriter {
     if (this.isClosed) return;
     const records = this.owner.live();
     const { isVote = () => false, mayHold = () => true } = this.owner;
-    // From the unfinished writes, copy only the records. Any node state that they contain is no newer than `nodeState`.
+    // From the unfinished writes, copy only the records. Any node state that they contain is no newer than
+    // `nodeState`.
     const included = [...this.unsettled];
     const pendingRecords = included.flatMap((write) =>
       write.records.filter(({ key }) => mayHold(key, write.epoch)),
@@ -515,8 +550,9 @@ class DiskLog implements RecordLog, EntriesWriter {
     if (this.isClosed) return;
     this.rewrittenPatchedWrites = patchedWrites;
     this.copiedWrites = new WeakSet(included);
-    // Only a foreground rewrite proves that `nodeState` is the latest durable state and that the log is healthy. During a
-    // background rewrite, a newer state may have become durable, or a write may have failed.
+    // Only a foreground rewrite proves that `nodeState` is the latest durable state and that the log is
+    // healthy. During a background rewrite, a newer state may have become durable, or a write may have
+    // failed.
     if (!isBackground) {
       this.durableState = nodeState;
       if (this.isBroken) this.noteWritable();
@@ -576,14 +612,18 @@ class DiskLog implements RecordLog, EntriesWriter {
     return this.options.clock.now().monoMs;
   }
 
-  // Returns the reason why this append may use the space that is reserved for a full disk, or null if it may not.
+  // Returns the reason why this append may use the space that is reserved for a full disk, or null if it may
+  // not.
 
   private purposeOf({ records, nodeState, addsEntries }: Append): AppendPurpose | null {
     if (addsEntries) return null;
     return nodeState === null ? (this.owner.purposeOf?.(records) ?? null) : "state";
   }
 
-  /** Starts a compaction for the writes that the full disk has rejected, or fails them if a compaction would not help. */
+  /**
+   * Starts a compaction for the writes that the full disk has rejected, or fails them if a compaction would
+   * not help.
+   */
   private resolveParked(): void {
     if (this.parked.size === 0 || this.isRewriting || this.reclaim()) return;
     for (const [write, error] of this.parked) {
@@ -595,10 +635,13 @@ class DiskLog implements RecordLog, EntriesWriter {
     }
   }
 
-  /** Starts a compaction if that may free space. Writes wait for it, since they would compete for the space. */
+  /**
+   * Starts a compaction if that may free space. Writes wait for it, since they would compete for the space.
+   */
   private reclaim(): boolean {
     if (!this.canRewrite()) return false;
-    // Include the unfinished writes that the last rewrite counted as live, or the data would seem to shrink after every rewrite.
+    // Include the unfinished writes that the last rewrite counted as live, or the data would seem to shrink
+    // after every rewrite.
     const copied = [...this.unsettled].flatMap((write) =>
       this.copiedWrites.has(write) ? write.records : [],
     );
@@ -607,7 +650,10 @@ class DiskLog implements RecordLog, EntriesWriter {
     return true;
   }
 
-  /** Resizes the disk's reserve to fit the live data. If there is no space for that, compacts now, while that is still possible. */
+  /**
+   * Resizes the disk's reserve to fit the live data. If there is no space for that, compacts now, while that
+   * is still possible.
+   */
   private async reserve(): Promise<void> {
     const { reserve } = this.options.disk;
     if (reserve === undefined || this.isReserving) return;
@@ -653,7 +699,8 @@ class DiskLog implements RecordLog, EntriesWriter {
     this.owner.onWritable?.();
   }
 
-  // Handles a disk error other than lack of space: marks the log as broken, fails all unfinished writes, and starts a repair.
+  // Handles a disk error other than lack of space: marks the log as broken, fails all unfinished writes, and
+  // starts a repair.
 
   private fail(error: unknown): void {
     if (this.isClosed) return;
@@ -693,7 +740,10 @@ class DiskLog implements RecordLog, EntriesWriter {
     this.repairTimer = null;
   }
 
-  /** Periodically checks that no other program has deleted the file. Each sync checks that too, but an idle log has no syncs. */
+  /**
+   * Periodically checks that no other program has deleted the file. Each sync checks that too, but an idle
+   * log has no syncs.
+   */
   private watchFile(): void {
     const { clock, disk } = this.options;
     if (disk.findOutsideChange === undefined || this.isClosed) return;
@@ -723,8 +773,8 @@ function failureOf(work: Promise<unknown>): Promise<{ readonly reason: unknown }
 function isSameState(a: IncarnationState, b: IncarnationState | null): boolean {
   // The membership state is immutable, so comparing references is enough.
   if (b === null || a.membership !== b.membership || a.policyState !== b.policyState) return false;
-  // Compare the revision too. If the policy saves the state A, then B, then A again, A must be written again, because B may have
-  // reached the disk.
+  // Compare the revision too. If the policy saves the state A, then B, then A again, A must be written again,
+  // because B may have reached the disk.
   if ((a.policyRevision ?? 0) !== (b.policyRevision ?? 0) || a.cluster !== b.cluster) return false;
   if (a.isWhole !== b.isWhole || a.promised !== b.promised || a.known.length !== b.known.length) return false;
   return a.known.every(({ node, incarnation }, index) => {

@@ -1,4 +1,7 @@
-/** The files in a node's folder that belong to a recovery from a lost majority: see `docs/decisions/0081-cluster-identity.md`. */
+/**
+ * The files in a node's folder that belong to a recovery from a lost majority: see
+ * `docs/decisions/0081-cluster-identity.md`.
+ */
 import { join } from "node:path";
 import { SIZES } from "../../base/sizes.ts";
 import { errorCode } from "./error-code.ts";
@@ -12,14 +15,23 @@ export interface Recovery {
   readonly id: string;
   /** The node on whose folder the command ran, and which imports the values into the new cluster. */
   readonly survivor: string;
-  /** The id of the old cluster to which the `survivor` node belonged before the recovery, or null if that cluster had no id. */
+  /**
+   * The id of the old cluster to which the `survivor` node belonged before the recovery, or null if that
+   * cluster had no id.
+   */
   readonly leftClusterId: string | null;
 }
 
-/** The path of the snapshot that the survivor keeps until all of its values are imported. Its header has the `Recovery`. */
+/**
+ * The path of the snapshot that the survivor keeps until all of its values are imported. Its header has the
+ * `Recovery`.
+ */
 export const recoveredSnapshotIn = (folder: string): string => join(folder, "recovered.snapshot");
 
-/** The path of the marker that each other node of the new cluster keeps until it learns that the import is complete. */
+/**
+ * The path of the marker that each other node of the new cluster keeps until it learns that the import is
+ * complete.
+ */
 export const recoveryMarkerIn = (folder: string): string => join(folder, "recovering");
 
 export function snapshotsOn(computer: Computer): SnapshotPlace {
@@ -27,8 +39,8 @@ export function snapshotsOn(computer: Computer): SnapshotPlace {
 }
 
 /**
- * Reads the `Recovery` from the survivor's snapshot. Null if that is missing, from an earlier release, or damaged (the import
- * reports it).
+ * Reads the `Recovery` from the survivor's snapshot. Null if that is missing, from an earlier release, or
+ * damaged (the import reports it).
  */
 export async function readOwnRecovery(computer: Computer, folder: string): Promise<Recovery | null> {
   const header = await readSnapshotHeader(snapshotsOn(computer), recoveredSnapshotIn(folder));
@@ -39,8 +51,8 @@ export async function readRecoveryMarker(computer: Computer, folder: string): Pr
   try {
     return JSON.parse(await computer.readFile(recoveryMarkerIn(folder), "utf8")) as Recovery;
   } catch (error) {
-    // Treat a torn or unreadable marker as absent: it can tear only before the node has a log, and opening the log reports I/O
-    // errors.
+    // Treat a torn or unreadable marker as absent: it can tear only before the node has a log, and opening
+    // the log reports I/O errors.
     if (error instanceof SyntaxError || errorCode(error) !== "") return null;
     throw error;
   }

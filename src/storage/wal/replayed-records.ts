@@ -1,8 +1,8 @@
 /**
  * Collects the records and votes of a log during replay.
  *
- * Inserting keys in random order into a large trie misses the CPU cache at every level. So such records are buffered in packed
- * form, and inserted in batches sorted by hash. A compacted log is already in that order.
+ * Inserting keys in random order into a large trie misses the CPU cache at every level. So such records are
+ * buffered in packed form, and inserted in batches sorted by hash. A compacted log is already in that order.
  */
 import type { Clock } from "@phyxius/clock";
 import { hashText } from "../../base/hash.ts";
@@ -33,8 +33,8 @@ interface VoteCandidate {
 }
 
 /**
- * How many recent records are remembered during replay, so that a later vote entry can be matched to its record. A vote for an
- * older record is ignored, which only costs a later read one extra write.
+ * How many recent records are remembered during replay, so that a later vote entry can be matched to its
+ * record. A vote for an older record is ignored, which only costs a later read one extra write.
  */
 const CANDIDATES_MAX = 4 * VOTES_MAX;
 /** A mask that shortens a signature to 30 bits, because a `Map` is much faster with small integer keys. */
@@ -120,11 +120,12 @@ export class ReplayedRecords {
 
   private put(record: CacheRecord, isVoted: boolean, entry?: Entry): void {
     const known = this.records.get(record.key);
-    // A rewritten log appends the pending writes after the stored records, so an older version can follow a newer one.
+    // A rewritten log appends the pending writes after the stored records, so an older version can follow a
+    // newer one.
     if (known !== undefined && isNewer(known, record)) return;
     this.records = this.records.put(record, entry);
-    // Always overwrite the flag that says this node voted for the record. A record that was dropped and later stored again is not
-    // marked as voted for, unless the log has a new vote entry for it.
+    // Always overwrite the flag that says this node voted for the record. A record that was dropped and later
+    // stored again is not marked as voted for, unless the log has a new vote entry for it.
     this.records.markVoted(record.key, isVoted);
   }
 }

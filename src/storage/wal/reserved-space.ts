@@ -1,8 +1,10 @@
 /**
- * Disk space that a node sets aside, as a file that it shortens when the disk is full. The file has space for a compacted copy of the
- * log, and for the small writes that a node needs to start, to elect a leader and to delete keys.
+ * Disk space that a node sets aside, as a file that it shortens when the disk is full. The file has space for
+ * a compacted copy of the log, and for the small writes that a node needs to start, to elect a leader and to
+ * delete keys.
  *
- * Asking the file system for its free space would not do: the answer ignores quotas, and another program can take that space at any time.
+ * Asking the file system for its free space would not do: the answer ignores quotas, and another program can
+ * take that space at any time.
  */
 import { dirname } from "node:path";
 import { mix32 } from "../../base/hash.ts";
@@ -14,7 +16,10 @@ import { isOutOfSpace } from "./folders.ts";
 export const BASE_BYTES = 65_536;
 /** The size of a file system block. Space is freed only in whole blocks. */
 const BLOCK_BYTES = 4096;
-/** How often a write is retried after reserved space was released for it. Another writer may take that space first. */
+/**
+ * How often a write is retried after reserved space was released for it. Another writer may take that space
+ * first.
+ */
 const ATTEMPTS_MAX = 3;
 
 let filler: Uint8Array | undefined;
@@ -28,7 +33,9 @@ export class ReservedSpace {
   bytes = 0;
   /** The length to which the reserve file grows back after a write has used some of its space. */
   private claimedBytes = 0;
-  /** A limit on the size of the reserve file. It is finite only while damaged log files take up disk space. */
+  /**
+   * A limit on the size of the reserve file. It is finite only while damaged log files take up disk space.
+   */
   private bytesMax = Infinity;
   private isMeasured = false;
   private readonly computer: Computer;
@@ -45,7 +52,9 @@ export class ReservedSpace {
     return this.bytes < this.claimedBytes;
   }
 
-  /** Runs a write of about `bytes` bytes. If the disk is full, releases that much of the reserve and retries. */
+  /**
+   * Runs a write of about `bytes` bytes. If the disk is full, releases that much of the reserve and retries.
+   */
   async lendTo(
     purpose: AppendPurpose | "rewrite",
     bytes: number,
@@ -62,14 +71,17 @@ export class ReservedSpace {
   }
 
   /**
-   * Resizes the reserve file to `claimedBytes`, as far as the disk allows. This also undoes any growth that `claim` has not
-   * confirmed.
+   * Resizes the reserve file to `claimedBytes`, as far as the disk allows. This also undoes any growth that
+   * `claim` has not confirmed.
    */
   restore(): Promise<void> {
     return this.change(() => this.claimedBytes);
   }
 
-  /** Grows the reserve. Resolves to false if the disk had too little space, in which case the file keeps its partial growth. */
+  /**
+   * Grows the reserve. Resolves to false if the disk had too little space, in which case the file keeps its
+   * partial growth.
+   */
   async growTo(bytes: number): Promise<boolean> {
     if (this.bytesMax < bytes && (await this.damagedBytes()) === 0) this.bytesMax = Infinity;
     await this.change(() => Math.max(this.bytes, Math.min(bytes, this.bytesMax)));
@@ -77,8 +89,9 @@ export class ReservedSpace {
   }
 
   /**
-   * Shrinks the reserve by the size of the damaged logs beside it, until they are removed. A disk of the recommended size cannot hold a
-   * damaged log, the new log and a whole reserve, so the node could never catch up. Resolves to whether space was freed.
+   * Shrinks the reserve by the size of the damaged logs beside it, until they are removed. A disk of the
+   * recommended size cannot hold a damaged log, the new log and a whole reserve, so the node could never
+   * catch up. Resolves to whether space was freed.
    */
   async makeWayForDamagedLogs(): Promise<boolean> {
     if (this.bytesMax < Infinity || this.bytes <= BASE_BYTES) return false;
@@ -125,7 +138,10 @@ export class ReservedSpace {
     return purpose === "deletion" ? Math.min(BASE_BYTES, this.claimedBytes) / 8 : 0;
   }
 
-  /** Resizes the reserve file. Never rejects, because the log works without a reserve and reports disk errors itself. */
+  /**
+   * Resizes the reserve file. Never rejects, because the log works without a reserve and reports disk errors
+   * itself.
+   */
   private change(lengthOf: () => number): Promise<void> {
     const run = async (): Promise<void> => {
       if (!this.isMeasured) {
@@ -160,8 +176,8 @@ export class ReservedSpace {
         if (!isOutOfSpace(error)) throw error;
       }
     }
-    // Sync only when the file first reaches `BASE_BYTES`, because a node needs that much reserve to start after a power cut. The
-    // node reserves the rest again when it starts.
+    // Sync only when the file first reaches `BASE_BYTES`, because a node needs that much reserve to start
+    // after a power cut. The node reserves the rest again when it starts.
     if (size < BASE_BYTES && this.bytes >= BASE_BYTES) await file.sync();
   }
 }

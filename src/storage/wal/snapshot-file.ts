@@ -8,8 +8,8 @@ import { isOutOfSpace, syncFolder } from "./folders.ts";
 /** The storage for snapshot files: the real file system, or the simulator's. */
 export interface SnapshotFiles {
   /**
-   * Writes a file atomically: an existing file stays until the new one is durable. It replaces only regular files, never a device
-   * or a folder, and deletes only its own temporary file.
+   * Writes a file atomically: an existing file stays until the new one is durable. It replaces only regular
+   * files, never a device or a folder, and deletes only its own temporary file.
    *
    * @param suffix appended to the path to name the temporary file
    * @throws InvalidArgumentError, DiskError, or any error that `parts` throws
@@ -86,7 +86,8 @@ async function* read(computer: Computer, path: string, bytesPerPart: number): As
   try {
     file = await computer.open(path, "r");
     const { size } = await file.stat();
-    // If the size is 0, read full-sized parts anyway, because a special file such as a pipe always reports that size.
+    // If the size is 0, read full-sized parts anyway, because a special file such as a pipe always reports
+    // that size.
     const bytesMax = size === 0 ? bytesPerPart : Math.min(size, bytesPerPart);
     for (;;) {
       const buffer = Buffer.alloc(bytesMax);

@@ -1,6 +1,7 @@
 /**
- * The snapshot file format: a header line, one line of JSON per value, and a last line with the number of values. Each line
- * starts with its own checksum, so any changed, truncated or missing line is detected before the import begins.
+ * The snapshot file format: a header line, one line of JSON per value, and a last line with the number of
+ * values. Each line starts with its own checksum, so any changed, truncated or missing line is detected
+ * before the import begins.
  */
 import { InvalidArgumentError } from "../../base/errors.ts";
 import type { Tags } from "../store/stored-value.ts";
@@ -11,7 +12,9 @@ import type { SnapshotFiles } from "./snapshot-file.ts";
 export interface SnapshotEntry {
   readonly key: string;
   readonly namespace?: string | undefined;
-  /** The name of the namespace's generation (see `generations.ts`). Absent if the namespace was never cleared. */
+  /**
+   * The name of the namespace's generation (see `generations.ts`). Absent if the namespace was never cleared.
+   */
   readonly generation?: string | undefined;
   /** The value in its stored encoding. */
   readonly value: string;
@@ -19,8 +22,8 @@ export interface SnapshotEntry {
   readonly untilMs: number;
   readonly staleMs?: number | undefined;
   /**
-   * Maps each of the value's tags to the name of the tag's generation, which changes when the tag is deleted. A plain list means
-   * that none of the tags was ever deleted.
+   * Maps each of the value's tags to the name of the tag's generation, which changes when the tag is deleted.
+   * A plain list means that none of the tags was ever deleted.
    */
   readonly tags?: Tags | readonly string[] | undefined;
 }
@@ -67,7 +70,8 @@ export async function writeSnapshot(
 }
 
 /**
- * Yields the file's values in batches. Damage may only show at the end, so read the whole file once before using any value.
+ * Yields the file's values in batches. Damage may only show at the end, so read the whole file once before
+ * using any value.
  *
  * @throws InvalidArgumentError if the file is damaged or not a snapshot, or DiskError
  */
@@ -156,7 +160,10 @@ async function* linesOf(parts: AsyncIterable<Uint8Array>): AsyncGenerator<readon
   if (rest.length > 0) yield linesIn(rest);
 }
 
-/** Splits bytes into lines. It accepts a byte order mark and CRLF line endings, which an editor may have added. */
+/**
+ * Splits bytes into lines. It accepts a byte order mark and CRLF line endings, which an editor may have
+ * added.
+ */
 function linesIn(bytes: readonly Uint8Array[]): readonly string[] {
   const text = Buffer.concat(bytes)
     .toString()

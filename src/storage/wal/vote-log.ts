@@ -1,8 +1,9 @@
 /**
- * Persists which stored records this node has cast a Paxos vote for. After a restart, the node treats any other record as one
- * that it received without voting. Reading such a key needs a write, which is impossible while disks are full. A vote is logged
- * only after it was cast, so the log never claims a vote that a later Paxos promise would not report. Losing an entry only costs
- * that extra write, so votes are written in batches and nothing waits for them.
+ * Persists which stored records this node has cast a Paxos vote for. After a restart, the node treats any
+ * other record as one that it received without voting. Reading such a key needs a write, which is impossible
+ * while disks are full. A vote is logged only after it was cast, so the log never claims a vote that a later
+ * Paxos promise would not report. Losing an entry only costs that extra write, so votes are written in
+ * batches and nothing waits for them.
  */
 import { type Clock, inBackground, type TimerHandle } from "@phyxius/clock";
 import { hashWords } from "../../base/hash.ts";
@@ -15,11 +16,14 @@ import type { RecordMap } from "../../base/records/record-map.ts";
 export interface VoteLog {
   readonly has: (record: CacheRecord) => boolean;
   /**
-   * Notes that the node voted for a stored record. The note is removed together with the record, so if the same record is stored
-   * again later, it counts as received without a vote.
+   * Notes that the node voted for a stored record. The note is removed together with the record, so if the
+   * same record is stored again later, it counts as received without a vote.
    */
   add(record: CacheRecord): void;
-  /** Forgets that the node voted for the key's record. The record is then treated as one that was received without a vote. */
+  /**
+   * Forgets that the node voted for the key's record. The record is then treated as one that was received
+   * without a vote.
+   */
   forget(key: string): void;
   stop(): void;
 }
@@ -27,7 +31,10 @@ export interface VoteLog {
 const PAUSE_MS = 1000;
 export const VOTES_MAX = 1024;
 
-/** Returns a 53-bit hash of the record's key and version, which identifies it in vote entries. Collisions are negligible. */
+/**
+ * Returns a 53-bit hash of the record's key and version, which identifies it in vote entries. Collisions are
+ * negligible.
+ */
 export function signOf({ key, version }: CacheRecord): number {
   const text = formatVersion(version);
   return hashWords(text, key) * 2_097_152 + (hashWords(key, text) >>> 11);

@@ -1,8 +1,8 @@
 /**
  * A network within one process, for trying out the cache, for tests, and for programs that run several nodes.
  *
- * Frames arrive in order, in the next microtask or after `latencyMs`. They are lost only if the receiver has left or the link is
- * cut.
+ * Frames arrive in order, in the next microtask or after `latencyMs`. They are lost only if the receiver has
+ * left or the link is cut.
  */
 import { type Clock, createSystemClock, ms } from "@phyxius/clock";
 import { InvalidArgumentError } from "../../base/errors.ts";
@@ -19,7 +19,10 @@ export interface InMemoryNetworkOptions {
 }
 
 export interface InMemoryNetwork {
-  /** Returns the node's transport. Joining again is a restart, and frames in flight to the earlier incarnation are lost. */
+  /**
+   * Returns the node's transport. Joining again is a restart, and frames in flight to the earlier incarnation
+   * are lost.
+   */
   join(node: string): Transport;
   /** Removes the node. Its peers get a connection reset now, and whenever they send to it. */
   leave(node: string): void;

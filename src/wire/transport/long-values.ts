@@ -1,9 +1,10 @@
 /**
- * Sends a long value only once. Later messages refer to it by an id, or carry a patch from the previous value. This layer is
- * below all policies, which see only whole records. `docs/decisions/0055-long-values.md` says why.
+ * Sends a long value only once. Later messages refer to it by an id, or carry a patch from the previous
+ * value. This layer is below all policies, which see only whole records. `docs/decisions/0055-long-values.md`
+ * says why.
  *
- * A node that does not know an id holds the message back and requests the value. To higher layers the message is just late or
- * lost.
+ * A node that does not know an id holds the message back and requests the value. To higher layers the message
+ * is just late or lost.
  */
 import type { Clock } from "@phyxius/clock";
 import type { Json, Message } from "../../base/messages.ts";
@@ -23,8 +24,8 @@ import type { Outgoing } from "./outgoing.ts";
 export interface LongValueOptions {
   readonly clock: Pick<Clock, "now">;
   /**
-   * The limit on the total length, in characters, of the latest values of all keys. Earlier values have a separate limit that is
-   * half as large.
+   * The limit on the total length, in characters, of the latest values of all keys. Earlier values have a
+   * separate limit that is half as large.
    */
   readonly charactersMax: number;
   readonly retryMs: number;
@@ -44,7 +45,10 @@ export interface LongValueHost {
 
 interface KnownValue {
   readonly value: string;
-  /** The value's ids. Nodes that read the same value from their logs give it different ids, and this node sends the first. */
+  /**
+   * The value's ids. Nodes that read the same value from their logs give it different ids, and this node
+   * sends the first.
+   */
   readonly ids: [string, ...string[]];
   /** The id of the previous value and the patch from it, if there is one. */
   readonly change: readonly [base: string, patch: Patch] | null;
@@ -83,14 +87,14 @@ export class LongValues {
   /** Earlier long values that a patch has recently replaced, keyed by `nameOf`. */
   private readonly earlier: RecentValues<KnownValue>;
   /**
-   * For each peer, the incarnation in which it has shown that it understands references to long values. Earlier releases reject
-   * such references as malformed.
+   * For each peer, the incarnation in which it has shown that it understands references to long values.
+   * Earlier releases reject such references as malformed.
    */
   private readonly readers = new Map<string, number>();
   private held: HeldMessage[] = [];
   /**
-   * The open requests for values, keyed by `nameOf`. A retry reuses the same frame, so that the connection can recognize and drop
-   * it while a long response is arriving.
+   * The open requests for values, keyed by `nameOf`. A retry reuses the same frame, so that the connection
+   * can recognize and drop it while a long response is arriving.
    */
   private readonly asked = new Map<string, { readonly question: Outgoing; atMs: number }>();
   private count = 0;
@@ -105,8 +109,8 @@ export class LongValues {
   /** Returns the message for this peer, with long values replaced by references or patches where possible. */
   shorten(to: string, outgoing: Outgoing): Outgoing {
     if (this.readers.get(to) !== this.host.latestOf(to)) return outgoing;
-    // Repair messages may refer to long values that are already in `latest`, but must not add other keys' values, which would
-    // fill it.
+    // Repair messages may refer to long values that are already in `latest`, but must not add other keys'
+    // values, which would fill it.
     const isRepair = outgoing.message.type === "pull-reply";
     let form = "";
     const message = withRecords(outgoing.message, (record) => {
@@ -203,7 +207,10 @@ export class LongValues {
     return known.value;
   }
 
-  /** Sends the requested value. If it is no longer known, sends the latest one, on which later patches are based. */
+  /**
+   * Sends the requested value. If it is no longer known, sends the latest one, on which later patches are
+   * based.
+   */
   private answer(to: string, [key, id, ...has]: readonly Json[]): void {
     if (typeof key !== "string" || typeof id !== "string") return;
     const wanted = this.find(key, id);
@@ -248,9 +255,9 @@ export class LongValues {
   }
 
   /**
-   * Builds a control message, disguised as a reply to no request so that earlier releases ignore it. An empty one announces
-   * support for references. A body requests a value: the key, the id, and the ids that this node has. A record delivers the
-   * value.
+   * Builds a control message, disguised as a reply to no request so that earlier releases ignore it. An empty
+   * one announces support for references. A body requests a value: the key, the id, and the ids that this
+   * node has. A record delivers the value.
    */
   private notice(to: string, record: ReferringRecord | null, body: Json): Outgoing {
     const { encode, incarnation, latestOf } = this.host;

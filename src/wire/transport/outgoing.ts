@@ -3,8 +3,8 @@ import type { Message } from "../../base/messages.ts";
 
 /** A message to one or more peers. It is encoded once, unless the peers use different wire versions. */
 export class Outgoing {
-  // The fields use `declare` and are assigned in the constructor, because V8 is slower at defining class fields than at assigning
-  // them.
+  // The fields use `declare` and are assigned in the constructor, because V8 is slower at defining class
+  // fields than at assigning them.
   declare private readonly codec: Codec;
   declare readonly message: Message;
   declare private readonly epoch: number;
@@ -21,7 +21,10 @@ export class Outgoing {
     this.other = null;
   }
 
-  /** Returns a variant of the message, such as one without a long value. It is reused while peers get the same `form`. */
+  /**
+   * Returns a variant of the message, such as one without a long value. It is reused while peers get the same
+   * `form`.
+   */
   inForm(form: string, message: Message): Outgoing {
     if (this.other?.form !== form)
       this.other = { form, outgoing: new Outgoing(this.codec, message, this.epoch) };

@@ -1,9 +1,10 @@
 /**
- * The calls that wait for replies, by request number. Numbers are sequential and most calls are short, so a ring of slots gives
- * O(1) without allocation. A `Map` with heavy churn would leave old tables behind that keep their entries alive.
+ * The calls that wait for replies, by request number. Numbers are sequential and most calls are short, so a
+ * ring of slots gives O(1) without allocation. A `Map` with heavy churn would leave old tables behind that
+ * keep their entries alive.
  *
- * Some calls wait for hours, for a machine that is down. Once the ring has reached its maximum size, such calls move to a map, or
- * the ring would have to grow by a slot for every later request.
+ * Some calls wait for hours, for a machine that is down. Once the ring has reached its maximum size, such
+ * calls move to a map, or the ring would have to grow by a slot for every later request.
  */
 import { SIZES } from "../../base/sizes.ts";
 
@@ -36,7 +37,8 @@ export class PendingCalls<Call> {
   }
 
   set(request: number, call: Call): void {
-    // Remove any earlier call with the same request number from the overflow map, since the new call replaces it.
+    // Remove any earlier call with the same request number from the overflow map, since the new call replaces
+    // it.
     if (this.old.size > 0) this.old.delete(request);
     let slot = this.slotOf(request);
     while (this.isTaken(slot, request) && this.calls.length < this.slotsMax) {

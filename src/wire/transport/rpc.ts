@@ -32,7 +32,10 @@ export interface PendingCall {
 /** Handles a request and returns the reply, or null if there is none or it will be sent later with `send`. */
 export type AnswerRequest = (from: string, request: RequestMessage) => ReplyMessage | null;
 
-/** Requests and replies over datagrams. A request is decoded, handled and answered synchronously. Only `ask` creates a promise. */
+/**
+ * Requests and replies over datagrams. A request is decoded, handled and answered synchronously. Only `ask`
+ * creates a promise.
+ */
 export interface Rpc {
   /** This node's incarnation. It overrides the incarnation field of every outgoing message. */
   readonly incarnation: number;
@@ -40,7 +43,10 @@ export interface Rpc {
   become(incarnation: number): void;
   /** A number for the next request, never used before in this incarnation. */
   nextRequest(): number;
-  /** Prepares a message for sending. The message carries the node's membership epoch at this moment, even if it is sent later. */
+  /**
+   * Prepares a message for sending. The message carries the node's membership epoch at this moment, even if
+   * it is sent later.
+   */
   encode(message: Message): Outgoing;
   /** Returns the message with this node's current incarnation. It is copied only if its own differs. */
   inThisLife<Said extends Message>(message: Said): Said;
@@ -58,8 +64,8 @@ export interface Rpc {
   /** The number of the last request. */
   readonly lastRequest: number;
   /**
-   * Counts the unanswered requests numbered up to `request`. It leaves out requests that are allowed to wait beyond the monotonic
-   * time `monoMs`.
+   * Counts the unanswered requests numbered up to `request`. It leaves out requests that are allowed to wait
+   * beyond the monotonic time `monoMs`.
    */
   readonly unansweredUpTo: (request: number, monoMs: number) => number;
   /**
@@ -67,7 +73,10 @@ export interface Rpc {
    * @throws ConnectionResetError if the connection to the peer is reset
    */
   ask(peer: string, request: RequestMessage): Promise<ReplyMessage>;
-  /** Drops any further write requests up to this number from this incarnation of the peer, which no longer waits for them. */
+  /**
+   * Drops any further write requests up to this number from this incarnation of the peer, which no longer
+   * waits for them.
+   */
   ignoreUpTo(peer: string, incarnation: number, request: number): void;
   /** Returns the highest bound that `ignoreUpTo` has received for the peer. */
   ignoredOf(peer: string): { readonly incarnation: number; readonly request: number } | undefined;
@@ -129,7 +138,8 @@ export function createRpc(options: RpcOptions): Rpc {
     tellLives: (peer) => endpoint.tellLives(peer),
     expect: (request, call) => endpoint.pending.set(request, call),
     forget: (request) => endpoint.pending.delete(request),
-    // A stopped node reports every request as awaited. It has dropped its pending calls, but it no longer sends anything.
+    // A stopped node reports every request as awaited. It has dropped its pending calls, but it no longer
+    // sends anything.
     awaits: (request) => endpoint.isStopped || endpoint.pending.get(request) !== undefined,
     lastRequest: 0,
     unansweredUpTo: (request, monoMs) =>
@@ -197,8 +207,8 @@ class RpcEndpoint {
   take(from: string, reply: ReplyMessage): void {
     const { incarnation } = this.rpc;
     this.options.incarnations.learnAll(reply.known);
-    // Drop the reply if it made this node switch to a new incarnation, which happens when a peer knows of a later incarnation of
-    // this node.
+    // Drop the reply if it made this node switch to a new incarnation, which happens when a peer knows of a
+    // later incarnation of this node.
     if (this.rpc.incarnation !== incarnation) return;
     if (reply.type === "configuration") this.options.membership.adopt(reply.configuration);
     this.pending.get(reply.request)?.onReply(from, reply);
@@ -251,8 +261,8 @@ class RpcEndpoint {
   }
 
   /**
-   * Creates the handler for transfers of long values. It is a separate method because inlining its closures would cost an
-   * allocation for every message.
+   * Creates the handler for transfers of long values. It is a separate method because inlining its closures
+   * would cost an allocation for every message.
    */
   private createLongValues(options: LongValueOptions): LongValues {
     const { rpc } = this;
@@ -265,8 +275,8 @@ class RpcEndpoint {
         encode: (message) => this.encode(message),
         transmit: (to, message) => this.transmit(to, message),
         handle: (from, whole, epoch) => {
-          // Check again that this node is running and the sender is a current peer, because the message may have waited for a
-          // long value to arrive.
+          // Check again that this node is running and the sender is a current peer, because the message may
+          // have waited for a long value to arrive.
           if (!this.isStopped && this.peers.has(from) && whole.incarnation >= incarnations.latestOf(from))
             this.handle(from, whole, epoch);
         },
@@ -288,12 +298,13 @@ class RpcEndpoint {
     const { epoch } = codec;
     const isAnswer = isReply(message);
     if (fence !== undefined && fence.epochFor(from) !== null) {
-      // The peer is fenced (excluded). Only a reply from it proves that messages pass in both directions again, so respond to a
-      // request by pinging it.
+      // The peer is fenced (excluded). Only a reply from it proves that messages pass in both directions
+      // again, so respond to a request by pinging it.
       if (!isAnswer) return this.probe(from, message);
       fence.lift();
     }
-    // Learn the sender's incarnation first, because replies must report it and quorums must take it into account.
+    // Learn the sender's incarnation first, because replies must report it and quorums must take it into
+    // account.
     if (!incarnations.hear(from, message.incarnation)) {
       this.refuseFormerIncarnation(from, message);
       return;
@@ -306,8 +317,8 @@ class RpcEndpoint {
   }
 
   /**
-   * Pings an excluded (fenced) peer that has sent a request, to find out whether it is reachable again. The peer's pings get a
-   * response, because it may have excluded this node too.
+   * Pings an excluded (fenced) peer that has sent a request, to find out whether it is reachable again. The
+   * peer's pings get a response, because it may have excluded this node too.
    */
   private probe(peer: string, request: RequestMessage): void {
     const pong = request.type === "ping" ? this.options.answer(peer, request) : null;
@@ -348,9 +359,9 @@ class RpcEndpoint {
   }
 
   /**
-   * Handles a request from another epoch. A request from an older epoch is rejected with the current configuration, so that new
-   * replicas miss no write. A request from a newer epoch is dropped, since the sender retries. Questions (`ask`) are not retried,
-   * so they are rejected in both cases.
+   * Handles a request from another epoch. A request from an older epoch is rejected with the current
+   * configuration, so that new replicas miss no write. A request from a newer epoch is dropped, since the
+   * sender retries. Questions (`ask`) are not retried, so they are rejected in both cases.
    */
   private answerAcross(from: string, request: RequestMessage, epoch: number): ReplyMessage | null {
     if (!dependsOnEpoch(request)) return this.options.answer(from, request);
@@ -366,8 +377,8 @@ class RpcEndpoint {
   }
 
   /**
-   * Treats a message from an ended incarnation as lost. If the sender is alive, it has chosen too low an incarnation number, and
-   * learns that from the rejection.
+   * Treats a message from an ended incarnation as lost. If the sender is alive, it has chosen too low an
+   * incarnation number, and learns that from the rejection.
    */
   private refuseFormerIncarnation(from: string, message: Message): void {
     this.options.onRejected(from, "former-life");
@@ -389,12 +400,16 @@ class RpcEndpoint {
   }
 
   private settle(from: string, reply: ReplyMessage): void {
-    // Ignore replies to this node's earlier incarnations, whose request numbers may collide with current ones.
+    // Ignore replies to this node's earlier incarnations, whose request numbers may collide with current
+    // ones.
     if (reply.requester === this.rpc.incarnation) this.take(from, reply);
   }
 }
 
-/** A getter that all nodes share. A getter in the object literal would make V8 store each `rpc` object as a slow hash table. */
+/**
+ * A getter that all nodes share. A getter in the object literal would make V8 store each `rpc` object as a
+ * slow hash table.
+ */
 const UNANSWERED: PropertyDescriptor = {
   enumerable: true,
   configurable: true,

@@ -19,7 +19,10 @@ export const variantsOf = (bugs) => ({
   ),
 });
 
-/** The ids of the operations that were acknowledged before the faults ended. There is time enough to finish their work. */
+/**
+ * The ids of the operations that were acknowledged before the faults ended. There is time enough to finish
+ * their work.
+ */
 export const accepted = ({ history, plan }, name) =>
   history
     .filter(

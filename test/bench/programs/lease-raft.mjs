@@ -1,5 +1,6 @@
-// Registers, replicated by Raft over HTTP or UDP. The leader reads under a lease, and followers redirect requests to it.
-// By default it reports no facts and prints nothing, so only its traffic shows the leader, and only clients can see its bugs.
+// Registers, replicated by Raft over HTTP or UDP. The leader reads under a lease, and followers redirect
+// requests to it. By default it reports no facts and prints nothing, so only its traffic shows the leader,
+// and only clients can see its bugs.
 import { createSocket } from "node:dgram";
 import fs from "node:fs";
 import { createServer } from "node:http";

@@ -1,4 +1,5 @@
-// A read-through cache of versions in PostgreSQL. It shares loads, and refreshes old entries in the background.
+// A read-through cache of versions in PostgreSQL. It shares loads, and refreshes old entries in the
+// background.
 import { sometimes } from "cache-sim/assert";
 import { sql } from "./database.mjs";
 import { bug, serve, warn } from "./service.mjs";

@@ -1,4 +1,5 @@
-// Two encodings for the messages of raft.mjs. `decode` returns the complete messages, and the bytes after them.
+// Two encodings for the messages of raft.mjs. `decode` returns the complete messages, and the bytes after
+// them.
 import { deflateRawSync, inflateRawSync } from "node:zlib";
 
 const jsonLines = {
@@ -20,7 +21,9 @@ const FIELDS = {
 };
 const TYPES = Object.keys(FIELDS);
 
-/** A frame has 32-bit integers: its length, type, sender, term and fields. Any commands follow, compressed. */
+/**
+ * A frame has 32-bit integers: its length, type, sender, term and fields. Any commands follow, compressed.
+ */
 const binary = {
   encode(message) {
     const { type, from, term, entries, command } = message;

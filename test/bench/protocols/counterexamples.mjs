@@ -1,5 +1,6 @@
-// Scripted schedules for planted bugs: all of CURP and VR, and three of Raft. Each must break linearizability with the bug, and pass without it.
-// This shows that a bug which a search misses can be found. Run it with `node test/bench/protocols/counterexamples.mjs`.
+// Scripted schedules for planted bugs: all of CURP and VR, and three of Raft. Each must break linearizability
+// with the bug, and pass without it. This shows that a bug which a search misses can be found. Run it with
+// `node test/bench/protocols/counterexamples.mjs`.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { simulate } from "cache-sim/sim";
@@ -11,8 +12,8 @@ const attempt = (call) => call.catch(() => {});
 const read = (sim, node) => sim.node(node).get("k", { deadlineMs: 5000 });
 const write = (sim, node, key = "k") => attempt(sim.node(node).set(key, "new"));
 
-// Each schedule begins with "old" in the key "k", and ends with a read on n3. `lose` replaces the rule for dropping messages.
-// The first leader of CURP is n2.
+// Each schedule begins with "old" in the key "k", and ends with a read on n3. `lose` replaces the rule for
+// dropping messages. The first leader of CURP is n2.
 const curpSchedules = {
   async "reads-unsynced"(sim, lose) {
     lose(({ kind }) => kind === "write" || kind === "sync");
@@ -126,7 +127,8 @@ const raftSchedules = {
     await read(sim, other);
     sim.heal();
     await sim.sleep(1000);
-    // The first leader returns with a shorter log, so its old match index counts entries that are not on its disk yet.
+    // The first leader returns with a shorter log, so its old match index counts entries that are not on its
+    // disk yet.
     const second = sim.leader("k");
     const third = sim.nodes.find((node) => node !== first && node !== second);
     lose(({ from, to }) => from === second && to === third);

@@ -1,10 +1,13 @@
-// CURP in its form for consensus (Park and Ousterhout, "Exploiting Commutativity For Practical Fast Replication", NSDI 2019).
+// CURP in its form for consensus (Park and Ousterhout, "Exploiting Commutativity For Practical Fast
+// Replication", NSDI 2019).
 //
-// A client sends a write to the leader and to the witness on every node. The write is complete after one round trip if the
-// leader has no unsynced write of that key and a superquorum of witnesses has recorded it. Otherwise the client waits until the
-// leader has synced it to a majority. A new leader takes the newest state of a majority, and replays their witnesses.
+// A client sends a write to the leader and to the witness on every node. The write is complete after one
+// round trip if the leader has no unsynced write of that key and a superquorum of witnesses has recorded it.
+// Otherwise the client waits until the leader has synced it to a majority. A new leader takes the newest
+// state of a majority, and replays their witnesses.
 //
-// Limits: members are fixed and disks must survive. The state is sent and saved whole, so it must fit into one message.
+// Limits: members are fixed and disks must survive. The state is sent and saved whole, so it must fit into
+// one message.
 import { checkBugName, createClient, createFailureDetector, createGroup, idOf, recordOf } from "./group.mjs";
 
 /** Each bug breaks `linearizable`. `message` is the kind of message that its faulty step sends or handles. */
@@ -96,7 +99,8 @@ function execute(state, write, { trimsSession }) {
 
 function createNode(kit, bug) {
   const { everyone, majority, leaderOf } = createGroup(kit);
-  // A superquorum includes more than half of every majority, so at most one write of a key qualifies for replay.
+  // A superquorum includes more than half of every majority, so at most one write of a key qualifies for
+  // replay.
   const replayQuorum = Math.floor(majority / 2) + 1;
   const superquorum = bug === "small-superquorum" ? majority : everyone.length - majority + replayQuorum;
 

@@ -1,4 +1,5 @@
-// Edits that neither cause nor repair a bug, but change what each seed does. Each takes a policy and returns the edited policy.
+// Edits that neither cause nor repair a bug, but change what each seed does. Each takes a policy and returns
+// the edited policy.
 
 const LONGER_BY_MS = 10;
 
@@ -29,7 +30,9 @@ export const edits = {
       },
     })),
 
-  /** A node greets each peer before it first sends that peer a kind of message. The peer ignores the greeting. */
+  /**
+   * A node greets each peer before it first sends that peer a kind of message. The peer ignores the greeting.
+   */
   message: (policy) =>
     withKit({ ...policy, messageKinds: [...policy.messageKinds, "greeting"] }, ({ messages, self }) => {
       const greeted = new Set();

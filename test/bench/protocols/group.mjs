@@ -23,7 +23,9 @@ export function recordOf({ key, value, expireAtMs, node, incarnation, number }, 
   return { key, value, expireAtMs, version: { counter, node, incarnation }, operation: number };
 }
 
-/** Turns operations into commands, and calls `submit` for each until it is finished or its deadline passes. */
+/**
+ * Turns operations into commands, and calls `submit` for each until it is finished or its deadline passes.
+ */
 export function createClient(kit, submit) {
   const { self: node, incarnation, ttl } = kit;
   const calls = new Map();
@@ -64,7 +66,8 @@ export function createClient(kit, submit) {
         const askedMs = ttl.nowMs();
         const record = await perform(operation, { isWrite: false, round });
         if (record === null || record.value === null || !ttl.isServable(record, askedMs)) return null;
-        // A value that expired during the read may have been replaced before it did, so it is neither a hit nor a miss.
+        // A value that expired during the read may have been replaced before it did, so it is neither a hit
+        // nor a miss.
         if (ttl.isServable(record, ttl.nowMs()))
           return { value: record.value, source: "remote", version: formatVersion(record.version) };
       }

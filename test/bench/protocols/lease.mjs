@@ -1,21 +1,26 @@
-// Range leases on a replicated log, after the design of CockroachDB. The leaseholder serves reads from its own copy and proposes
-// the writes. It need not be the leader of the log, and it transfers the lease to a node that sends more requests than it does.
+// Range leases on a replicated log, after the design of CockroachDB. The leaseholder serves reads from its
+// own copy and proposes the writes. It need not be the leader of the log, and it transfers the lease to a
+// node that sends more requests than it does.
 //
-// - A lease is a log entry. It takes effect only if the lease entry that it names as `previous` is still the latest one.
-// - The holder uses a lease for 80% of its duration, counted from when it first proposed the entry. The other nodes wait for the
-//   whole duration, counted from when they applied the entry. So no two clocks are ever compared.
-// - A write takes effect only under the lease `sequence` in which it was proposed. An extension keeps that number.
-// - The client's node acknowledges a write when it applies it, which may be before the holder does. So each proposed write holds
-//   a latch on the holder, and a read waits for the latches that its key had when the read arrived.
+// - A lease is a log entry. It takes effect only if the lease entry that it names as `previous` is still the
+//   latest one.
+// - The holder uses a lease for 80% of its duration, counted from when it first proposed the entry. The other
+//   nodes wait for the whole duration, counted from when they applied the entry. So no two clocks are ever
+//   compared.
+// - A write takes effect only under the lease `sequence` in which it was proposed. An extension keeps that
+//   number.
+// - The client's node acknowledges a write when it applies it, which may be before the holder does. So each
+//   proposed write holds a latch on the holder, and a read waits for the latches that its key had when the
+//   read arrived.
 //
-// Limits: members are fixed, disks must survive, and the log is never compacted. Wall clocks may jump by any amount without
-// affecting a lease, but no monotonic clock may run more than 10% fast or slow.
+// Limits: members are fixed, disks must survive, and the log is never compacted. Wall clocks may jump by any
+// amount without affecting a lease, but no monotonic clock may run more than 10% fast or slow.
 import { checkBugName, createClient, idOf, recordOf } from "./group.mjs";
 import { createReplicatedLog, LOG_MESSAGES } from "./replicated-log.mjs";
 
 /**
- * `message` is the kind of message that the faulty step sends or handles. `source` is the public report of that mistake, which
- * was adapted to this protocol.
+ * `message` is the kind of message that the faulty step sends or handles. `source` is the public report of
+ * that mistake, which was adapted to this protocol.
  */
 export const bugs = {
   "wall-clock-lease": {
@@ -86,7 +91,9 @@ const USABLE_TICKS = 8;
 const EXTEND_AFTER_TICKS = 4;
 const TIMEOUT_TICKS = 3;
 
-/** The lease moves to a node that has sent this many more requests than the holder since the last extension. */
+/**
+ * The lease moves to a node that has sent this many more requests than the holder since the last extension.
+ */
 const TRANSFER_LEAD = 3;
 
 export function createPolicy(bug) {
@@ -146,7 +153,9 @@ function createNode(kit, bug) {
     return bug === "wall-clock-lease" ? kit.clock.now().wallMs : kit.clock.now().monoMs;
   }
 
-  /** A node that received the lease by a transfer, or held it before a restart, must first request it again. */
+  /**
+   * A node that received the lease by a transfer, or held it before a restart, must first request it again.
+   */
   function ownsLease() {
     if (lease.holder !== self || lease.proposer !== self) return false;
     return lease.incarnation === incarnation || bug === "restart-reuses-lease";

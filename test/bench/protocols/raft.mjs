@@ -1,12 +1,15 @@
 // Raft (Ongaro and Ousterhout, 2014), with ReadIndex and a no-op entry at the start of each term.
 //
-// Unlike the other two protocols, it has heartbeats and timeouts of its own, and it does not report commits or elections. So the
-// search has only `termLed` and the results of clients to go by.
+// Unlike the other two protocols, it has heartbeats and timeouts of its own, and it does not report commits
+// or elections. So the search has only `termLed` and the results of clients to go by.
 //
 // Limits: members are fixed, disks must survive, and the whole log is saved with each change.
 import { checkBugName, createClient, createGroup, idOf, recordOf } from "./group.mjs";
 
-/** Each bug breaks a safety rule of Raft. `message` is the kind of message that its faulty step sends or handles. */
+/**
+ * Each bug breaks a safety rule of Raft. `message` is the kind of message that its faulty step sends or
+ * handles.
+ */
 export const bugs = {
   "commits-earlier-term": {
     message: "appended",

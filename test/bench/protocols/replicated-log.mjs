@@ -1,12 +1,14 @@
-// The log below the leases of `lease.mjs`: Raft with pre-votes, and with a leader that steps down when it loses its majority.
-// It has no planted bugs. Any node may propose an entry, and the proposal may be lost.
+// The log below the leases of `lease.mjs`: Raft with pre-votes, and with a leader that steps down when it
+// loses its majority. It has no planted bugs. Any node may propose an entry, and the proposal may be lost.
 import { createGroup } from "./group.mjs";
 
 export const LOG_MESSAGES = ["propose", "poll", "polled", "vote", "voted", "append", "appended", "commit"];
 
 const ENTRIES_PER_APPEND = 64;
 
-/** Calls `apply(proposal, index)` for each committed proposal in order, from the first one after each restart. */
+/**
+ * Calls `apply(proposal, index)` for each committed proposal in order, from the first one after each restart.
+ */
 export function createReplicatedLog(kit, apply) {
   const { self } = kit;
   const { others, majority } = createGroup(kit);
@@ -28,7 +30,10 @@ export function createReplicatedLog(kit, apply) {
   const endOfLog = () => ({ length: log.length, lastTerm: termAt(log.length) });
   const isUpToDate = ({ length, lastTerm }) => (lastTerm - termAt(log.length) || length - log.length) >= 0;
 
-  /** Waits until the term, the vote and the log are on disk, and continues unless the term has changed meanwhile. */
+  /**
+   * Waits until the term, the vote and the log are on disk, and continues unless the term has changed
+   * meanwhile.
+   */
   function persist(next) {
     const state = { term, votedFor };
     const syncLog = () => kit.log.sync((end) => end === "kept" && term === state.term && next());

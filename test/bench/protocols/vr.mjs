@@ -1,14 +1,16 @@
-// Viewstamped Replication (Liskov and Cowling, "Viewstamped Replication Revisited", 2012), with view changes, state transfer and
-// recovery without a disk. Reads go through the log like writes.
+// Viewstamped Replication (Liskov and Cowling, "Viewstamped Replication Revisited", 2012), with view changes,
+// state transfer and recovery without a disk. Reads go through the log like writes.
 //
-// Every message also carries the newest known incarnation of each node, and votes of older incarnations do not count. Otherwise a
-// node could vote for a view, crash, and recover into the view before it (Michael, Ports, Sharma and Szekeres, DISC 2017).
+// Every message also carries the newest known incarnation of each node, and votes of older incarnations do
+// not count. Otherwise a node could vote for a view, crash, and recover into the view before it (Michael,
+// Ports, Sharma and Szekeres, DISC 2017).
 //
-// A node cannot tell its first start from a restart, so it always begins by recovering. The first node founds the group when it
-// finds that all nodes are recovering.
+// A node cannot tell its first start from a restart, so it always begins by recovering. The first node founds
+// the group when it finds that all nodes are recovering.
 //
-// Limits: members are fixed. There are no checkpoints, so the log must fit into one message. If a majority is recovering at once,
-// the group stops; if all are, it starts empty. Incarnation numbers come from the wall clock, which must not go back.
+// Limits: members are fixed. There are no checkpoints, so the log must fit into one message. If a majority is
+// recovering at once, the group stops; if all are, it starts empty. Incarnation numbers come from the wall
+// clock, which must not go back.
 import { checkBugName, createClient, createFailureDetector, createGroup, idOf, recordOf } from "./group.mjs";
 
 /** Each bug breaks `linearizable`. `message` is the kind of message that its faulty step sends or handles. */
@@ -224,7 +226,8 @@ function createNode(kit, bug) {
     empty(from, { asked }) {
       if (status !== "recovering" || primaryOf(0) !== self) return;
       emptyNodes.set(from, asked);
-      // Each node must have been asked after all had started. Then there was a moment at which all were empty.
+      // Each node must have been asked after all had started. Then there was a moment at which all were
+      // empty.
       const isEmpty = (node) =>
         everyone.every(
           (other) => other in incarnations && emptyNodes.get(node)?.[other] === incarnations[other],

@@ -1,4 +1,7 @@
-/** Minimal clients for RESP and for etcd's gRPC API. Both check every response. A RESP client has one request in flight. */
+/**
+ * Minimal clients for RESP and for etcd's gRPC API. Both check every response. A RESP client has one request
+ * in flight.
+ */
 import assert from "node:assert/strict";
 import { connect as connectHttp2 } from "node:http2";
 import { connect } from "node:net";

@@ -1,6 +1,7 @@
 /**
- * CPU time per command of three `multi-paxos` nodes, replicated Redis and etcd, summed over the servers. All get the same keys and
- * the same load at their leader. They take turns in short rounds, so a change in the machine's speed affects them alike. Needs Linux.
+ * CPU time per command of three `multi-paxos` nodes, replicated Redis and etcd, summed over the servers. All
+ * get the same keys and the same load at their leader. They take turns in short rounds, so a change in the
+ * machine's speed affects them alike. Needs Linux.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";

@@ -1,6 +1,6 @@
 /**
- * Ten application bugs from public reports, each with a fixed twin. They were written before faults were placed at calls.
- * Answer a miss with a general mechanism, never by changing a test.
+ * Ten application bugs from public reports, each with a fixed twin. They were written before faults were
+ * placed at calls. Answer a miss with a general mechanism, never by changing a test.
  */
 import { parseArgs } from "node:util";
 import { simulate, type SimulateOptions, type SimulationFailure } from "../../../sim/cli/entries/index.ts";
@@ -26,7 +26,10 @@ const SCENARIO: Scenario = {
   ],
 };
 
-/** `--ranges 10` repeats the benchmark with ten ranges of seeds. `--only bugs` or `--only fixes` runs half of it. */
+/**
+ * `--ranges 10` repeats the benchmark with ten ranges of seeds. `--only bugs` or `--only fixes` runs half of
+ * it.
+ */
 export async function scriptBugFigures(print: (line: string) => void, args: string[]): Promise<void> {
   const text = { type: "string" } as const;
   const { values, positionals } = parseArgs({
@@ -44,7 +47,8 @@ export async function scriptBugFigures(print: (line: string) => void, args: stri
       const scenario = values.scenario ?? SCENARIO;
       const broken = values.only === "fixes" ? undefined : await measure(bug, false, { scenario, seeds });
       const fixed = values.only === "bugs" ? undefined : await measure(bug, true, { scenario, seeds });
-      // Only the test's own assertion counts as finding a bug, but any error of a fixed version is a false alarm.
+      // Only the test's own assertion counts as finding a bug, but any error of a fixed version is a false
+      // alarm.
       if (broken?.error?.name === "AssertionError") found++;
       if (fixed?.error !== undefined) falseAlarms++;
       const parts = [broken && `the bug ${broken.text}`, fixed && `its fix ${fixed.text}`];

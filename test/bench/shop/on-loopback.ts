@@ -1,6 +1,6 @@
 /**
- * The same services without the simulator: both in this process, on loopback, with a cache beside them. Prints the milliseconds of
- * processor time that each round of orders takes this process, once it is warm.
+ * The same services without the simulator: both in this process, on loopback, with a cache beside them.
+ * Prints the milliseconds of processor time that each round of orders takes this process, once it is warm.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";

@@ -7,7 +7,10 @@ import { chainsOf, judge } from "../../../src/command/certificate-dates.ts";
 import { Certificates } from "../../../src/command/certificates.ts";
 import { TEST_IDENTITY } from "../../support/certificates.ts";
 
-/** Each is valid from 1 January of its first year to 1 January of its second. `root` signs `middle`, which signs `node`. */
+/**
+ * Each is valid from 1 January of its first year to 1 January of its second. `root` signs `middle`, which
+ * signs `node`.
+ */
 const dated = (...names: string[]): string =>
   names
     .map((name) =>

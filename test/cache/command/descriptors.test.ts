@@ -37,7 +37,9 @@ async function openIdle(port: number, count: number): Promise<Socket[]> {
   return sockets;
 }
 
-/** Listens with at most two pending connections, and echoes to each connection that completes its handshake. */
+/**
+ * Listens with at most two pending connections, and echoes to each connection that completes its handshake.
+ */
 async function listen(options: NodeSocketsOptions): Promise<number> {
   const listener = await createNodeSockets(options).listen(
     { host, port: 0 },

@@ -1,6 +1,6 @@
 /**
- * A collapse and a recovery like those of studies/cascade.yaml, in real time over loopback. An application process with one cache node
- * is killed and restarts empty. This process is its database and its clients.
+ * A collapse and a recovery like those of studies/cascade.yaml, in real time over loopback. An application
+ * process with one cache node is killed and restarts empty. This process is its database and its clients.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -52,7 +52,10 @@ async function startApplication(...args: string[]): Promise<{ url: string; child
   return { url: `http://127.0.0.1:${Number(port)}`, child };
 }
 
-/** Sends requests in an open loop, a tenth of them for new keys. Returns the share of successes in each five seconds. */
+/**
+ * Sends requests in an open loop, a tenth of them for new keys. Returns the share of successes in each five
+ * seconds.
+ */
 async function sendRequests(url: string, seconds: number): Promise<number[]> {
   const startMs = performance.now();
   const requests: Promise<boolean>[] = [];
@@ -92,7 +95,8 @@ test("after a restart under load, plain cache-aside stays overloaded but limited
     expect(before).toBeGreaterThan(0.9);
     expect(after[0]).toBeLessThan(0.8);
   }
-  // Nothing is stored once the queue is longer than the timeout. By then, only about a third of the hot keys is cached.
+  // Nothing is stored once the queue is longer than the timeout. By then, only about a third of the hot keys
+  // is cached.
   expect(aside.after.at(-1)).toBeLessThan(0.45);
   expect(aside.backlogMs).toBeGreaterThan(10 * TIMEOUT_MS);
   expect(limited.after.at(-1)).toBeGreaterThan(0.9);

@@ -4,7 +4,10 @@ import { afterAll, expect, test } from "vitest";
 import type { Problem } from "../../../src/index.ts";
 import { freePorts } from "../../support/free-ports.ts";
 
-/** A node that writes new keys for ever and tells which were confirmed; it reads when asked to, and leaves at SIGTERM. */
+/**
+ * A node that writes new keys for ever and tells which were confirmed; it reads when asked to, and leaves at
+ * SIGTERM.
+ */
 const NODE = `
   import { joinCluster } from "${new URL("../../../dist/bundle/index.js", import.meta.url).href}";
   const { prefix, ...options } = JSON.parse(process.argv[1]);

@@ -39,7 +39,10 @@ interface Ports {
   readonly 7400: number;
 }
 
-/** Each node as it is told to run, but on free ports of this machine, with names that lead there, and a folder of the test. */
+/**
+ * Each node as it is told to run, but on free ports of this machine, with names that lead there, and a folder
+ * of the test.
+ */
 async function start({ nodes, names }: Deployment): Promise<Map<DeployedNode, Ports>> {
   const folder = mkdtempSync(join(tmpdir(), "deployed-"));
   folders.push(folder);

@@ -9,7 +9,10 @@ import { createFileDisk, createInMemoryNetwork, openCache } from "../../../src/i
 const folder = mkdtempSync(join(tmpdir(), "killed-node-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-/** A process with a node of its own, which writes for ever and prints the number of each write that is confirmed. */
+/**
+ * A process with a node of its own, which writes for ever and prints the number of each write that is
+ * confirmed.
+ */
 const WRITER = `
   import { createSystemClock } from "@phyxius/clock";
   import { createFileDisk, createInMemoryNetwork, openCache } from "${new URL("../../../dist/bundle/index.js", import.meta.url).href}";
@@ -27,7 +30,9 @@ const WRITER = `
   }
 `;
 
-/** Runs the writer until it has confirmed some writes, then kills it. Returns the last number that it printed. */
+/**
+ * Runs the writer until it has confirmed some writes, then kills it. Returns the last number that it printed.
+ */
 function writeAndDie(first: number): Promise<number> {
   const child = spawn(process.execPath, ["--input-type=module", "-e", WRITER, folder, String(first)], {
     cwd: new URL("../../..", import.meta.url),

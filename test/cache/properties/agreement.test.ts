@@ -7,8 +7,9 @@ import { type Configuration, firstConfiguration, jointOf } from "../../../src/ba
 fc.configureGlobal({ seed: 20_251_123 });
 
 /**
- * The agreement on its own: proposers and voters over a network that loses, repeats, delays and reorders, with
- * voters that crash and keep what they had promised, and proposers that give up and begin again at any time.
+ * The agreement on its own: proposers and voters over a network that loses, repeats, delays and reorders,
+ * with voters that crash and keep what they had promised, and proposers that give up and begin again at any
+ * time.
  */
 
 const VOTERS = ["a", "b", "c", "d", "e"];

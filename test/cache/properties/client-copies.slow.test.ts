@@ -12,7 +12,10 @@ import { testProperty } from "../../support/property.ts";
 fc.configureGlobal({ seed: 20_261_220 });
 
 const KEYS = ["a", "b"];
-/** After that time a client has heard: a node is silent for 3 s, and everything is told every 10 s as long as it is. */
+/**
+ * After that time a client has heard: a node is silent for 3 s, and everything is told every 10 s as long as
+ * it is.
+ */
 const HEARD_MS = 15_000;
 
 const key = fc.constantFrom(...KEYS);

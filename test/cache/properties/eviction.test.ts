@@ -176,7 +176,10 @@ describe("a recency map", () => {
 });
 
 const key = fc.constantFrom("a", "b");
-/** One node is cut off; then some keys are read, and some written, each operation ended before the next begins. */
+/**
+ * One node is cut off; then some keys are read, and some written, each operation ended before the next
+ * begins.
+ */
 const round = fc.record({
   cutOff: fc.constantFrom("n1", "n2", "n3"),
   gets: fc.array(key, { maxLength: 2 }),

@@ -1,6 +1,6 @@
 /**
- * Whatever one node misses, for however long: what was deleted or replaced stays so, and what nobody needs any more is
- * forgotten by all when all are there again.
+ * Whatever one node misses, for however long: what was deleted or replaced stays so, and what nobody needs
+ * any more is forgotten by all when all are there again.
  */
 import fc from "fast-check";
 import { describe, expect } from "vitest";
@@ -33,7 +33,10 @@ interface Written {
   readonly endMs: number;
 }
 
-/** One client, who is never at the node that is cut off, so that every operation succeeds and is known to have. */
+/**
+ * One client, who is never at the node that is cut off, so that every operation succeeds and is known to
+ * have.
+ */
 async function play(
   cluster: Cluster,
   steps: readonly (typeof step extends fc.Arbitrary<infer S> ? S : never)[],
@@ -105,7 +108,8 @@ describe.for(policies)("dropping expired records and tombstones, with %s", ([, o
       try {
         await play(cluster, steps);
         for (const name of ["a", "b"]) await cluster.await(cluster.node("n1").delete(name));
-        // The first replica settles half a grace on and drops another half later; a replica that it did not reach, in its turn.
+        // The first replica settles half a grace on and drops another half later; a replica that it did not
+        // reach, in its turn.
         await cluster.pass(6 * GRACE_MS);
         for (const name of NODES) expect(cluster.node(name).getStateSnapshot().records.size).toBe(0);
       } finally {

@@ -39,7 +39,10 @@ interface Write {
   isAcknowledged: boolean;
 }
 
-/** With async-primary the restart of a first replica loses writes, and then nothing has replaced what they had. */
+/**
+ * With async-primary the restart of a first replica loses writes, and then nothing has replaced what they
+ * had.
+ */
 const WAYS = [
   { name: "abd", restartsMax: 1, numRuns: 40 },
   { name: "quorum", restartsMax: 1, numRuns: 30 },

@@ -57,7 +57,10 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 const write: Step = { act: "write", keys: [0] };
 const work = (count: number): Step => ({ act: "work", count });
 
-/** Found by search: a rewrite while an older incarnation is on its way, which must not come after the newer one. */
+/**
+ * Found by search: a rewrite while an older incarnation is on its way, which must not come after the newer
+ * one.
+ */
 const OLD_INCARNATION_UNDER_WAY: Step[] = [
   [write, write, work(1), work(1), work(1), work(1), write, write],
   [{ act: "learn", isAsked: true } as const, { act: "learn", isAsked: false } as const],

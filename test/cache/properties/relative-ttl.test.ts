@@ -13,9 +13,9 @@ import { testProperty } from "../../support/property.ts";
 import { assertOrder } from "../../support/assert-order.ts";
 
 /**
- * Times to live that are relative, against the true time, which no node knows: nodes with monotonic clocks that count
- * from anywhere at any rate within the bound, and wall clocks that show anything; messages that are late, repeated, out
- * of order; a record that wanders from node to node.
+ * Times to live that are relative, against the true time, which no node knows: nodes with monotonic clocks
+ * that count from anywhere at any rate within the bound, and wall clocks that show anything; messages that
+ * are late, repeated, out of order; a record that wanders from node to node.
  */
 
 fc.configureGlobal({ seed: 20_251_122 });

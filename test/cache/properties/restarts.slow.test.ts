@@ -5,8 +5,8 @@ import { type Cache, createCache, createInMemoryNetwork } from "../../../src/ind
 import { amount } from "../../support/depth.ts";
 
 /**
- * Whatever restarts, however many at once, and whoever is cut off: what was replaced never comes back. (A miss may come,
- * when too many have forgotten.) And once everybody is there, the cluster serves again.
+ * Whatever restarts, however many at once, and whoever is cut off: what was replaced never comes back. (A
+ * miss may come, when too many have forgotten.) And once everybody is there, the cluster serves again.
  */
 
 const NODES = ["n1", "n2", "n3"];

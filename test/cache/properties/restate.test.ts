@@ -12,7 +12,9 @@ fc.configureGlobal({ seed: 20_251_122 });
 
 const AS_THEY_ARE = { deadline: (ms: number) => ms, span: (ms: number) => ms };
 
-/** The message with every time in it, however deep, put into words; what a policy says in its body is its own. */
+/**
+ * The message with every time in it, however deep, put into words; what a policy says in its body is its own.
+ */
 function marked(value: unknown, mark: (name: string, ms: number) => unknown): unknown {
   if (Array.isArray(value)) return value.map((each) => marked(each, mark));
   if (typeof value !== "object" || value === null) return value;

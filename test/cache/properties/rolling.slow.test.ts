@@ -7,8 +7,8 @@ const SEEDS = Array.from({ length: amount(3, 9) }, (_, index) => index + 1);
 const KEYS = 12;
 
 /**
- * Nodes leave, new ones come, some crash and come back, one at a time, while clients write. In the end each key has the last value that
- * was confirmed, or one that was written since and may have happened.
+ * Nodes leave, new ones come, some crash and come back, one at a time, while clients write. In the end each
+ * key has the last value that was confirmed, or one that was written since and may have happened.
  */
 test.each(SEEDS)(
   "no acknowledged write is lost while nodes randomly join and leave (seed %i)",
@@ -90,7 +90,8 @@ test.each(SEEDS)(
         if (random() < 0.7) start(random() < 0.5 ? number : ++lastNumber);
       }
       await until(areReady);
-      // As many as are needed for a change are there again, and nothing of what a dead machine has sent is under way.
+      // As many as are needed for a change are there again, and nothing of what a dead machine has sent is
+      // under way.
       await machines.pass(4000);
       for (const [key, writer] of writers.entries()) if (writer?.cache === null) writers[key] = null;
     }

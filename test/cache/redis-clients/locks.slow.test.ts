@@ -11,7 +11,8 @@ import { defined } from "../../support/defined.ts";
 let cluster: ServedCluster;
 let clients: Redis[];
 beforeAll(async () => {
-  // Nine clients contend for one key. On a busy computer, a command may then need more than the default deadline.
+  // Nine clients contend for one key. On a busy computer, a command may then need more than the default
+  // deadline.
   cluster = await serveCluster(3, { timing: { deadlineMs: 30_000 } });
   clients = cluster.urls.map((url) => new Redis(url));
 });

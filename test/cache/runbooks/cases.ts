@@ -9,7 +9,10 @@ import { type Files, type MachineName, NODES, Site, START_MS } from "./site.ts";
 /** The other policies cannot form a cluster of servers. */
 export const POLICIES = policyNames.filter((name) => defined(policyNamed(name)).hasFixedOwners);
 
-/** The keys are so long that a restore has two batches. The backup runbook gets even longer ones, so that it reads two pages. */
+/**
+ * The keys are so long that a restore has two batches. The backup runbook gets even longer ones, so that it
+ * reads two pages.
+ */
 function keysOf(runbook: Runbook): string[] {
   const [count, length] = runbook === "backup" ? [20, 16_000] : [16, 5000];
   return Array.from({ length: count }, (_, index) => `k${index} `.padEnd(length, "."));
@@ -50,7 +53,10 @@ const FAULTS: Readonly<Record<string, Fault>> = {
   },
 };
 
-/** The folders of a cluster that has stopped. The node n2 stopped earlier than the others, and has missed the latest writes. */
+/**
+ * The folders of a cluster that has stopped. The node n2 stopped earlier than the others, and has missed the
+ * latest writes.
+ */
 type Source = Readonly<Record<MachineName, Files>>;
 
 const sources = new Map<string, Source>();
@@ -160,7 +166,8 @@ export async function runCase({ policy, runbook, steps: manualSteps, fault }: Ca
   const violations: string[] = [];
   try {
     await site.run(async () => {
-      // The other runbooks begin by stopping all nodes, so the running cluster matters only if the operator makes a mistake.
+      // The other runbooks begin by stopping all nodes, so the running cluster matters only if the operator
+      // makes a mistake.
       if (runbook === "backup" || manualSteps !== undefined) await startOldCluster(site, runbook);
       if (runbook === "recover") watchRecovery(site, violations);
       site.onStep = (step) => {
@@ -187,7 +194,10 @@ export async function runCase({ policy, runbook, steps: manualSteps, fault }: Ca
   return { steps, transcript: operator.transcript };
 }
 
-/** Each manual step is skipped once and repeated once. A pause after each start lets the nodes act on the mistake. */
+/**
+ * Each manual step is skipped once and repeated once. A pause after each start lets the nodes act on the
+ * mistake.
+ */
 export function mistakesOf(policy: string, runbook: Runbook): Case[] {
   const steps: readonly string[] = RUNBOOKS[runbook];
   const mistake = (title: string, changed: readonly string[]): Case => ({

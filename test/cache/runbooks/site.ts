@@ -1,6 +1,7 @@
 /**
- * Three server machines and an operator's machine, in virtual time. They run the real code of `phyxius-cache` on simulated disks and
- * sockets. Each operation on a file and each request of a command is a step, at which a test can inject a fault.
+ * Three server machines and an operator's machine, in virtual time. They run the real code of `phyxius-cache`
+ * on simulated disks and sockets. Each operation on a file and each request of a command is a step, at which
+ * a test can inject a fault.
  */
 import { basename } from "node:path";
 import { Duplex } from "node:stream";
@@ -168,7 +169,10 @@ export class Site {
     await service?.stop();
   }
 
-  /** Follows `runNode` of the command, without its signals and its HTTP server. Resolves to the time until the next start. */
+  /**
+   * Follows `runNode` of the command, without its signals and its HTTP server. Resolves to the time until the
+   * next start.
+   */
   private async runNode(node: NodeName, service: Service): Promise<number> {
     const process = this.spawn(node);
     const { platform, sockets } = process;

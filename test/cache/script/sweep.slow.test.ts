@@ -22,7 +22,10 @@ const failureOf = (run: Promise<unknown>) =>
     (error: SimulationFailure) => error,
   );
 
-/** What the script itself sees of a write: whether it succeeded, whether it had an effect, and whether it was slow. */
+/**
+ * What the script itself sees of a write: whether it succeeded, whether it had an effect, and whether it was
+ * slow.
+ */
 async function outcomeOf(sim: Sim, write: () => Promise<unknown>, read: () => unknown): Promise<string> {
   const startMs = sim.now();
   const isOk = await write().then(

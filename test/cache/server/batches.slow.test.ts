@@ -1,4 +1,7 @@
-/** Pipelines and transactions under `multi-paxos`, in virtual time: they share round trips, and take effect whole and in order. */
+/**
+ * Pipelines and transactions under `multi-paxos`, in virtual time: they share round trips, and take effect
+ * whole and in order.
+ */
 import { ms } from "@phyxius/clock";
 import seedrandom from "seedrandom";
 import { afterEach, describe, expect, test } from "vitest";

@@ -5,8 +5,8 @@ import { hasRedis, type RedisServer, startRedis } from "../../support/redis-serv
 import { type ServedCluster, serveCluster } from "../../support/served-cluster.ts";
 
 /**
- * Programs in other languages, which must print the same with a cluster of three as with redis-server. Each is left out where its
- * client is missing.
+ * Programs in other languages, which must print the same with a cluster of three as with redis-server. Each
+ * is left out where its client is missing.
  */
 const PROGRAMS = [
   { file: "python.py", client: "python3-redis", command: "/usr/bin/python3", probe: ["-c", "import redis"] },

@@ -6,8 +6,8 @@ import { hasRedis, type RedisServer, startRedis } from "../../support/redis-serv
 import { type ServedCluster, serveCluster } from "../../support/served-cluster.ts";
 
 /**
- * Random conversations with redis-server and with a cluster, which must answer the same bytes. Left out is what `docs/cache/redis.md` names as
- * different, and what versions of Redis answer differently.
+ * Random conversations with redis-server and with a cluster, which must answer the same bytes. Left out is
+ * what `docs/cache/redis.md` names as different, and what versions of Redis answer differently.
  */
 
 type Words = readonly string[];
@@ -106,7 +106,10 @@ const onKeys = fc.oneof(
   command("LCS", key, key, some(lcsOption)),
 );
 const field = word("f", "g", "", "é|");
-/** The order of a set is unspecified, so the replies that list one are of the set "one", which has at most one member. */
+/**
+ * The order of a set is unspecified, so the replies that list one are of the set "one", which has at most one
+ * member.
+ */
 const onCollections = fc.oneof(
   command(word("HSET", "HMSET", "HSETNX"), key, field, word("1", "x", "", "1.5"), some(field, 2)),
   command(word("HGET", "HEXISTS", "HSTRLEN", "SISMEMBER"), key, field),
@@ -218,7 +221,10 @@ const message = fc.oneof(
   command(word("PING", "RESET", "GET"), some(word("x"), 1)),
 );
 
-/** Without what may differ: how long something took, where in a script an error was, and the last digits of long sums. */
+/**
+ * Without what may differ: how long something took, where in a script an error was, and the last digits of
+ * long sums.
+ */
 function comparable(reply: string): string {
   return reply
     .replaceAll(/:(?:9999\d\d|1000000|9999\d{5}|1000000000)\r/g, ":1000000\r")

@@ -15,7 +15,9 @@ const conversation = readFileSync(here("conversation.txt"), "utf8")
     words: [...line.matchAll(/"([^"]*)"|(\S+)/g)].map(([, quoted, plain]) => quoted ?? (plain as string)),
   }));
 
-/** The replies were recorded from Redis 7.0.15. To record them again, run this file with `-t redis-server -u`. */
+/**
+ * The replies were recorded from Redis 7.0.15. To record them again, run this file with `-t redis-server -u`.
+ */
 describe.each(comparedServers)("the replies of %s", (_, start) => {
   let cluster: ComparedServer;
   beforeAll(async () => {

@@ -5,7 +5,10 @@ import { connectRaw, type RawClient } from "../../support/raw-client.ts";
 import { type ComparedServer, comparedServers } from "../../support/compared-servers.ts";
 import { serveCluster } from "../../support/served-cluster.ts";
 
-/** What clients say, `a> GET k`, and what Redis 7.0.15 sends them after that, `a< "$1\r\n2\r\n"`. `{c}` is the id of a client. */
+/**
+ * What clients say, `a> GET k`, and what Redis 7.0.15 sends them after that, `a< "$1\r\n2\r\n"`. `{c}` is the
+ * id of a client.
+ */
 const file = fileURLToPath(new URL("tracking.txt", import.meta.url));
 const lines = readFileSync(file, "utf8")
   .split("\n")
@@ -46,8 +49,8 @@ describe.each(comparedServers)("client-side caching against %s", (_, start) => {
     const early: Readonly<Record<Names, string[]>> = { a: [], b: [], c: [] };
 
     /**
-     * The next answer, or the message that is expected. Each node that holds a key reports its change. So with several nodes a
-     * message may come once more, and before or after an answer.
+     * The next answer, or the message that is expected. Each node that holds a key reports its change. So
+     * with several nodes a message may come once more, and before or after an answer.
      */
     async function heard(name: Names, expected: string): Promise<string> {
       const place = early[name].indexOf(expected);

@@ -27,7 +27,10 @@ function off(...errors: readonly (readonly [machine: string, offsetMs: number])[
   }));
 }
 
-/** n1 sets a value at 10 ms that lives for 500 ms; n2 reads it, 10 ms each, so that reads end at the given times. */
+/**
+ * n1 sets a value at 10 ms that lives for 500 ms; n2 reads it, 10 ms each, so that reads end at the given
+ * times.
+ */
 function reads(endsMs: readonly number[], faults: readonly Fault[], changes: Partial<Plan> = {}): Plan {
   return cachePlan({
     operations: [
@@ -154,7 +157,8 @@ describe("a test plan whose actual clock skew exceeds its declared bound", () =>
       );
       return judge({ ...record, history }, [linearizable], undefined).map(({ endedBy }) => endedBy);
     };
-    // The write begins at 10 ms. Twice the declared skew and the clock error allow a miss 140 ms before its TTL ends.
+    // The write begins at 10 ms. Twice the declared skew and the clock error allow a miss 140 ms before its
+    // TTL ends.
     expect([endedByAt(371), endedByAt(369)]).toEqual([["fault-budget"], [undefined]]);
   });
 });

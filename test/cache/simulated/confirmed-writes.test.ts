@@ -1,4 +1,7 @@
-/** Policies with messages of their own report to the monitors what they have confirmed, through the hooks of their kit. */
+/**
+ * Policies with messages of their own report to the monitors what they have confirmed, through the hooks of
+ * their kit.
+ */
 import { describe, expect, test } from "vitest";
 import { createCacheSystem } from "../../../sim/cache/cache.ts";
 import { invariants } from "../../../sim/cache/invariants/index.ts";

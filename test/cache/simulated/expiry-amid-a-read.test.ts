@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import { cachePlan, endings, replayCache } from "../../support/cache-plan.ts";
 
 /**
- * n2 reads "a", which lives until 200 ms, and stands still before the answers reach it; "b" replaces "a" meanwhile.
- * When n2 goes on, "a" has expired, but at no moment was there nothing: the read must find "b".
+ * n2 reads "a", which lives until 200 ms, and stands still before the answers reach it; "b" replaces "a"
+ * meanwhile. When n2 goes on, "a" has expired, but at no moment was there nothing: the read must find "b".
  */
 test("a paused read returns the newer value if the old value was replaced and then expired", async () => {
   const { outcome } = await replayCache(

@@ -8,8 +8,8 @@ import { cachePlan, endings } from "../../support/cache-plan.ts";
 import { loadedScenario } from "../../support/scenario-files.ts";
 
 /**
- * n1 owns the key, and grants n2 a lease of 100 ms on its near copy. The grant takes 40 ms. Meanwhile the key is overwritten, and
- * the invalidation is lost. n2 reads 115 ms after that write.
+ * n1 owns the key, and grants n2 a lease of 100 ms on its near copy. The grant takes 40 ms. Meanwhile the key
+ * is overwritten, and the invalidation is lost. n2 reads 115 ms after that write.
  */
 const plan = cachePlan({
   cluster: { machines: ["n1", "n2"], replication: 1 },

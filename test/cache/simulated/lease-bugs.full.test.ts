@@ -1,6 +1,6 @@
 /**
- * One script for each bug of the benchmark's lease protocol. The script does harm with the bug and none without it, so a search that
- * misses the bug has missed something real.
+ * One script for each bug of the benchmark's lease protocol. The script does harm with the bug and none
+ * without it, so a search that misses the bug has missed something real.
  */
 import { describe, expect, test } from "vitest";
 import { type Sim, simulate } from "../../../sim/cli/entries/index.ts";
@@ -14,7 +14,10 @@ const { bugs, createPolicy } = (await import(file)) as {
 
 type LossRule = (message: { from: string; to: string; kind: string }) => boolean;
 
-/** Each script starts with "old" in the key "k", just after the holder has extended its lease. A lease lasts 1,000 ms. */
+/**
+ * Each script starts with "old" in the key "k", just after the holder has extended its lease. A lease lasts
+ * 1,000 ms.
+ */
 interface Stage {
   readonly sim: Sim;
   /** The leaseholder, the leader of the log, and the remaining node. */
@@ -103,7 +106,8 @@ const staleReads: Record<string, (stage: Stage) => Promise<void>> = {
   async "takeover-ignores-extension"({ sim, holder, leader, third }) {
     const lag = sim.delay(leader, third, 800, { oneWay: true });
     await sim.sleep(1050);
-    // The lagging node has seen no extension, so it requests the lease. The request arrives after the node has caught up.
+    // The lagging node has seen no extension, so it requests the lease. The request arrives after the node
+    // has caught up.
     sim.hold(third, leader, { oneWay: true });
     lag.stop();
     await read(sim, third);

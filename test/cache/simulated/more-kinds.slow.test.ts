@@ -11,7 +11,10 @@ import { type Policy, policies, policyNamed } from "../../../src/index.ts";
 import { plainCache } from "../../support/plain-cache.ts";
 import { isFull } from "../../support/depth.ts";
 
-/** Compare-and-set, touch and loads: what policies do with them, and what the harness finds when they do it wrong. */
+/**
+ * Compare-and-set, touch and loads: what policies do with them, and what the harness finds when they do it
+ * wrong.
+ */
 
 const FOLDER = join(import.meta.dirname, "../../../scenarios");
 

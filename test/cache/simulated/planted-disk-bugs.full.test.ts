@@ -9,7 +9,10 @@ import type { DiskPort } from "../../../sim/engine/world/disks/disk-port.ts";
 import { createLogFormat } from "../../../src/storage/wal/log-format.ts";
 import { plainCache } from "../../support/plain-cache.ts";
 
-/** Mistakes that a journal is known for, each of which the harness must find. They are planted between node and disk. */
+/**
+ * Mistakes that a journal is known for, each of which the harness must find. They are planted between node
+ * and disk.
+ */
 
 type Lie = (disk: DiskPort) => DiskPort;
 

@@ -9,7 +9,10 @@ import type { Policy } from "../../../src/policies/policy.ts";
 import type { PolicyKit } from "../../../src/replication/policy-kit.ts";
 import { plainCache } from "../../support/plain-cache.ts";
 
-/** Mistakes that primaries are known for, each of which the harness must find though none of them is a failover. */
+/**
+ * Mistakes that primaries are known for, each of which the harness must find though none of them is a
+ * failover.
+ */
 
 function withKit(change: (kit: PolicyKit) => PolicyKit): Policy {
   return { ...asyncPrimary, create: (kit) => asyncPrimary.create(change(kit)) };

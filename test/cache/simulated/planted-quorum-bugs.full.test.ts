@@ -10,7 +10,10 @@ import { type CacheRecord, isLive, type Policy, type PolicyKit, policyNamed } fr
 import { withoutAssertions } from "../../../scenarios/bugs/plant.ts";
 import { plainCache } from "../../support/plain-cache.ts";
 
-/** Mistakes that caches of this kind are known for, each of which the harness must find. Only the policy's kit lies. */
+/**
+ * Mistakes that caches of this kind are known for, each of which the harness must find. Only the policy's kit
+ * lies.
+ */
 
 const quorum = policyNamed("quorum") as Policy;
 
@@ -132,7 +135,8 @@ describe(`within ${SEEDS_MAX} seeds the harness finds a quorum policy that`, () 
 });
 
 describe("a replica that lost an acknowledged write and is partitioned from its other holder", () => {
-  // n3 misses the write; then n1, which confirmed it, restarts empty, and n2, which confirmed it too, is cut off.
+  // n3 misses the write; then n1, which confirmed it, restarts empty, and n2, which confirmed it too, is cut
+  // off.
   const plan = cachePlan({
     policy: "quorum",
     operations: [

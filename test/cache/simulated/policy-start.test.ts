@@ -8,7 +8,10 @@ import { isUnexpected, judgeRun } from "../../../sim/engine/shrink/failure.ts";
 import { policies, type Policy } from "../../../src/index.ts";
 import { defined } from "../../support/defined.ts";
 
-/** Runs a crash of n2 under a policy that guarantees nothing, and that throws in the starts of n2 for which `throwsAt` is true. */
+/**
+ * Runs a crash of n2 under a policy that guarantees nothing, and that throws in the starts of n2 for which
+ * `throwsAt` is true.
+ */
 async function failuresWith(cluster: object, throwsAt: (start: number) => boolean): Promise<string[]> {
   const abd = defined(policies.find(({ name }) => name === "abd"));
   let startCount = 0;

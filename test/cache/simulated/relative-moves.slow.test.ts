@@ -9,9 +9,9 @@ import { loadedScenario } from "../../support/scenario-files.ts";
 import { isFull } from "../../support/depth.ts";
 
 /**
- * Every way that a record takes from machine to machine (repair, hints, catching up, changes of members, takeovers), with
- * values that expire by monotonic clocks. A way on which a deadline is not restated shows at once: the clocks are days
- * apart.
+ * Every way that a record takes from machine to machine (repair, hints, catching up, changes of members,
+ * takeovers), with values that expire by monotonic clocks. A way on which a deadline is not restated shows at
+ * once: the clocks are days apart.
  */
 const SCENARIOS = ["add-node", "rolling-restart", "isolated-writer"];
 

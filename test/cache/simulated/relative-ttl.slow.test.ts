@@ -20,7 +20,10 @@ const RELATIVE: Plan["cluster"] = {
   uptimesMs: { n1: 0, n2: 700 * HOUR_MS, n3: 12.345 },
 };
 
-/** n1 sets a value at 10 ms that lives for 500 ms; n2 reads it, 10 ms each, so that reads end at the given times. */
+/**
+ * n1 sets a value at 10 ms that lives for 500 ms; n2 reads it, 10 ms each, so that reads end at the given
+ * times.
+ */
 function reads(endsMs: readonly number[], faults: readonly Fault[], changes: Partial<Plan> = {}): Plan {
   return cachePlan({
     cluster: RELATIVE,

@@ -78,6 +78,7 @@ test("when only a sample of the traffic is simulated, reads of a hot key still m
     application: { warm: 2 },
     workload: { rate: 5000, mix: { get: 3999, set: 1 }, popularity: { kind: "hot", keys: 2, share: "100%" } },
   });
-  // A key is absent for the 0.4 s of a query, is stored again and again for 0.4 s, and then waits 1.6 s for a write.
+  // A key is absent for the 0.4 s of a query, is stored again and again for 0.4 s, and then waits 1.6 s for a
+  // write.
   expect(valueOf("hit-ratio")).toBeCloseTo(2 / 2.4, 1);
 });

@@ -49,7 +49,8 @@ test.each(sampled(["journal", "memory"] as const, 2))(
       collectGarbage();
       return plans.slice(0, -1).flatMap(({ seed }, index) => (machines[index]?.deref() ? [seed] : []));
     };
-    // V8 holds a function, and so its machine, while it compiles the function in the background. A leak lasts.
+    // V8 holds a function, and so its machine, while it compiles the function in the background. A leak
+    // lasts.
     await expect.poll(keptSeeds).toEqual([]);
   },
 );

@@ -1,10 +1,15 @@
 import { FakeDisk } from "../../../sim/cache/fuzzers/harness/fake-disk.ts";
 import { createManualCluster, type ManualCluster, type ManualOptions } from "../cluster.ts";
 
-/** Nodes that keep write-ahead logs, each on a disk of its own, which is prompt unless a test says otherwise. */
+/**
+ * Nodes that keep write-ahead logs, each on a disk of its own, which is prompt unless a test says otherwise.
+ */
 export interface DurableCluster extends ManualCluster {
   readonly disk: (name: string) => FakeDisk;
-  /** The machine stops, and its disk keeps what a crash leaves when it takes this share of what was not synced. */
+  /**
+   * The machine stops, and its disk keeps what a crash leaves when it takes this share of what was not
+   * synced.
+   */
   readonly crash: (name: string, lostShare?: number) => void;
   /** The machine gets another disk. */
   readonly replaceDisk: (name: string, disk: FakeDisk) => void;

@@ -87,7 +87,8 @@ describe("a log that filled its disk without a reserve, as in earlier releases",
     // The nodes are killed in the middle of an append.
     for (const name of started.cluster.names) started.cluster.crash(name);
     for (const volume of started.volumes) {
-      // What the last value has left is a matter of chance. A restart and deletes need a little space, though less than a value.
+      // What the last value has left is a matter of chance. A restart and deletes need a little space, though
+      // less than a value.
       volume.capacityBytes = volume.usedBytes() + VALUE_BYTES / 2;
       await volume.open().append(Uint8Array.of(1, 2, 3), () => "state");
     }

@@ -14,7 +14,10 @@ import {
 } from "../../../sim/campaign/explain/taken-choices.ts";
 import { defined } from "../../support/defined.ts";
 
-/** A run of choices, of which each takes place at a time of its own or shares one, and that fails if its values do. */
+/**
+ * A run of choices, of which each takes place at a time of its own or shares one, and that fails if its
+ * values do.
+ */
 interface ToyRun {
   readonly timesUs: readonly number[];
   readonly fails: (values: readonly number[]) => boolean;
@@ -109,7 +112,8 @@ describe("the search for the moment after which a failure is inevitable", () => 
     for (let decisive = 1; decisive < 40; decisive++) {
       const run: ToyRun = { timesUs: times(40), fails: (values) => (values[decisive] ?? 1) < 0.7 };
       const [probed, full] = [await found(run, { runs: 10 }), await found(run)];
-      // The true jump of 30% is near the threshold, so by chance even the full search measures too little for some choices.
+      // The true jump of 30% is near the threshold, so by chance even the full search measures too little for
+      // some choices.
       if (full.jump === null) continue;
       foundCount++;
       expect(defined(probed.jump).atUs, `choice ${decisive}`).toBe(run.timesUs[decisive]);

@@ -38,7 +38,10 @@ test("when time is short, a scenario with a p99 limit does not starve the other 
   expect(Math.min(...seedsAfter(900, "read-p99 < 5ms"))).toBeGreaterThan(20);
 });
 
-/** The scenarios of the batches in their order. Each trial search has one pair, and each run takes `MS_PER_SEED`. */
+/**
+ * The scenarios of the batches in their order. Each trial search has one pair, and each run takes
+ * `MS_PER_SEED`.
+ */
 function orderOf(hasOwnChecks: boolean, budgetMs: number): string[] {
   const jobs: Job[] = [
     ...["races", "partial-failures"].map((name) => ({

@@ -24,7 +24,9 @@ beforeEach(() => {
 afterAll(() => rmSync(root, { recursive: true }));
 
 const calm = loadedScenario("calm");
-/** Two clients that write at once are told apart by nobody under the policy naive, so that every seed fails. */
+/**
+ * Two clients that write at once are told apart by nobody under the policy naive, so that every seed fails.
+ */
 const broken = { policy: "naive", isStrict: true, seeds: { first: 1, last: 3 } } as const;
 
 function files(): string[] {

@@ -1,4 +1,7 @@
-/** Small conversations that run on this computer's loopback and on a simulated machine, and must see the same on both. */
+/**
+ * Small conversations that run on this computer's loopback and on a simulated machine, and must see the same
+ * on both.
+ */
 import type { EventEmitter } from "node:events";
 import type dgram from "node:dgram";
 import type dns from "node:dns";
@@ -28,7 +31,10 @@ export interface Place {
   readonly dgram: typeof dgram;
   readonly dns: typeof dns;
   readonly timers: Pick<typeof globalThis, TimerName>;
-  /** Notes what one side sees. Sides are compared each for itself: nobody promises which of two hears something first. */
+  /**
+   * Notes what one side sees. Sides are compared each for itself: nobody promises which of two hears
+   * something first.
+   */
   readonly note: (side: string, what: string, ...details: readonly unknown[]) => void;
   /** Notes all events of these names. */
   readonly watch: <T extends EventEmitter>(side: string, emitter: T, events: string) => T;

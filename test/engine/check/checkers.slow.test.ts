@@ -170,7 +170,10 @@ test(`the zone algorithm and the search give the right verdict on histories of $
   expect(counts).toEqual({ linearizable: pairs, violation: pairs, unknown: 0 });
 });
 
-/** A folder of histories that others recorded, with a table of verdicts; those of transactions are in a folder of it. `.ci/full slow` takes it from `HISTORIES`. */
+/**
+ * A folder of histories that others recorded, with a table of verdicts; those of transactions are in a folder
+ * of it. `.ci/full slow` takes it from `HISTORIES`.
+ */
 const folder = process.env["HISTORIES"];
 const LEVELS = [
   "read-committed",

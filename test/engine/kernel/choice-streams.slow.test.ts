@@ -8,8 +8,8 @@ import { toySystem } from "../../support/toy-system.ts";
 import { testProperty } from "../../support/property.ts";
 
 /**
- * The toy system with background work that takes choices of all sorts: every machine asks n1 something now and
- * then, after a random while. Its keys live on n1, wherever that stands in the list of machines.
+ * The toy system with background work that takes choices of all sorts: every machine asks n1 something now
+ * and then, after a random while. Its keys live on n1, wherever that stands in the list of machines.
  */
 const chattySystem: System = {
   ...toySystem,
@@ -27,8 +27,8 @@ const chattySystem: System = {
 };
 
 /**
- * Independent links, so that a message's journey is its own choices and nothing else, and answers that come before
- * the client's next operation, so that none waits for another.
+ * Independent links, so that a message's journey is its own choices and nothing else, and answers that come
+ * before the client's next operation, so that none waits for another.
  */
 function plan(changes: Partial<Plan> = {}): Plan {
   const latency = { kind: "uniform", minMs: 0.1, maxMs: 9 } as const;

@@ -46,7 +46,9 @@ function shareOf(depth: number, shows: (world: World) => boolean): number {
   return found / SEEDS;
 }
 
-/** Four standard deviations: what the share of so many seeds is within unless its probability is another one. */
+/**
+ * Four standard deviations: what the share of so many seeds is within unless its probability is another one.
+ */
 function toleranceOf(probability: number): number {
   return 4 * Math.sqrt((probability * (1 - probability)) / SEEDS);
 }

@@ -87,7 +87,9 @@ const touches: Readonly<Record<string, () => unknown>> = {
     (globalThis as unknown as { WebAssembly: { compile: () => void } }).WebAssembly.compile(),
 };
 
-/** The same by name from the modules that come with Node: such an import cannot be replaced, its value can. */
+/**
+ * The same by name from the modules that come with Node: such an import cannot be replaced, its value can.
+ */
 const imported: Readonly<Record<string, () => unknown>> = {
   "performance.now": () => importedPerformance.now(),
   "process.nextTick": () => nextTick(() => {}),

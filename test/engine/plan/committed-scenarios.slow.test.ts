@@ -50,7 +50,9 @@ test("the core scenario files exist", () => {
   );
 });
 
-/** Terms bring their own operations and take up the whole safety phase, so they have scenarios of their own. */
+/**
+ * Terms bring their own operations and take up the whole safety phase, so they have scenarios of their own.
+ */
 const cacheKinds = faultKinds.filter(
   ({ kind, needsPrograms, needsOrigin, needsDiscovery }) =>
     kind !== "term" && needsDiscovery !== true && needsPrograms !== true && needsOrigin !== true,

@@ -76,8 +76,8 @@ function stoppedBy(plan: Plan, fault: Fault): readonly string[] {
 }
 
 /**
- * By definition, one step at a time: the first stretch after the restart in which all others are up but for those
- * that forgot themselves, and no link and no disk is impaired.
+ * By definition, one step at a time: the first stretch after the restart in which all others are up but for
+ * those that forgot themselves, and no link and no disk is impaired.
  */
 function caughtUpAtMs(plan: Plan, restartMs: number, catchUpMs: number): number {
   const disturbing = plan.faults.filter((fault) => {

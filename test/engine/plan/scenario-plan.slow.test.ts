@@ -158,7 +158,10 @@ function withoutKind(scenario: Scenario, kind: string): Scenario {
   return { ...scenario, faults: scenario.faults.filter((spec) => spec.kind !== kind) };
 }
 
-/** By definition, one step at a time: the first stretch after the restart in which nothing disturbs the network. */
+/**
+ * By definition, one step at a time: the first stretch after the restart in which nothing disturbs the
+ * network.
+ */
 function caughtUpAtMs(plan: Plan, restartMs: number, catchUpMs: number): number {
   const disturbing = plan.faults.filter(({ kind }) => faultKind(kind)?.impairsNetwork);
   const starts = [restartMs, ...disturbing.map(({ endMs }) => endMs)].filter((ms) => ms >= restartMs);

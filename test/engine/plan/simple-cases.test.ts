@@ -20,9 +20,9 @@ function casesOf(declared: Partial<SubjectGuarantees>) {
   return listCases(scenario, { policies: [{ name: "p", summary: "", promises: [], ...declared }] }, "p");
 }
 
-// Each count is roles x faults x 3 moments, plus 2 roles x the faults that are not clock faults for the lost messages,
-// plus the 3 cases under load, plus the sequences. Of those, 7 need a journal, and 7 others restart a node.
-// This system has no workload, so it lacks the sequence with a value that expires.
+// Each count is roles x faults x 3 moments, plus 2 roles x the faults that are not clock faults for the lost
+// messages, plus the 3 cases under load, plus the sequences. Of those, 7 need a journal, and 7 others restart
+// a node. This system has no workload, so it lacks the sequence with a value that expires.
 test.each<[Partial<SubjectGuarantees>, number]>([
   [{}, 3 * 11 * 3 + 2 * 7 + 3 + 20],
   [{ supports: { clockFaults: false } }, 3 * 7 * 3 + 2 * 7 + 3 + 20],

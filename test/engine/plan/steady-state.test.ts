@@ -37,7 +37,8 @@ test.each([100, 100_000])(
 );
 
 test("a memory limit keeps the keys that Che's approximation predicts, in the order of their use", () => {
-  // Hot keys are read 3 times as often. If half of the cold keys are stored, then 1 - 1/8 of the hot ones are.
+  // Hot keys are read 3 times as often. If half of the cold keys are stored, then 1 - 1/8 of the hot ones
+  // are.
   const { keys } = warmOf(
     {},
     { popularity: { kind: "hot", keys: 2000, share: "75%" } },

@@ -19,7 +19,9 @@ const reads = Array.from({ length: 200 }, (_, index) => {
   return { id: `${client}#${index}`, client, atMs: 1000 + index * 20, f: "get", key: "a" };
 });
 
-/** The machines that crash, and how many are without their memory at the same time, until they have caught up. */
+/**
+ * The machines that crash, and how many are without their memory at the same time, until they have caught up.
+ */
 async function crashesOf(forgettingMax?: number) {
   const { events, outcome } = await replayCache({
     ...cachePlan({ operations: reads, faults: crashes }),

@@ -10,8 +10,8 @@ import { reasonOf } from "../../../sim/engine/registry/expected-violations.ts";
 import { defined } from "../../support/defined.ts";
 
 /**
- * Two messages by which copies would have become equal are lost by hand, after a primary was taken for gone since one
- * ping was not answered.
+ * Two messages by which copies would have become equal are lost by hand, after a primary was taken for gone
+ * since one ping was not answered.
  */
 const plan: Plan = planGiven(
   JSON.parse(readFileSync(new URL("slow-to-converge.plan.json", import.meta.url), "utf8")),

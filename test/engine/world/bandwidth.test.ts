@@ -184,7 +184,8 @@ describe("congestion", () => {
       send(registry, "b", 90);
     });
     await registry.kernel.run(1_000_000);
-    // a left at 10 and has 20 of 50 ms left at 40, which take 2; b is still waiting then, and has all before it.
+    // a left at 10 and has 20 of 50 ms left at 40, which take 2; b is still waiting then, and has all before
+    // it.
     expect(texts(registry)).toEqual([
       ["a", 42],
       ["b", 105],

@@ -26,8 +26,8 @@ const cases: fc.Arbitrary<Case> = fc.record({
 });
 
 /**
- * Times in hundredths of a millisecond, each with a rest of its own within the millisecond: then no two changes, and
- * no change and the end of some work, ever fall together.
+ * Times in hundredths of a millisecond, each with a rest of its own within the millisecond: then no two
+ * changes, and no change and the end of some work, ever fall together.
  */
 const TICKS = 100;
 const pauseStart = ({ start }: Window, index: number): number => start * TICKS + index;
@@ -35,9 +35,9 @@ const slowStart = ({ start }: Window, index: number): number => start * TICKS + 
 const arrival = (ms: number, index: number): number => ms * TICKS + 20 + index;
 
 /**
- * The definition, tick by tick: one server, first come, first served. What is first takes as long as anything costs
- * when it gets there, and never longer than anything costs at a later moment; in a pause nothing goes on. Gives the
- * ticks at which the arrivals run.
+ * The definition, tick by tick: one server, first come, first served. What is first takes as long as anything
+ * costs when it gets there, and never longer than anything costs at a later moment; in a pause nothing goes
+ * on. Gives the ticks at which the arrivals run.
  */
 function model({ arrivals, pauses, slow }: Case): number[] {
   const coming = arrivals.map(arrival);

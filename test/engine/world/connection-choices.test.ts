@@ -6,7 +6,10 @@ import { connectedToySystem } from "../../support/toy-connections.ts";
 import { toyPlan } from "../../support/toy-plan.ts";
 import { testProperty } from "../../support/property.ts";
 
-/** Connections keep the order, so one operation may delay another; but none changes what chance has in store for it. */
+/**
+ * Connections keep the order, so one operation may delay another; but none changes what chance has in store
+ * for it.
+ */
 function plan(changes: Partial<Plan> = {}): Plan {
   return toyPlan({
     cluster: { machines: ["n1", "n2", "n3"], replication: 1, transport: "connections" },

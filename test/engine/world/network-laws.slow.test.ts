@@ -7,8 +7,8 @@ import { amount } from "../../support/depth.ts";
 import { testProperty } from "../../support/property.ts";
 
 /**
- * What holds on every link whatever conditions come and go, in any combination. The faults of these tests overlap
- * each other at will and all end at 300 ms.
+ * What holds on every link whatever conditions come and go, in any combination. The faults of these tests
+ * overlap each other at will and all end at 300 ms.
  */
 
 const MACHINES = ["n1", "n2", "n3", "n4"];

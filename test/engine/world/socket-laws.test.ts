@@ -84,7 +84,9 @@ interface Side {
   said: string;
 }
 
-/** Everybody listens; whoever has connected says who it is first, so that both sides can be brought together. */
+/**
+ * Everybody listens; whoever has connected says who it is first, so that both sides can be brought together.
+ */
 async function hold({ network: options, injuries, calls, speeches }: Drawn, seed: number) {
   const registry: WorldHarness = worldHarness(MACHINES, options, seed);
   const callers: Side[] = [];

@@ -7,7 +7,10 @@ import { WALL_START_MS } from "../../../sim/engine/world/clocks/machine-clock.ts
 import type { MachineEnv } from "../../../sim/engine/world/machines/machine-env.ts";
 import { createWorld } from "../../../sim/engine/world/world.ts";
 
-/** What clocks show at the start of a life and when a timer of 50 ms rings. n1 crashes at 100 ms and is up again at 200. */
+/**
+ * What clocks show at the start of a life and when a timer of 50 ms rings. n1 crashes at 100 ms and is up
+ * again at 200.
+ */
 async function clocks(uptimesMs: Readonly<Record<string, number>> | undefined, clocksStopMs?: number) {
   const kernel = createKernel({
     chooser: createSeededChooser(1),

@@ -15,7 +15,9 @@ import { testProperty } from "../../support/property.ts";
 
 const MACHINES = ["n0", "n1", "n2"];
 
-/** Something that happens at a machine: a client calls, or a message arrives that an earlier event has sent. */
+/**
+ * Something that happens at a machine: a client calls, or a message arrives that an earlier event has sent.
+ */
 interface Event {
   readonly to: number;
   readonly after: number | null;

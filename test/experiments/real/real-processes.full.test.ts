@@ -39,8 +39,8 @@ phases: { safety: 7s, settle: 2s, audit: 2s }
 `;
 
 /**
- * Waits for a run that shows something. Runs in real time differ, so one of them may miss a race. Only that is waited for:
- * every run must end without an error, and with a violation only if one is looked for.
+ * Waits for a run that shows something. Runs in real time differ, so one of them may miss a race. Only that
+ * is waited for: every run must end without an error, and with a violation only if one is looked for.
  */
 async function runUntil(args: readonly string[], wanted: RegExp, cwd = root): Promise<string> {
   const isViolation = wanted.source.includes("UNEXPECTED");

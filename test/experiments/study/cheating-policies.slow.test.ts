@@ -15,7 +15,9 @@ import { naive } from "../../../src/policies/naive.ts";
 import { defined } from "../../support/defined.ts";
 import { isFull } from "../../support/depth.ts";
 
-/** A policy that sends no messages and responds at once, so it beats every honest policy in cost and latency. */
+/**
+ * A policy that sends no messages and responds at once, so it beats every honest policy in cost and latency.
+ */
 function cheat(name: string, create: () => Partial<PolicyNode>): Policy {
   const idle: PolicyNode = {
     get: async () => null,
@@ -50,7 +52,10 @@ const files = readdirSync(folder).filter(
   (file) => file.endsWith(".yaml") && (isFull || file !== "production.yaml"),
 );
 
-/** A recommended policy must meet the bounds in every condition, so it is enough that the cheats fail in the first. */
+/**
+ * A recommended policy must meet the bounds in every condition, so it is enough that the cheats fail in the
+ * first.
+ */
 test.each(files)(
   "the policy comparison %s never recommends a deliberately broken policy over a correct one",
   async (file) => {
@@ -77,7 +82,8 @@ test.each(files)(
     );
     expect(report.rows.map(({ failed }) => failed.first)).toEqual([null, null, null, null]);
     expect(dominancesOf(report).filter(({ worse }) => worse === honest.name)).toEqual([]);
-    // A wide interval is not enough, since more seeds would narrow it. The value itself must violate a bound, or be missing.
+    // A wide interval is not enough, since more seeds would narrow it. The value itself must violate a bound,
+    // or be missing.
     const stillIn = (report.search?.candidates.slice(1) ?? []).filter(({ bounds = [] }) =>
       bounds.every(({ bound, estimate }) => meets(expectationOf(bound).bound, estimate.value)),
     );

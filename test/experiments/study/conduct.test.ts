@@ -13,7 +13,10 @@ import { dominancesOf } from "../../../sim/experiments/study/dominance.ts";
 import type { Estimate } from "../../../sim/experiments/study/statistics.ts";
 import type { Promised } from "../../../sim/experiments/study/promised.ts";
 
-/** A policy of a study: what it sends, what it promises, and what it broke, each under every condition if not under one. */
+/**
+ * A policy of a study: what it sends, what it promises, and what it broke, each under every condition if not
+ * under one.
+ */
 interface Described {
   readonly messages: number;
   readonly promises: readonly (string | (Promised & { readonly within?: string }))[];

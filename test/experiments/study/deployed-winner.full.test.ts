@@ -1,4 +1,7 @@
-/** Starts real servers from the configuration that a study prints for its winner, and compares them with the study's figures. */
+/**
+ * Starts real servers from the configuration that a study prints for its winner, and compares them with the
+ * study's figures.
+ */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -17,7 +20,9 @@ import { folderWith } from "../../support/small-study.ts";
 
 const SERVER = fileURLToPath(new URL("../../../bin/phyxius-cache.js", import.meta.url));
 const HOST = "127.0.0.1";
-/** This is long enough that a busy computer adds little to it, and far beyond what the default timing suits. */
+/**
+ * This is long enough that a busy computer adds little to it, and far beyond what the default timing suits.
+ */
 const ONE_WAY_MS = 400;
 const PER_SECOND = 10;
 const KEYS = 1000;
@@ -42,7 +47,10 @@ seeds: 2
 confirmSeeds: 0
 `;
 
-/** Forwards each connection to `target` after a delay in each direction, and reports the protocol messages that pass. */
+/**
+ * Forwards each connection to `target` after a delay in each direction, and reports the protocol messages
+ * that pass.
+ */
 async function startProxy(port: number, target: number, onMessage: () => void): Promise<void> {
   const sockets: Socket[] = [];
   function forward(from: Socket, to: Socket): void {
@@ -105,7 +113,10 @@ async function startServers(config: string, onMessage: () => void): Promise<numb
   return nodes.map(([port]) => port);
 }
 
-/** Sends a command on its own connection, so that it waits for no other, and returns its latency. A failure takes forever. */
+/**
+ * Sends a command on its own connection, so that it waits for no other, and returns its latency. A failure
+ * takes forever.
+ */
 async function latencyMsOf(port: number, command: string): Promise<number> {
   const socket = connect(port, HOST);
   await once(socket, "connect");

@@ -1,4 +1,7 @@
-/** Each test removes or changes the cause that a page in studies/ gives for a result, and checks that the result follows. */
+/**
+ * Each test removes or changes the cause that a page in studies/ gives for a result, and checks that the
+ * result follows.
+ */
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";

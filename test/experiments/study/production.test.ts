@@ -4,7 +4,10 @@ import { sumOf } from "../../../sim/engine/kernel/collections.ts";
 import type { StudyReport } from "../../../sim/experiments/study/explore.ts";
 import { defined } from "../../support/defined.ts";
 
-/** Queries a second from a plain LRU cache with the numbers of studies/production.yaml, by Che's approximation. */
+/**
+ * Queries a second from a plain LRU cache with the numbers of studies/production.yaml, by Che's
+ * approximation.
+ */
 function expectedLoad(): number {
   const bins: { count: number; weight: number }[] = [];
   for (let rank = 1, count = 1; rank <= 1e6; rank += count) {
@@ -13,7 +16,10 @@ function expectedLoad(): number {
   }
   const total = sumOf(bins, ({ count, weight }) => count * weight);
   const readsOf = (weight: number): number => (4950 * weight) / total;
-  /** A value lasts until a write, its TTL, or `idleS` without a read. The key is then absent until the next read. */
+  /**
+   * A value lasts until a write, its TTL, or `idleS` without a read. The key is then absent until the next
+   * read.
+   */
   function presentShare(reads: number, idleS: number): number {
     const kept: number[] = [];
     for (let age = 0; age < 300; age++) {

@@ -15,7 +15,9 @@ import { loadStudy } from "../../../sim/experiments/study/load-study.ts";
 
 const CURVES = { hits: [], staleHits: [], called: [], answered: [], found: [], foundStale: [], faulty: [] };
 
-/** Runs a study on given figures. Every run has 100 requests, of which only those of `naive` fail or are lost. */
+/**
+ * Runs a study on given figures. Every run has 100 requests, of which only those of `naive` fail or are lost.
+ */
 async function reportOn(
   fields: object,
   broken: CellResult["runs"][number]["broken"] = [],

@@ -47,7 +47,10 @@ const VALUES: Readonly<Record<string, unknown>> = {
   "a text that is too long": LONG_TEXT,
 };
 
-/** By the code of its error. Each has one argument that is wrong. Where its type forbids that, a program in JavaScript could still make it. */
+/**
+ * By the code of its error. Each has one argument that is wrong. Where its type forbids that, a program in
+ * JavaScript could still make it.
+ */
 const CALLS_BY_CODE: Readonly<Record<string, readonly Call[]>> = {
   "invalid-key": [
     (cache) => cache.setMany([undefined as never]),

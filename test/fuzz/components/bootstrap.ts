@@ -1,6 +1,7 @@
 /**
- * Nodes that look for each other, and begin a cluster. Whoever is cut off, late or starts again meanwhile, there must never be a second
- * one while anybody belongs to the first, and one must begin soon after nothing goes wrong any more.
+ * Nodes that look for each other, and begin a cluster. Whoever is cut off, late or starts again meanwhile,
+ * there must never be a second one while anybody belongs to the first, and one must begin soon after nothing
+ * goes wrong any more.
  */
 import { Founding } from "../../../src/cluster/bootstrap.ts";
 import type { NodeIncarnation, Notice } from "../../../src/cluster/notice.ts";

@@ -1,6 +1,6 @@
 /**
- * Two nodes that call each other. Who belongs together must be linked soon, whoever calls, and again after a crash or a silence. Who
- * does not must never be linked, and operators must hear why.
+ * Two nodes that call each other. Who belongs together must be linked soon, whoever calls, and again after a
+ * crash or a silence. Who does not must never be linked, and operators must hear why.
  */
 import { type ControlledClock, createControlledClock, type Millis } from "@phyxius/clock";
 import { Mesh } from "../../../src/cluster/mesh.ts";
@@ -21,7 +21,10 @@ const SILENCE_MS = 5500;
 const AFTER_SILENCE_MS = 3000;
 /** Names are looked up every ten seconds while nobody is missing, and every second otherwise. */
 const MOVED_MS = 12_000;
-/** Whoever is back after its power has failed waits until its last incarnation was asked for a sign, and has given none. */
+/**
+ * Whoever is back after its power has failed waits until its last incarnation was asked for a sign, and has
+ * given none.
+ */
 const REPLACED_MS = 2700;
 
 interface Settings {

@@ -1,4 +1,7 @@
-/** A program that uses a cache without a pause lets timers and sockets have their turn, again and again. Calls that give way count too. */
+/**
+ * A program that uses a cache without a pause lets timers and sockets have their turn, again and again. Calls
+ * that give way count too.
+ */
 import { createControlledClock } from "@phyxius/clock";
 import { createCache } from "../../../src/index.ts";
 import { shifted } from "../../../sim/cache/fuzzers/harness/skew.ts";

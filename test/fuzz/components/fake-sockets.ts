@@ -1,4 +1,6 @@
-/** Connections between nodes that a fuzzer has for itself. Nothing moves on them but what the fuzzer carries. */
+/**
+ * Connections between nodes that a fuzzer has for itself. Nothing moves on them but what the fuzzer carries.
+ */
 import {
   type Connection,
   type ConnectionHandlers,

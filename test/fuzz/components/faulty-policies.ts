@@ -1,4 +1,7 @@
-/** A policy throws whenever one of three nodes is asked. That node counts it and goes on, and the others answer clients. */
+/**
+ * A policy throws whenever one of three nodes is asked. That node counts it and goes on, and the others
+ * answer clients.
+ */
 import type { Clock } from "@phyxius/clock";
 import { type Cache, createCache, createInMemoryNetwork, type Policy } from "../../../src/index.ts";
 import { abd } from "../../../src/policies/abd.ts";

@@ -1,4 +1,7 @@
-/** Processes that open the folder of one journal, close it, and are killed. One at a time has it, and finds all that was written. */
+/**
+ * Processes that open the folder of one journal, close it, and are killed. One at a time has it, and finds
+ * all that was written.
+ */
 import type { Computer } from "../../../src/storage/wal/file-system.ts";
 import { UnopenedError } from "../../../src/storage/wal/disk.ts";
 import { createDiskOn, type FileDisk } from "../../../src/storage/wal/file-disk.ts";

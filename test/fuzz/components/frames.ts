@@ -1,6 +1,6 @@
 /**
- * Messages between nodes as bytes. Whatever one node says, another one must read, also if their releases speak different versions.
- * And what was changed on its way is no message.
+ * Messages between nodes as bytes. Whatever one node says, another one must read, also if their releases
+ * speak different versions. And what was changed on its way is no message.
  */
 import { isDeepStrictEqual } from "node:util";
 import { checksumOf } from "../../../src/wire/checksum.ts";
@@ -69,7 +69,10 @@ function problemOf(
   return type === message.type ? null : `was taken for a "${type}"`;
 }
 
-/** One byte is another one, or some at the end are missing. With a right checksum it may be another message, and nothing worse. */
+/**
+ * One byte is another one, or some at the end are missing. With a right checksum it may be another message,
+ * and nothing worse.
+ */
 function changedProblemOf(codec: Codec, frame: Uint8Array, pick: RandomInt): string | null {
   const place = pick(frame.length);
   const changed = frame.slice();

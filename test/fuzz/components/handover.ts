@@ -1,6 +1,6 @@
 /**
- * When a change of members may go on. Whoever waits for too many holds up the cluster while one of them is away, and whoever waits for
- * too few loses what was confirmed: both only at certain moments of a change.
+ * When a change of members may go on. Whoever waits for too many holds up the cluster while one of them is
+ * away, and whoever waits for too few loses what was confirmed: both only at certain moments of a change.
  */
 import { createHandover, type Handover } from "../../../src/replication/membership/handover.ts";
 import { majorityOf } from "../../../src/replication/membership/placement.ts";

@@ -1,4 +1,7 @@
-/** What a node keeps for replicas that did not confirm it: in any order of events, it must be what is left to hand over. */
+/**
+ * What a node keeps for replicas that did not confirm it: in any order of events, it must be what is left to
+ * hand over.
+ */
 import type { CacheRecord } from "../../../src/index.ts";
 import { createHints, type Hints } from "../../../src/replication/quorum/hints.ts";
 import type { RandomInt } from "../../../sim/cache/fuzzers/harness/random.ts";

@@ -1,4 +1,7 @@
-/** The network within one process. Programs that need no other computers use it, so it must do what it says too. */
+/**
+ * The network within one process. Programs that need no other computers use it, so it must do what it says
+ * too.
+ */
 import type { Clock } from "@phyxius/clock";
 import { createInMemoryNetwork } from "../../../src/wire/transport/in-memory-transport.ts";
 import type { Transport } from "../../../src/wire/transport/transport.ts";

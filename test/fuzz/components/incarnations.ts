@@ -1,4 +1,7 @@
-/** What a node knows of the incarnations of others, after any order of news. It takes back the ends that it declared in an incarnation that is over. */
+/**
+ * What a node knows of the incarnations of others, after any order of news. It takes back the ends that it
+ * declared in an incarnation that is over.
+ */
 import { createAtom } from "@phyxius/atom";
 import type { Clock } from "@phyxius/clock";
 import { firstConfiguration } from "../../../src/base/configuration.ts";
@@ -55,8 +58,8 @@ export function checkIncarnations(pick: RandomInt, clock: Clock): string | null 
 }
 
 /**
- * A node that is told that it is new votes at once. So only the incarnation that was met first is told so, or the one that was there when
- * the cluster began blank. Returns what is wrong, or null.
+ * A node that is told that it is new votes at once. So only the incarnation that was met first is told so, or
+ * the one that was there when the cluster began blank. Returns what is wrong, or null.
  */
 export function checkFirstIncarnations(pick: RandomInt, clock: Clock): string | null {
   const state = createAtom(createInitialState(SELF, OTHERS, FIRST), clock);

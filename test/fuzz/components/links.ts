@@ -1,7 +1,7 @@
 /**
- * Messages of any length on a link between two nodes. Each must arrive once, whole and in order, though the connection carries only so
- * much at a time and cuts it anywhere. The link must stay open while it works, also where nobody has anything to say, and end soon
- * when nothing comes through any more.
+ * Messages of any length on a link between two nodes. Each must arrive once, whole and in order, though the
+ * connection carries only so much at a time and cuts it anywhere. The link must stay open while it works,
+ * also where nobody has anything to say, and end soon when nothing comes through any more.
  */
 import { createControlledClock } from "@phyxius/clock";
 import { FrameStream } from "../../../src/cluster/frame-stream.ts";

@@ -1,6 +1,7 @@
 /**
- * How voters agree on the next members. Whatever is lost on the way, and whoever proposes at the same time, all that is ever decided is
- * the same. In a cluster that takes several operators who begin at the same moment, and one of them who is held up.
+ * How voters agree on the next members. Whatever is lost on the way, and whoever proposes at the same time,
+ * all that is ever decided is the same. In a cluster that takes several operators who begin at the same
+ * moment, and one of them who is held up.
  */
 import { mergeVotes, mustPropose, voteOn } from "../../../src/replication/membership/agreement.ts";
 import { NO_VOTES, type Proposal, type Votes } from "../../../src/base/votes.ts";

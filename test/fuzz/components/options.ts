@@ -1,6 +1,6 @@
 /**
- * Options of a node. It must refuse those that cannot be and say which, go by all others, and keep the promises of its policy if a
- * program leaves them out. No node starts.
+ * Options of a node. It must refuse those that cannot be and say which, go by all others, and keep the
+ * promises of its policy if a program leaves them out. No node starts.
  */
 import type { Clock } from "@phyxius/clock";
 import { InvalidArgumentError, policies } from "../../../src/index.ts";
@@ -153,7 +153,10 @@ function takes(setup: CacheSetup, clock: Clock): string | null {
   }
 }
 
-/** Whether each policy promises as much with its usual parameters as its page says, with so many replicas of a key. */
+/**
+ * Whether each policy promises as much with its usual parameters as its page says, with so many replicas of a
+ * key.
+ */
 function keepsPromises(replicas: number, clock: Clock): string | null {
   for (const policy of policies) {
     const { parameters } = resolve({ policy, replication: replicas }, clock);

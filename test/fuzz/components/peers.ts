@@ -1,4 +1,7 @@
-/** What a node does about others: whom it knows, whom it asks for news of the members, and when it asks further replicas. */
+/**
+ * What a node does about others: whom it knows, whom it asks for news of the members, and when it asks
+ * further replicas.
+ */
 import { createAtom } from "@phyxius/atom";
 import { type Clock, createControlledClock } from "@phyxius/clock";
 import { NO_HOOKS } from "../../../src/base/hooks.ts";

@@ -1,4 +1,7 @@
-/** The table of calls that wait for a reply behaves like a map, while some wait for long and others come and go. */
+/**
+ * The table of calls that wait for a reply behaves like a map, while some wait for long and others come and
+ * go.
+ */
 import { PendingCalls } from "../../../src/wire/transport/pending-calls.ts";
 import type { RandomInt } from "../../../sim/cache/fuzzers/harness/random.ts";
 

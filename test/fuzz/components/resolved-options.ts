@@ -1,4 +1,6 @@
-/** What a node makes of its options: those that a program gives, and the documented defaults of all others. */
+/**
+ * What a node makes of its options: those that a program gives, and the documented defaults of all others.
+ */
 import { isDeepStrictEqual } from "node:util";
 import { DEFAULT_LIMITS, DEFAULT_TIMING, type Member, slowestRate } from "../../../src/index.ts";
 import { DEFAULT_HEALTH } from "../../../src/base/observe/node-health.ts";
@@ -65,7 +67,10 @@ function membersOf({ members }: CacheSetup, everybody: readonly string[]): reado
   return whole.toSorted((a, b) => (a.id < b.id ? -1 : 1));
 }
 
-/** Clocks that are wrong neither shorten the time for which deletions are remembered, nor make a stamp come too early. */
+/**
+ * Clocks that are wrong neither shorten the time for which deletions are remembered, nor make a stamp come
+ * too early.
+ */
 function timingOf({ timing, ttlMode, clockSkewMs = 0, clockDriftPpm }: CacheSetup): Timing {
   const given = { ...DEFAULT_TIMING, ...timing };
   const isRelative = ttlMode === "relative";

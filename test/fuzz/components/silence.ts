@@ -1,4 +1,7 @@
-/** How long others have kept silent. Whoever loses patience too early goes on without those who have what it needs. */
+/**
+ * How long others have kept silent. Whoever loses patience too early goes on without those who have what it
+ * needs.
+ */
 import { createControlledClock } from "@phyxius/clock";
 import { createSilence } from "../../../src/replication/membership/silence.ts";
 import type { RandomInt } from "../../../sim/cache/fuzzers/harness/random.ts";

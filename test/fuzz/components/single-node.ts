@@ -15,7 +15,10 @@ import { refusalOf } from "./arguments.ts";
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
-/** Values may end so much earlier than they were to, as a share. More than a half: a value without an end would show it too. */
+/**
+ * Values may end so much earlier than they were to, as a share. More than a half: a value without an end
+ * would show it too.
+ */
 const JITTER = 0.9;
 const PARTS = 1000;
 /** Less than the ends of several values differ by. */

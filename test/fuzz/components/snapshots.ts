@@ -1,6 +1,6 @@
 /**
- * A node that is alone exports its values twice to one file, on a disk that may fill up or lose power. Another node, with
- * other limits, must find one whole export in what is left.
+ * A node that is alone exports its values twice to one file, on a disk that may fill up or lose power.
+ * Another node, with other limits, must find one whole export in what is left.
  */
 import type { Clock } from "@phyxius/clock";
 import { type Cache, DiskError, InvalidArgumentError, openCache } from "../../../src/index.ts";

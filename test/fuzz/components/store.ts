@@ -1,4 +1,6 @@
-/** What one node holds: which records it takes, which values make way for others, and how much room is left. */
+/**
+ * What one node holds: which records it takes, which values make way for others, and how much room is left.
+ */
 import { createAtom } from "@phyxius/atom";
 import type { Clock } from "@phyxius/clock";
 import type { CacheRecord } from "../../../src/base/record.ts";
@@ -57,7 +59,9 @@ class Expected {
     return true;
   }
 
-  /** Those that are too large to stay go first, then those whose time is over, then those used longest ago. */
+  /**
+   * Those that are too large to stay go first, then those whose time is over, then those used longest ago.
+   */
   evict(): void {
     const { eviction, recordsMax, bytesMax } = this.limits;
     if (eviction === "refuse") return;

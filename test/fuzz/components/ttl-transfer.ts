@@ -1,4 +1,7 @@
-/** When a value ends that moves from node to node: never too late, and too early by no more than it takes to tell each other the time. */
+/**
+ * When a value ends that moves from node to node: never too late, and too early by no more than it takes to
+ * tell each other the time.
+ */
 import { isDeepStrictEqual } from "node:util";
 import type { Instant, Millis } from "@phyxius/clock";
 import type { CacheRecord } from "../../../src/base/record.ts";
@@ -74,7 +77,9 @@ export function checkMovingEnds(pick: RandomInt): string | null {
     return `a value for ${ttlMs} ms is kept for ${keptMs} ms by a clock that may be wrong by ${ppm} ppm`;
   }
 
-  /** How much the clock of one node advances while that of the other one advances by 1, and how much at least. */
+  /**
+   * How much the clock of one node advances while that of the other one advances by 1, and how much at least.
+   */
   const [rate, slowest] = [hearer.rate / sender.rate, (MILLION - ppm) / (MILLION + ppm)];
   /** How much too early the value may end by the clock of the hearer, by the best message so far. */
   let lossMs = Number.POSITIVE_INFINITY;
@@ -148,7 +153,10 @@ function endsOf(message: Message): readonly number[] {
 const CHANGES = 12;
 const KEYS = ["a", "b"];
 
-/** Nodes change values that keep their time, and each hears of another end. The latest end that a node has heard of is the best. */
+/**
+ * Nodes change values that keep their time, and each hears of another end. The latest end that a node has
+ * heard of is the best.
+ */
 export function checkSameEnds(pick: RandomInt): string | null {
   const ends = createSameEnds();
   const reported = new Map<string, { readonly versions: Version[]; bestMs: number; held: CacheRecord }>();

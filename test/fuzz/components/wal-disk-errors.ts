@@ -1,4 +1,7 @@
-/** A journal on a disk that is full or fails for a while. When that is over it must hold all that it has kept, and what the node is by then. */
+/**
+ * A journal on a disk that is full or fails for a while. When that is over it must hold all that it has kept,
+ * and what the node is by then.
+ */
 import { createControlledClock } from "@phyxius/clock";
 import type { CacheRecord } from "../../../src/index.ts";
 import { createLogFormat, type IncarnationState } from "../../../src/storage/wal/log-format.ts";

@@ -1,4 +1,7 @@
-/** What a node writes into its journal, it must read again: with whatever versions, members and votes, and in pieces of any size. */
+/**
+ * What a node writes into its journal, it must read again: with whatever versions, members and votes, and in
+ * pieces of any size.
+ */
 import { isDeepStrictEqual } from "node:util";
 import type { CacheRecord } from "../../../src/index.ts";
 import { createLogFormat, type IncarnationState } from "../../../src/storage/wal/log-format.ts";

@@ -1,6 +1,7 @@
 /**
- * Nodes that are alone and have a journal in memory. What one of them has confirmed, the next one must find in whatever a crash
- * leaves of the journal. And each must read what earlier releases have written, or refuse it and leave it as it is.
+ * Nodes that are alone and have a journal in memory. What one of them has confirmed, the next one must find
+ * in whatever a crash leaves of the journal. And each must read what earlier releases have written, or refuse
+ * it and leave it as it is.
  */
 import type { Clock } from "@phyxius/clock";
 import {

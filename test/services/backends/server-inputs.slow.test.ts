@@ -1,4 +1,7 @@
-/** What an installed server reads, and what this computer does to it, decides whether a result is kept on disk. */
+/**
+ * What an installed server reads, and what this computer does to it, decides whether a result is kept on
+ * disk.
+ */
 import { randomUUID } from "node:crypto";
 import { chmodSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -38,7 +38,8 @@ describe.each(SHOP_INVARIANTS)("%s", (invariant) => {
     }
   });
 
-  // Shrinking takes minutes for each bug. A release check shrinks only one bug, and the scheduled checks shrink all five.
+  // Shrinking takes minutes for each bug. A release check shrinks only one bug, and the scheduled checks
+  // shrink all five.
   test.runIf(hasManySeeds || invariant === "nobody pays twice")(
     "shrink and explain name a source line that the fix changes",
     async () => {

@@ -35,7 +35,10 @@ const SCRIPTS = [
   'set --; curl "$@"',
 ];
 
-/** In bash, `curl` is a function that only prints its arguments. One process runs all scripts, each in a subshell. */
+/**
+ * In bash, `curl` is a function that only prints its arguments. One process runs all scripts, each in a
+ * subshell.
+ */
 function argumentsInBash(scripts: readonly string[]): string[][] {
   const print = `curl() { for each; do printf '%s\\0' "$each"; done; }`;
   const options = { cwd: tmpdir(), env: { PATH: process.env["PATH"] }, encoding: "utf8" } as const;

@@ -14,7 +14,8 @@ import { createServiceFiles } from "../../support/service-files.ts";
 const files = createServiceFiles();
 const RULE = "after-first-start";
 
-// Inputs are noted for the whole thread. After another file's real process or failed server, nothing would be kept on disk.
+// Inputs are noted for the whole thread. After another file's real process or failed server, nothing would be
+// kept on disk.
 beforeEach(forgetInputs);
 
 async function systemOf(name: string, settings: string) {

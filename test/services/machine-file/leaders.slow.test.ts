@@ -116,7 +116,10 @@ test.each([
   expect(violations.map(({ invariant }) => invariant)).toEqual(["linearizable"]);
 });
 
-/** Runs one sequence of terms alone. @returns the names of the violated invariants, and the stories of the terms */
+/**
+ * Runs one sequence of terms alone. @returns the names of the violated invariants, and the stories of the
+ * terms
+ */
 async function runSequence(policy: string, sequence: SequenceName, termCount: number, seed = 1) {
   const { registry, options } = await drawn(policy, "leaders-terms");
   const whole = loadedScenario("leaders-terms");

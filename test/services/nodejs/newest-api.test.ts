@@ -1,4 +1,6 @@
-/** Compares the simulated modules with those of the Node.js that runs the test. CI also runs it on the newest. */
+/**
+ * Compares the simulated modules with those of the Node.js that runs the test. CI also runs it on the newest.
+ */
 import { spawnSync } from "node:child_process";
 import { EventEmitter } from "node:events";
 import fs from "node:fs";
@@ -18,7 +20,10 @@ const HARMLESS_MODULES =
 /** Loading them for real has effects. They are refused as a whole, or with each function. */
 const REFUSED_MODULES = /^(?:domain|repl|trace_events|wasi|node:(?!sqlite))/;
 
-/** Node's own functions that programs get. They compute, or lead to sockets and timers that are simulated below them. */
+/**
+ * Node's own functions that programs get. They compute, or lead to sockets and timers that are simulated
+ * below them.
+ */
 const PASSED_THROUGH: Readonly<Record<string, string>> = {
   async_hooks: "executionAsyncId triggerAsyncId executionAsyncResource AsyncResource",
   console: "Console",

@@ -1,6 +1,7 @@
 /**
- * Compares every function and class that a program gets in place of one of Node's with the original. The replacements are found by
- * walking all built-in modules and globals twice, outside of a run and inside a program, so a new one is compared automatically.
+ * Compares every function and class that a program gets in place of one of Node's with the original. The
+ * replacements are found by walking all built-in modules and globals twice, outside of a run and inside a
+ * program, so a new one is compared automatically.
  */
 import { spawnSync } from "node:child_process";
 import { builtinModules, createRequire } from "node:module";

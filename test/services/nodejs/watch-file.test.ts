@@ -4,7 +4,10 @@ import { createMachines } from "../../../sim/services/nodejs/machines.ts";
 import { loadProgram } from "../../../sim/services/nodejs/program/program.ts";
 import { writeProject } from "../../support/project.ts";
 
-/** Watches `src/file` every 100 ms for a minute. A change is printed with its time, and the sizes after and before. */
+/**
+ * Watches `src/file` every 100 ms for a minute. A change is printed with its time, and the sizes after and
+ * before.
+ */
 async function watch(text: string) {
   const main = `const fs = require("fs"), at = (ms, work) => setTimeout(work, ms);
     const watcher = fs.watchFile("src/file", { interval: 100 }, (now, before) =>

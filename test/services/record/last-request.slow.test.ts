@@ -6,7 +6,10 @@ import { expect, onTestFinished, test } from "vitest";
 import { Session } from "../../../sim/services/record/session.ts";
 import { projectOf } from "../../support/user-project.ts";
 
-/** Each handler sends a complete response. The process dies before Node.js emits "finish", as it can with Ctrl-C. */
+/**
+ * Each handler sends a complete response. The process dies before Node.js emits "finish", as it can with
+ * Ctrl-C.
+ */
 const HANDLERS = {
   "one call of end": `response.end('{"id":7}')`,
   "chunked encoding": `response.write('{"id"'); response.end(':7}')`,

@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import { type InlineSystem, program, type SystemSim } from "../../../sim/cli/entries/index.ts";
 
-/** A protocol of test/fixtures/protocols, with a test that states its guarantees. The variable BUG plants a bug in it. */
+/**
+ * A protocol of test/fixtures/protocols, with a test that states its guarantees. The variable BUG plants a
+ * bug in it.
+ */
 interface Protocol {
   readonly name: string;
   readonly system: (env?: Record<string, string>) => InlineSystem;

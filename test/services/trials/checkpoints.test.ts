@@ -336,7 +336,10 @@ test("the race search covers a sign-up that reads the users table before inserti
   expect(catalog.obligations).toMatchObject([{ request: "signup", table: "users", why: undefined }]);
 });
 
-/** As the source of `routes()`: the setup creates the resources, and a choice says which of them a request names. */
+/**
+ * As the source of `routes()`: the setup creates the resources, and a choice says which of them a request
+ * names.
+ */
 function generatedShop(orderCount: number): RequestSource {
   const orders: string[] = [];
   const sent = (f: string, id: string | null) => ({ f, key: "k1", input: { body: { id } } });
@@ -620,7 +623,10 @@ test("the race search sets up two shipped orders in order to race two returns", 
   );
 });
 
-/** Wallet 1 belongs to the main account and wallet 2 to `friend`. Only the main account has deposited, sent and withdrawn. */
+/**
+ * Wallet 1 belongs to the main account and wallet 2 to `friend`. Only the main account has deposited, sent
+ * and withdrawn.
+ */
 function walletsOf(friendMayWithdraw: boolean): Promise<TrialCatalog> {
   async function move({ read, write }: Handling, id: number, amount: number): Promise<number> {
     const balance = Number((await read("wallets")).find((row) => row["id"] === id)?.["balance"]) + amount;

@@ -1,4 +1,7 @@
-/** Correct services whose outcomes differ for other reasons than a race, and the real bugs that must still be found beside those. */
+/**
+ * Correct services whose outcomes differ for other reasons than a race, and the real bugs that must still be
+ * found beside those.
+ */
 import { describe, expect, test } from "vitest";
 import type { Data } from "../../../sim/engine/contract/history.ts";
 import { createDraw } from "../../../sim/engine/kernel/draw.ts";

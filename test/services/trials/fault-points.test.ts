@@ -15,7 +15,10 @@ import type { Site } from "../../../sim/services/trials/site.ts";
 import { added, call, seen } from "./race-data.ts";
 import { scriptedSite } from "./scripted-site.ts";
 
-/** `r t` reads the table t, and `w t` writes it. A third word is `worker`, or another machine. The client gets its `answer` at the end, or there. */
+/**
+ * `r t` reads the table t, and `w t` writes it. A third word is `worker`, or another machine. The client gets
+ * its `answer` at the end, or there.
+ */
 function faultsOf(...steps: string[]): string[] {
   const request = call("A#1", "POST /a", { from: "clients", protocol: "http" });
   let transaction: string | null = null;

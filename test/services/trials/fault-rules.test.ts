@@ -1,4 +1,7 @@
-/** Each rule of the judge of partial failures, and what comes near it. No name of a table, a column or a status means anything. */
+/**
+ * Each rule of the judge of partial failures, and what comes near it. No name of a table, a column or a
+ * status means anything.
+ */
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { warningOf } from "../../../sim/services/search/run-pairs.ts";

@@ -63,7 +63,10 @@ test("a race report does not cite a sequential run's 500 as the correct response
   ]);
 });
 
-/** `A r t` is a read of the table t by A, and `B w t` a write by B. A is held at `*`, and the line of `!` is blamed. The table `zork` is damaged. */
+/**
+ * `A r t` is a read of the table t by A, and `B w t` a write by B. A is held at `*`, and the line of `!` is
+ * blamed. The table `zork` is damaged.
+ */
 test.each([
   ["a middleware's read is held", "A r d *, B r d, A r zork !, B r zork, A w zork, A r zork, B w zork"],
   ["the middleware refills its cache", "A r d *, A w d, A r zork !, B r zork, B w zork, A w zork"],

@@ -20,7 +20,10 @@ export interface Bugs {
   /** The requests of one sequence depend on each other. Different sequences are independent. */
   readonly sequences: readonly (readonly Request[])[];
   readonly misleading: Readonly<Record<string, string>>;
-  /** The number of findings with the fixture's own `routes()`. A missing transaction has one for a failed call, and one for a kill. */
+  /**
+   * The number of findings with the fixture's own `routes()`. A missing transaction has one for a failed
+   * call, and one for a kill.
+   */
   readonly generatedCount?: number;
 }
 

@@ -1,4 +1,7 @@
-/** The order of independent requests, harmless requests, the unit of amounts and the names in a recording change no verdict. */
+/**
+ * The order of independent requests, harmless requests, the unit of amounts and the names in a recording
+ * change no verdict.
+ */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
@@ -10,7 +13,9 @@ import { amount, firstSeed, isFull } from "../../support/depth.ts";
 import { withNonsenseNames } from "../../support/nonsense-names.ts";
 import { BUGS, type Bugs, type Fixture, type Request } from "./recorded-bugs.ts";
 
-/** Each case varies everything at once. Any two consecutive seeds cover both units and both kinds of names. */
+/**
+ * Each case varies everything at once. Any two consecutive seeds cover both units and both kinds of names.
+ */
 function detailsOf({ fixture, sequences, misleading }: Bugs, seed: number, index: number) {
   const orders = fc.subarray([...fixture.harmless]).chain((added) => {
     const all = [...sequences, ...added.map((request) => [request])];

@@ -1,4 +1,7 @@
-/** A service of a few async functions, with a database, a provider and virtual time. A whole search of it takes milliseconds. */
+/**
+ * A service of a few async functions, with a database, a provider and virtual time. A whole search of it
+ * takes milliseconds.
+ */
 import { setImmediate } from "node:timers/promises";
 import type { Data } from "../../../sim/engine/contract/history.ts";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";
@@ -30,7 +33,9 @@ export interface Handling {
   /** Lost in a restart. */
   readonly memory: Map<string, Data>;
   readonly read: (table: string) => Promise<Row[]>;
-  /** One statement for each table. A row replaces the one with its `id`, and gets a new one if it has none. */
+  /**
+   * One statement for each table. A row replaces the one with its `id`, and gets a new one if it has none.
+   */
   readonly write: (rows: Record<string, Row>) => Promise<void>;
   readonly insert: (table: string, row: Row) => Promise<void>;
   /** A query whose result the search can see. */

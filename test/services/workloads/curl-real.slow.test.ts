@@ -1,4 +1,7 @@
-/** Each script is run by bash and curl against a server on loopback. What arrives there must be what the reader finds. */
+/**
+ * Each script is run by bash and curl against a server on loopback. What arrives there must be what the
+ * reader finds.
+ */
 import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";

@@ -1,4 +1,7 @@
-/** What bash and curl cannot confirm: other shells, pasted text, and what is left out. `curl-real.slow.test.ts` has the rest. */
+/**
+ * What bash and curl cannot confirm: other shells, pasted text, and what is left out.
+ * `curl-real.slow.test.ts` has the rest.
+ */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";

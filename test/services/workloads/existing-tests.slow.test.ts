@@ -54,7 +54,10 @@ test.each(
   await expect(load(systemWith(code))).rejects.toThrow(message);
 });
 
-/** The notes for a file of `node:test`, or of Vitest if it has a configuration. The service answers with its `NODE_ENV`. */
+/**
+ * The notes for a file of `node:test`, or of Vitest if it has a configuration. The service answers with its
+ * `NODE_ENV`.
+ */
 async function notesFor(code: string, { env = "{}", settings = "{}", config = "" }): Promise<string> {
   fileOf("env.cjs", 'require("http").createServer((_, s) => s.end(String(process.env.NODE_ENV))).listen(80)');
   fileOf(`vitest.case${++count}.config.mjs`, config);

@@ -161,7 +161,9 @@ test("a replayed request keeps its recorded id, although an earlier request sent
 
 const BONUS = "POST /onboarding/bonus";
 
-/** A recording of `paths` and then a note. Notes can be written only after the bonus, which is granted once. */
+/**
+ * A recording of `paths` and then a note. Notes can be written only after the bonus, which is granted once.
+ */
 function onboarding(name: string, paths: readonly string[]) {
   const server = fileOf(
     `${name}.mjs`,

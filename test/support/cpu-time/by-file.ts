@@ -8,8 +8,9 @@ export interface Sample<File> {
 }
 
 /**
- * Attributes CPU time to test files. A file is charged for its own thread. Linux does not attribute the rest, such as the time of
- * V8's compilers or of ended processes, so the files that ran meanwhile share it. With one worker, the times are exact.
+ * Attributes CPU time to test files. A file is charged for its own thread. Linux does not attribute the rest,
+ * such as the time of V8's compilers or of ended processes, so the files that ran meanwhile share it. With
+ * one worker, the times are exact.
  */
 export function cpuMsByFile<File>(
   samples: readonly Sample<File>[],

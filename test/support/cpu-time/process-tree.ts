@@ -1,4 +1,7 @@
-/** Reads CPU times from Linux's /proc. See proc_pid_stat(5). A process or thread may end at any moment, and then counts as 0. */
+/**
+ * Reads CPU times from Linux's /proc. See proc_pid_stat(5). A process or thread may end at any moment, and
+ * then counts as 0.
+ */
 import { readdirSync, readFileSync } from "node:fs";
 
 /** The times in /proc are clock ticks, which last 10 ms on all common processors. */
@@ -13,8 +16,8 @@ function attempt<Value>(read: () => Value): Value | undefined {
 }
 
 /**
- * Sums the first `fieldCount` of the fields utime, stime, cutime and cstime. The program's name precedes them and may contain
- * spaces.
+ * Sums the first `fieldCount` of the fields utime, stime, cutime and cstime. The program's name precedes them
+ * and may contain spaces.
  */
 function cpuMsIn(folder: string, fieldCount: 2 | 4): number {
   const stat = attempt(() => readFileSync(`${folder}/stat`, "utf8")) ?? "";

@@ -1,4 +1,7 @@
-/** Writes the CPU time of each test file, the most costly first. It counts the processes and servers that a file starts. */
+/**
+ * Writes the CPU time of each test file, the most costly first. It counts the processes and servers that a
+ * file starts.
+ */
 import { writeFileSync } from "node:fs";
 import { relative } from "node:path";
 import type { Reporter } from "vitest/node";
@@ -11,14 +14,20 @@ const WRITE_MS = 30_000;
 
 export function cpuTimeReporter(output: string): Reporter {
   const samples: Sample<string>[] = [];
-  /** The paths of the running files. Vitest replaces a file's object after collecting its tests, so the object cannot be the key. */
+  /**
+   * The paths of the running files. Vitest replaces a file's object after collecting its tests, so the object
+   * cannot be the key.
+   */
   const running = new Set<string>();
   const threads = new Map<string, number | undefined>();
   /** The highest CPU time seen so far, by the id of a thread or child process. */
   const highestMs = new Map<number, number>();
   let lastTotalMs = 0;
 
-  /** Never returns less than zero: the total of a process tree drops when a process loses its parent, as Chromium's processes do. */
+  /**
+   * Never returns less than zero: the total of a process tree drops when a process loses its parent, as
+   * Chromium's processes do.
+   */
   function growthOf(id: number, nowMs: number): number {
     const beforeMs = highestMs.get(id) ?? 0;
     highestMs.set(id, Math.max(beforeMs, nowMs));

@@ -1,6 +1,6 @@
 /**
- * The values that randomly drawn scenarios choose from. A field that is not listed here gets the default or the example from its
- * schema.
+ * The values that randomly drawn scenarios choose from. A field that is not listed here gets the default or
+ * the example from its schema.
  */
 import { knownNames } from "../../../sim/cli/known.ts";
 import { ANY_STEP } from "../../../sim/engine/world/faults/when.ts";
@@ -9,8 +9,8 @@ import type { Choices } from "./draw-value.ts";
 const { protocols = [], crashpoints = [], processes = [], messages = [] } = knownNames;
 
 /**
- * Fields that are never drawn: they name files, apply only to Node.js programs, or would change the verdict or the length of a
- * campaign.
+ * Fields that are never drawn: they name files, apply only to Node.js programs, or would change the verdict
+ * or the length of a campaign.
  */
 export const LEFT_OUT: readonly string[] = [
   "release",

@@ -1,7 +1,7 @@
 /**
- * Draws a small scenario from the whole schema. It starts with a cluster without faults, proposes one field, fault or membership
- * change at a time, and keeps each proposal that the loader accepts. New fields and kinds of faults are therefore drawn without a
- * change here.
+ * Draws a small scenario from the whole schema. It starts with a cluster without faults, proposes one field,
+ * fault or membership change at a time, and keeps each proposal that the loader accepts. New fields and kinds
+ * of faults are therefore drawn without a change here.
  */
 import { z } from "zod";
 import { knownNames } from "../../../sim/cli/known.ts";
@@ -22,8 +22,8 @@ const FIELDS = new Map(fieldsOf(SCHEMA));
 /** The sections whose fields are proposed one by one, rather than as a whole object. */
 const SECTIONS = new Set(["cluster", "network", "disk", "workload", "budget", "phases"]);
 /**
- * The probability that a field is proposed. These fields are proposed more often than others, because most faults need one of
- * them.
+ * The probability that a field is proposed. These fields are proposed more often than others, because most
+ * faults need one of them.
  */
 const SHARES: Readonly<Record<string, number>> = {
   durability: 0.9,

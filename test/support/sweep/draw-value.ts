@@ -1,12 +1,16 @@
-/** Draws a value that matches a JSON Schema. The schema supplies the structure, and the caller supplies the values to choose from. */
+/**
+ * Draws a value that matches a JSON Schema. The schema supplies the structure, and the caller supplies the
+ * values to choose from.
+ */
 import type { z } from "zod";
 import type { Draw } from "../../../sim/engine/kernel/draw.ts";
 
 export type Schema = z.core.JSONSchema.JSONSchema;
 
 /**
- * The values to choose from, keyed by the suffix of a field's path, such as `lasts` or `ttl.lasts`. The longest matching suffix
- * wins. In a path, the `kind` of an object comes before its fields: `faults.loss.share`. A field with an empty list is left out.
+ * The values to choose from, keyed by the suffix of a field's path, such as `lasts` or `ttl.lasts`. The
+ * longest matching suffix wins. In a path, the `kind` of an object comes before its fields:
+ * `faults.loss.share`. A field with an empty list is left out.
  */
 export type Choices = Readonly<Record<string, readonly unknown[]>>;
 

@@ -1,6 +1,7 @@
 /**
- * Runs commands one after another in a long-lived process. A new process and its worker threads need two seconds of CPU time to
- * load and compile the bundle, and most commands in the tests need only a tenth of that.
+ * Runs commands one after another in a long-lived process. A new process and its worker threads need two
+ * seconds of CPU time to load and compile the bundle, and most commands in the tests need only a tenth of
+ * that.
  */
 import { fork } from "node:child_process";
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
@@ -25,12 +26,15 @@ export interface Command {
 }
 
 /**
- * The only environment variables that may differ between the commands of one process. Its worker threads keep the environment
- * that they started with.
+ * The only environment variables that may differ between the commands of one process. Its worker threads keep
+ * the environment that they started with.
  */
 export const DISPLAY_VARIABLES = ["COLUMNS", "FORCE_COLOR", "NO_COLOR"];
 
-/** The marker that `process.js` writes to both streams after a command. It contains the exit code and the process's `Knowledge`. */
+/**
+ * The marker that `process.js` writes to both streams after a command. It contains the exit code and the
+ * process's `Knowledge`.
+ */
 const END = /\0end (\d+) (\w+)\n$/;
 
 /** A command that runs longer than this is killed. */

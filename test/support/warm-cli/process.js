@@ -18,7 +18,8 @@ const BYTES_MAX = 2e9;
 os.availableParallelism = () => 1;
 syncBuiltinESMExports();
 
-// A command takes this clock for its own age, and spends a share of that on shrinking. So it starts from zero for each command.
+// A command takes this clock for its own age, and spends a share of that on shrinking. So it starts from zero
+// for each command.
 const prototype = Object.getPrototypeOf(performance);
 const processAgeMs = performance.now.bind(performance);
 let commandStartMs = 0;

@@ -1,10 +1,13 @@
-/** What a process has learnt about a user's project after a command: nothing, the names of its services, or its secrets too. */
+/**
+ * What a process has learnt about a user's project after a command: nothing, the names of its services, or
+ * its secrets too.
+ */
 export type Knowledge = "nothing" | "services" | "secrets";
 
 /**
- * Decides which commands the long-lived process may run. What it has learnt about a project changes which text later commands
- * redact. So it forgets a project when a command uses another one or comes from another test file, and cannot return to that
- * project afterwards.
+ * Decides which commands the long-lived process may run. What it has learnt about a project changes which
+ * text later commands redact. So it forgets a project when a command uses another one or comes from another
+ * test file, and cannot return to that project afterwards.
  */
 export class Projects {
   private knowledge: Knowledge = "nothing";
@@ -18,7 +21,8 @@ export class Projects {
     const isCurrent = folders
       .flatMap((folder) => this.numbersNear(folder))
       .every((each) => each === this.current);
-    // A process that already knows secrets is not reused, because each command must prove that it finds them itself.
+    // A process that already knows secrets is not reused, because each command must prove that it finds them
+    // itself.
     return isCurrent && testFile === this.testFile && this.knowledge !== "secrets";
   }
 
@@ -35,8 +39,8 @@ export class Projects {
   }
 
   /**
-   * Whether the command starts a new project. A command without a folder does not, because it may replay a plan of the previous
-   * command.
+   * Whether the command starts a new project. A command without a folder does not, because it may replay a
+   * plan of the previous command.
    */
   private isAnother(folders: readonly string[], testFile: string | undefined): boolean {
     const areNew = folders.every((folder) => this.numbersNear(folder).length === 0);

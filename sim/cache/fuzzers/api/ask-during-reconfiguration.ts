@@ -1,4 +1,7 @@
-/** Calls `ask` while the membership changes. Every node, member or not, must be reachable and receive each request once. */
+/**
+ * Calls `ask` while the membership changes. Every node, member or not, must be reachable and receive each
+ * request once.
+ */
 import type { Cache } from "../../../../src/index.ts";
 import { endOf } from "../../workload/api/api-call.ts";
 import { FIVE, NO_REPAIR, PATIENT } from "../harness/settings.ts";

@@ -1,4 +1,7 @@
-/** `ask` and `onAsk` deliver any JSON once and unchanged, to other nodes and to the calling node, and fail as documented. */
+/**
+ * `ask` and `onAsk` deliver any JSON once and unchanged, to other nodes and to the calling node, and fail as
+ * documented.
+ */
 import type { Cache, Json } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { QUIET } from "../harness/settings.ts";

@@ -1,4 +1,7 @@
-/** `getMany` and `setMany` return one result per key, in order, and respect their concurrency limit and deadline. */
+/**
+ * `getMany` and `setMany` return one result per key, in order, and respect their concurrency limit and
+ * deadline.
+ */
 import {
   type Cache,
   type CacheError,
@@ -25,7 +28,9 @@ const WRONG_OPTIONS = [
 
 type Results = ReadonlyMap<string, { readonly status: string; readonly error?: CacheError }>;
 
-/** Each entry's value is its index. The keys are passed as an iterator, since the API accepts any iterable. */
+/**
+ * Each entry's value is its index. The keys are passed as an iterator, since the API accepts any iterable.
+ */
 function callFor(cache: Cache, isWrite: boolean, keys: readonly string[], options: object): Promise<Results> {
   return isWrite
     ? cache.setMany(keys.map((key, place) => [key, place] as const).values(), TTL_MS, options)
@@ -46,7 +51,10 @@ function watch({ clock }: TimedCluster, cache: Cache) {
   return () => (end(), { ...seen, tookMs: clock.now().monoMs - startMs });
 }
 
-/** Checks batch calls that contain duplicate and invalid keys, with a deadline that may be too short to process all keys. */
+/**
+ * Checks batch calls that contain duplicate and invalid keys, with a deadline that may be too short to
+ * process all keys.
+ */
 export function checkBatches(pick: RandomInt): Promise<string | null> {
   const timing = { ...QUIET, deadlineMs: USUAL_MS };
   const options = { policy: oneOf(pick, SAFE_POLICIES), timing, delayMs: ONE_WAY_MS };
@@ -98,8 +106,8 @@ async function runBatch(cluster: TimedCluster, isWrite: boolean): Promise<void> 
 }
 
 /**
- * Nodes become unreachable and return while a batch without a deadline runs. The batch must try each key, unless its earlier
- * errors showed that too many of the key's replicas are unresponsive.
+ * Nodes become unreachable and return while a batch without a deadline runs. The batch must try each key,
+ * unless its earlier errors showed that too many of the key's replicas are unresponsive.
  */
 export function checkBatchDuringOutages(pick: RandomInt): Promise<string | null> {
   const nodes = [...FIVE, "f"];

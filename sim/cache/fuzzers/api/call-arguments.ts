@@ -1,6 +1,6 @@
 /**
- * Every call validates its arguments before sending anything, and counts each rejection. It accepts the longest legal key, and
- * copies the value when the call starts.
+ * Every call validates its arguments before sending anything, and counts each rejection. It accepts the
+ * longest legal key, and copies the value when the call starts.
  */
 import type { KeyedOperations } from "../../../../src/index.ts";
 import { endOf, API_NAMESPACE } from "../../workload/api/api-call.ts";
@@ -68,8 +68,8 @@ async function refuseAll(cluster: TimedCluster, part: KeyedOperations, right: Ar
       const counted = (): number => Reflect.get(cache.getStats().failuresByKind, code) ?? 0;
       const [before, sentBefore] = [counted(), links.sent.length];
       const { error } = await endOf(run(part, { ...right, [name]: wrong }));
-      // Require that no message was sent only for calls outside a namespace. A namespace may ask whether it was cleared before it
-      // validates the arguments.
+      // Require that no message was sent only for calls outside a namespace. A namespace may ask whether it
+      // was cleared before it validates the arguments.
       const seen = {
         isRefused: has(error, { code }),
         counted: counted() - before,

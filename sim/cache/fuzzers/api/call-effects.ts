@@ -66,8 +66,8 @@ const compareAndSet: DrawCall = (held, pick) => {
     kind: "compare_and_set",
     run: (to) =>
       to.part.compareAndSet(to.key, expected === PRESENT ? to.version : expected, 8, ttlMs, to.options),
-    // The version is not checked if the value's tag was deleted (`isDead`), because a failed compare-and-set may still return
-    // that value's version.
+    // The version is not checked if the value's tag was deleted (`isDead`), because a failed compare-and-set
+    // may still return that value's version.
     result: isSet ? { isSet, version } : { isSet, value: fresh?.value, ...(!isDead && { version }) },
     next: isSet ? plain(8, ttlMs ?? DEFAULT_TTL_MS) : undefined,
     starts: expected === PRESENT || isDead ? {} : { expected },

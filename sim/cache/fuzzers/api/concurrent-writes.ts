@@ -1,4 +1,6 @@
-/** Starts many writes at once, of which some must fail. The reported outcome of each write must be accurate. */
+/**
+ * Starts many writes at once, of which some must fail. The reported outcome of each write must be accurate.
+ */
 import { IndeterminateError } from "../../../../src/index.ts";
 import { endOf, failKnown, must } from "../../workload/api/api-call.ts";
 import { KEY, keysOf, TTL_MS, PATIENT } from "../harness/settings.ts";
@@ -7,7 +9,10 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const SHORT_MS = 20;
 
-/** Responses are dropped during concurrent writes to one key. No read may return a write that was reported as definitely failed. */
+/**
+ * Responses are dropped during concurrent writes to one key. No read may return a write that was reported as
+ * definitely failed.
+ */
 export function checkCutOffWriters(pick: RandomInt): Promise<string | null> {
   const options = { policy: oneOf(pick, [...SAFE_POLICIES, "paxos", "paxos"]) };
   return inTimedCluster(pick, options, async ({ caches, pass, gate }) => {
@@ -31,7 +36,10 @@ export function checkCutOffWriters(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** More keys wait for a disk sync than the store can hold. The node must keep every write that it acknowledges. */
+/**
+ * More keys wait for a disk sync than the store can hold. The node must keep every write that it
+ * acknowledges.
+ */
 export function checkWritesOverCapacity(pick: RandomInt): Promise<string | null> {
   const recordsMax = 2 + pick(4);
   const options = {

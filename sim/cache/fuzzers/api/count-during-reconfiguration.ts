@@ -1,4 +1,7 @@
-/** The membership changes after some nodes have counted their keys, but before the last one has. Each key must be counted once. */
+/**
+ * The membership changes after some nodes have counted their keys, but before the last one has. Each key must
+ * be counted once.
+ */
 import type { Cache } from "../../../../src/index.ts";
 import { endOf } from "../../workload/api/api-call.ts";
 import { FIVE, keysOf, TTL_MS, PATIENT } from "../harness/settings.ts";

@@ -36,8 +36,8 @@ function countedAs(end: CacheEvent): string[] {
 }
 
 /**
- * Runs a call and checks that each of its operations has one start event and one end event, and is counted once. The call must
- * not use a loader, and its node must run no other call.
+ * Runs a call and checks that each of its operations has one start event and one end event, and is counted
+ * once. The call must not use a loader, and its node must run no other call.
  */
 export async function account(cache: Cache, what: string, call: () => Promise<unknown>): Promise<Account> {
   const events: CacheEvent[] = [];

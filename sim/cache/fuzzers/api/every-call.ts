@@ -1,4 +1,7 @@
-/** Runs every call against every key state. The result, events, counters and stored value must match the documentation. */
+/**
+ * Runs every call against every key state. The result, events, counters and stored value must match the
+ * documentation.
+ */
 import { type Cache, edgeOf, type Hit, type Namespace } from "../../../../src/index.ts";
 import { API_NAMESPACE } from "../../workload/api/api-call.ts";
 import { keysOf, QUIET } from "../harness/settings.ts";

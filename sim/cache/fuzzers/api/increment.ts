@@ -1,4 +1,7 @@
-/** `increment` is exact within the range of safe integers. It rejects any sum outside that range, and leaves the value unchanged. */
+/**
+ * `increment` is exact within the range of safe integers. It rejects any sum outside that range, and leaves
+ * the value unchanged.
+ */
 import type { Clock } from "@phyxius/clock";
 import { InvalidArgumentError, type KeyedOperations } from "../../../../src/index.ts";
 import { type End, endOf, API_NAMESPACE, FOREVER_MS } from "../../workload/api/api-call.ts";

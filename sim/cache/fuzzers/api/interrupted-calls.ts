@@ -1,4 +1,6 @@
-/** Pauses the machine or stops the node during a call. The call's error must describe the outcome accurately. */
+/**
+ * Pauses the machine or stops the node during a call. The call's error must describe the outcome accurately.
+ */
 import { IndeterminateError } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
@@ -17,7 +19,10 @@ export function checkInterruptedCalls(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Jumps the clocks forward during a call, possibly by half a millisecond. A fractional remaining deadline must not be rejected. */
+/**
+ * Jumps the clocks forward during a call, possibly by half a millisecond. A fractional remaining deadline
+ * must not be rejected.
+ */
 async function standStill({ cluster, cache, what, run, deadlineMs }: Trial, afterMs: number): Promise<void> {
   const { pick, pass, shift } = cluster;
   const lostMs = oneOf(pick, [0.5, deadlineMs]);
@@ -36,7 +41,10 @@ async function standStill({ cluster, cache, what, run, deadlineMs }: Trial, afte
   if (lostMs < 1) jump();
 }
 
-/** Stopping a node must end its call immediately. If a replica has received the write, the error must be indeterminate. */
+/**
+ * Stopping a node must end its call immediately. If a replica has received the write, the error must be
+ * indeterminate.
+ */
 async function stop(
   { cluster: { caches, clock, pass }, cache, part, key, what, run }: Trial,
   afterMs: number,

@@ -60,7 +60,10 @@ export function freshOf(held: StoredKeyState | null): StoredKeyState | null {
   return held.leftMs > held.staleMs && !held.tags.includes(DEAD_TAG) ? held : null;
 }
 
-/** Decodes the key's newest record on any node. Returns null if it is deleted or expired. Requires absolute TTLs. */
+/**
+ * Decodes the key's newest record on any node. Returns null if it is deleted or expired. Requires absolute
+ * TTLs.
+ */
 export function heldBy(caches: readonly Cache[], fullKey: string, nowMs: number): StoredKeyState | null {
   const record = caches
     .flatMap((cache) => cache.getStateSnapshot().records.get(fullKey) ?? [])

@@ -1,6 +1,7 @@
 /**
- * Writes values that exceed `bytesMax` through every write method. With `lru`, each value is larger than the whole store. With
- * `refuse`, the node is already full. The cache must reject them without losing data, and accept the largest value that fits.
+ * Writes values that exceed `bytesMax` through every write method. With `lru`, each value is larger than the
+ * whole store. With `refuse`, the node is already full. The cache must reject them without losing data, and
+ * accept the largest value that fits.
  */
 import type { Clock } from "@phyxius/clock";
 import {
@@ -81,12 +82,16 @@ async function tryWrites(
   const part = pick(2) === 0 ? cache : cache.namespace(NAME);
   // A namespace name adds two delimiter bytes, and JSON adds two quotation marks.
   const fixedBytes = KEYS[0].length + (part === cache ? 0 : NAME.length + 2) + 2;
-  /** Returns a value that occupies `bytes` together with its key. Its first character takes two bytes in UTF-8. */
+  /**
+   * Returns a value that occupies `bytes` together with its key. Its first character takes two bytes in
+   * UTF-8.
+   */
   const sized = (bytes: number, letter: string): string => "\u00e9".padEnd(bytes - fixedBytes - 1, letter);
   const ways = Object.entries(WRITES).slice(0, WRITES_OF[policy] ?? 2);
   const anyWay = (): [string, Write] => oneOf(pick, ways);
   const smallBytes = fixedBytes + SMALL_BYTES;
-  // Without eviction, make the "old" value so large that it fills the nodes exactly, or takes them over the limit.
+  // Without eviction, make the "old" value so large that it fills the nodes exactly, or takes them over the
+  // limit.
   const oldBytes = evicts ? smallBytes : bytesMax - smallBytes + pick(2) * pick(SMALL_BYTES);
   const held = new Map<string, string>();
   const store = (key: string, value: string, write: Write = anyWay()[1]): Promise<unknown> => {
@@ -101,8 +106,8 @@ async function tryWrites(
     const heldBytes = key === "old" ? oldBytes : smallBytes;
     const bytes = (evicts ? bytesMax : heldBytes) + 1 + pick(2) * pick(bytesMax);
     const [value, [way, write]] = [sized(bytes, "x"), anyWay()];
-    // Sometimes start another write first, which overwrites the key with a value of its current size. The oversized write may run
-    // concurrently with it, except for methods that could overtake it.
+    // Sometimes start another write first, which overwrites the key with a value of its current size. The
+    // oversized write may run concurrently with it, except for methods that could overtake it.
     const isSecond = held.has(key) && pick(3) > 0;
     const first = isSecond ? endOf(store(key, sized(heldBytes, String(time)), WRITES["set"])) : null;
     if (way === "compareAndSet" || way === "setMany" || pick(2) === 0) await first;

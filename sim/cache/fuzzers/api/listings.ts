@@ -21,7 +21,10 @@ async function fill(pick: RandomInt, cache: Cache, keys: readonly string[]): Pro
   return namespace;
 }
 
-/** Lists all pages, and throws if a key is missing or the listing never ends. Calls `between` after the first page. */
+/**
+ * Lists all pages, and throws if a key is missing or the listing never ends. Calls `between` after the first
+ * page.
+ */
 async function requireListed(
   keys: readonly string[],
   cache: Cache,
@@ -57,8 +60,8 @@ export function checkListingDuringRebalance(pick: RandomInt): Promise<string | n
     const namespace = await fill(pick, cache, KEYS);
     const remove = [oneOf(pick, ["b", "c"])];
     await requireListed(KEYS, cache, { namespace, count: 1 + pick(2) }, () => {
-      // Speed up the links, so that the next page request arrives faster than the first. The node then reuses its cached key
-      // list.
+      // Speed up the links, so that the next page request arrives faster than the first. The node then reuses
+      // its cached key list.
       links.delayOf = () => 1;
       return cache.changeMembers({ remove });
     });

@@ -1,4 +1,7 @@
-/** Uses maximum-length keys with a small value limit, so that a single key can exceed the usual size limit of a response. */
+/**
+ * Uses maximum-length keys with a small value limit, so that a single key can exceed the usual size limit of
+ * a response.
+ */
 import type { KeyPage } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { TTL_MS, PATIENT } from "../harness/settings.ts";
@@ -24,7 +27,8 @@ export function checkLongKeys(pick: RandomInt): Promise<string | null> {
     return start + letter.repeat(oneOf(pick, [1, Math.floor(lettersMax)]));
   });
   return inTimedCluster(pick, { policy: oneOf(pick, POLICIES), limits }, async ({ caches, within }) => {
-    // Register handlers under topic names that the cache uses internally, to check that applications may use those names too.
+    // Register handlers under topic names that the cache uses internally, to check that applications may use
+    // those names too.
     for (const cache of caches) cache.onAsk(oneOf(pick, TOPICS), () => null);
     const unheard = new Set(keys);
     await oneOf(pick, caches).followChanges((change) =>

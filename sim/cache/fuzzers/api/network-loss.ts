@@ -1,4 +1,7 @@
-/** Cuts the network at each step of a call. The call must end by its deadline, and its error and events must show how far it got. */
+/**
+ * Cuts the network at each step of a call. The call must end by its deadline, and its error and events must
+ * show how far it got.
+ */
 import { IndeterminateError, UnavailableError } from "../../../../src/index.ts";
 import type { RandomInt } from "../harness/random.ts";
 import { mustSatisfy, has, mustBe } from "../harness/checks.ts";
@@ -36,14 +39,18 @@ async function cutOff(trial: Trial, afterMs: number): Promise<boolean> {
   const hasFailed = error instanceof UnavailableError || error instanceof IndeterminateError;
   mustSatisfy(hasFailed ? tookMs === deadlineMs : tookMs <= deadlineMs, `${what} took`, tookMs, deadlineMs);
   if (!hasFailed) return false;
-  // Check the error count only for calls without tags. A call with tags is several operations, and may fail between two of them.
+  // Check the error count only for calls without tags. A call with tags is several operations, and may fail
+  // between two of them.
   if (tags.length === 0)
     mustSatisfy(errors() === before + 1, `${what} counted errors:`, errors() - before, 1);
   if (deadlineMs > afterMs + TRIP_MS) requireBlame(trial, what, error, end);
   return true;
 }
 
-/** The error and the audit log must name the unresponsive nodes. The error must also include the local replica's response. */
+/**
+ * The error and the audit log must name the unresponsive nodes. The error must also include the local
+ * replica's response.
+ */
 function requireBlame(
   { cluster, cache, key, version }: Trial,
   what: string,
@@ -60,7 +67,8 @@ function requireBlame(
   mustBe([...new Set(blamed)].toSorted(), silent, `${what} its ${type} events named`);
   if (!error.message.includes(key)) return;
   const said = answers?.replicas.find(({ node }) => node === cache.self)?.said;
-  // The local replica may report "stored" even for a call that changes nothing, because a read may write its value back.
+  // The local replica may report "stored" even for a call that changes nothing, because a read may write its
+  // value back.
   const right = error instanceof IndeterminateError || said === "stored" ? "stored" : { version };
   mustBe(said, right, `${what} its error had the node itself say`);
 }

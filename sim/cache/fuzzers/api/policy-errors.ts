@@ -1,4 +1,7 @@
-/** A policy throws during an operation. The caller's error must carry the cause, and say whether the write may have happened. */
+/**
+ * A policy throws during an operation. The caller's error must carry the cause, and say whether the write may
+ * have happened.
+ */
 import { type Policy, type PolicyNode, policyNamed } from "../../../../src/index.ts";
 import { KEY, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
@@ -59,7 +62,8 @@ export function checkPolicyExceptions(pick: RandomInt): Promise<string | null> {
       const run = () => call.run({ part: cache, key: KEY, version, options: undefined });
       const { value, error } = await account(cache, `${what} the call`, run);
       const failure = error ?? (value as { error?: unknown } | undefined)?.error;
-      // A write with tags starts with a read. The injected error already occurs in that read, so nothing is written.
+      // A write with tags starts with a read. The injected error already occurs in that read, so nothing is
+      // written.
       const isWritten = fault.when === "after" && call.next !== undefined && !call.next?.tags.length;
       const expected = { code: isWritten ? "indeterminate" : "policy-failed", cause: fault.thrown };
       mustSatisfy(has(failure, expected), `${what} the call ended with`, failure ?? value, expected);

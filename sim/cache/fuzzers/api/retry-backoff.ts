@@ -4,7 +4,10 @@ import { KEY, QUIET } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
-/** The first delay is exactly `retryMs`. Later delays double up to `retryMsMax`, and jitter shortens them by up to half. */
+/**
+ * The first delay is exactly `retryMs`. Later delays double up to `retryMsMax`, and jitter shortens them by
+ * up to half.
+ */
 export function checkRetryWaits(pick: RandomInt): Promise<string | null> {
   const retryMs = 40 + pick(60);
   const retryMsMax = retryMs + pick(7 * retryMs);

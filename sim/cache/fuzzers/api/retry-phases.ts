@@ -16,7 +16,8 @@ export function checkRetryPhases(pick: RandomInt): Promise<string | null> {
     for (const lost of [1, 2 + pick(2)]) {
       links.sent.length = 0;
       const timesMs = (): number[] => links.sent.filter(({ to }) => to === "b").map(({ atMs }) => atMs);
-      // Let only one request through to node b, after `lost` were dropped. Its response ends the write's first phase.
+      // Let only one request through to node b, after `lost` were dropped. Its response ends the write's
+      // first phase.
       links.delayOf = (_from, to) =>
         to === "a" || (to === "b" && timesMs().length === lost + 1) ? 1 : Infinity;
       await endOf(cache.set(`${KEY} ${lost}`, 1));

@@ -1,4 +1,7 @@
-/** With some nodes partitioned, a batch call must fail on exactly the keys that single-key lookups cannot read. */
+/**
+ * With some nodes partitioned, a batch call must fail on exactly the keys that single-key lookups cannot
+ * read.
+ */
 import { API_NAMESPACE, must } from "../../workload/api/api-call.ts";
 import { named } from "../harness/node-states.ts";
 import { FIVE, keysOf, TTL_MS, QUIET } from "../harness/settings.ts";

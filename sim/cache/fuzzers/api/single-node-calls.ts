@@ -55,7 +55,10 @@ export function checkJitter(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** `peek` must agree with `lookup` whenever it returns a value, always find a fresh untagged value, and count its hits. */
+/**
+ * `peek` must agree with `lookup` whenever it returns a value, always find a fresh untagged value, and count
+ * its hits.
+ */
 export function checkPeeks(pick: RandomInt): Promise<string | null> {
   return inTimedCluster(pick, ALONE, async ({ caches: [cache], pass }) => {
     const parts = [cache, cache.namespace(API_NAMESPACE)];
@@ -95,7 +98,10 @@ function refusalOf(cache: Cache, key: string): unknown {
   }
 }
 
-/** Calls must yield to the event loop periodically, and must not return a value that expired while they yielded. */
+/**
+ * Calls must yield to the event loop periodically, and must not return a value that expired while they
+ * yielded.
+ */
 export function checkEventLoopYielding(pick: RandomInt): Promise<string | null> {
   const clockOf = (_node: string, clock: Clock): Clock => ({
     ...clock,

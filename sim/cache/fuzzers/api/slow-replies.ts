@@ -1,4 +1,7 @@
-/** With slow responses, a call must still meet its deadline, report whether it may have taken effect, and return no expired value. */
+/**
+ * With slow responses, a call must still meet its deadline, report whether it may have taken effect, and
+ * return no expired value.
+ */
 import { type Cache, IndeterminateError, type KeyedOperations } from "../../../../src/index.ts";
 import { endOf, API_NAMESPACE, FOREVER_MS, isFailure, must } from "../../workload/api/api-call.ts";
 import { FIVE, KEY, TTL_MS, QUIET } from "../harness/settings.ts";
@@ -42,7 +45,10 @@ function contentsOf(caches: readonly Cache[]): string[] {
   );
 }
 
-/** Returns when the last copy of the value expires. In this fuzzer, all wall clocks and monotonic clocks agree. */
+/**
+ * Returns when the last copy of the value expires. In this fuzzer, all wall clocks and monotonic clocks
+ * agree.
+ */
 function latestEndOf(caches: readonly Cache[], key: string): number {
   const records = caches.flatMap((cache) => [...cache.getStateSnapshot().records.values()]);
   return Math.max(
@@ -51,8 +57,8 @@ function latestEndOf(caches: readonly Cache[], key: string): number {
 }
 
 /**
- * Checks that a call ends within the default deadline when the network starts dropping all messages at a random point during the
- * call.
+ * Checks that a call ends within the default deadline when the network starts dropping all messages at a
+ * random point during the call.
  */
 export function checkDefaultDeadlines(pick: RandomInt): Promise<string | null> {
   const timing = { ...QUIET, deadlineMs: DEADLINE_MS };
@@ -90,8 +96,8 @@ export function checkExpiryDuringRead(pick: RandomInt): Promise<string | null> {
       const part = partOf(oneOf(pick, caches), isNamed);
       await part.set(key, 1, SHORT_MS, { tags: oneOf(pick, [[], [], TAGS]) });
       const heldMs = latestEndOf(caches, key);
-      // With relative TTLs, each transfer shortens a copy's TTL by a different amount, so only the full TTL is a safe upper
-      // bound.
+      // With relative TTLs, each transfer shortens a copy's TTL by a different amount, so only the full TTL
+      // is a safe upper bound.
       const endMs = ttlMode === "relative" ? clock.now().monoMs + SHORT_MS : heldMs;
       const reportedMs = (await part.remainingMs(key)) ?? 0;
       const leftMs = endMs - clock.now().monoMs;

@@ -25,7 +25,9 @@ export interface Trial {
   readonly run: () => Promise<unknown>;
 }
 
-/** Draws a random call. The returned function heals the network and prepares that call on a new key each time. */
+/**
+ * Draws a random call. The returned function heals the network and prepares that call on a new key each time.
+ */
 type DrawTrial = () => () => Promise<Trial>;
 
 /** Returns the error of a call, whether it was thrown or, as `lookup` does, returned in the result. */

@@ -4,7 +4,10 @@ import { oneOf } from "../harness/random.ts";
 import { type Call, DEFAULT_TTL_MS, type DrawCall, drawTtl, entryOf, PRESENT } from "./drawn-calls.ts";
 import { freshOf, type StoredKeyState, plain } from "./key-states.ts";
 
-/** An update keeps the existing value's tags. Unless a TTL is given, it also keeps the expiry and the stale period. */
+/**
+ * An update keeps the existing value's tags. Unless a TTL is given, it also keeps the expiry and the stale
+ * period.
+ */
 function updated(
   fresh: StoredKeyState | null,
   value: unknown,

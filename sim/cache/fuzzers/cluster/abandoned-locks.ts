@@ -7,7 +7,10 @@ const NAME = "work";
 const LOCK_MS = 60;
 const WAIT_MS = 500;
 
-/** Stops the node that holds a lock, and checks that another node gets the lock when it expires, but not while it is held. */
+/**
+ * Stops the node that holds a lock, and checks that another node gets the lock when it expires, but not while
+ * it is held.
+ */
 export async function loseHolder(fuzzCall: FuzzCall): Promise<void> {
   if (fuzzCall.left().deadlineMs < 2 * WAIT_MS) return;
   await withOwnCluster(fuzzCall, { policy: "paxos" }, async ({ network, caches: [holder, other] }) => {

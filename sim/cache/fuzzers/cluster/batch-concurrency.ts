@@ -46,7 +46,10 @@ async function mostAtOnce(cache: Cache, call: () => Promise<Ends>): Promise<numb
   return most;
 }
 
-/** Checks the peak concurrency of each batch call. The calls run in order, so that `getMany` finds what `setMany` stored. */
+/**
+ * Checks the peak concurrency of each batch call. The calls run in order, so that `getMany` finds what
+ * `setMany` stored.
+ */
 export async function countAtOnce(fuzzCall: FuzzCall): Promise<void> {
   const concurrency = choiceOf(LIMITS, fuzzCall);
   const options = concurrency === undefined ? {} : { concurrency };
@@ -60,8 +63,8 @@ export async function countAtOnce(fuzzCall: FuzzCall): Promise<void> {
 }
 
 /**
- * Each key has one replica, and one node is unresponsive. The batch may spend only one operation's deadline on that node's keys,
- * and all other keys must succeed.
+ * Each key has one replica, and one node is unresponsive. The batch may spend only one operation's deadline
+ * on that node's keys, and all other keys must succeed.
  */
 export async function askWithoutOne(fuzzCall: FuzzCall): Promise<void> {
   const { clock, pick, left } = fuzzCall;

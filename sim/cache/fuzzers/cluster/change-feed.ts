@@ -6,13 +6,15 @@ import { mustBe } from "../harness/checks.ts";
 
 const KEYS = keysOf(6);
 const NOTIFICATION_MS = 20;
-/** How long the test waits after crashing a node. It allows for several attempts to reconnect to that node. */
+/**
+ * How long the test waits after crashing a node. It allows for several attempts to reconnect to that node.
+ */
 const GONE_MS = 1200;
 const NEEDED_MS = 1400;
 
 /**
- * Each key has one replica, so each change must be reported once. The "everything may have changed" notification must be sent
- * once after a node leaves, and not before.
+ * Each key has one replica, so each change must be reported once. The "everything may have changed"
+ * notification must be sent once after a node leaves, and not before.
  */
 export async function followQuietly(fuzzCall: FuzzCall): Promise<void> {
   const { left } = fuzzCall;

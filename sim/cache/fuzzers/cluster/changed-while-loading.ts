@@ -24,7 +24,10 @@ async function mustHave(caches: readonly Cache[], key: string, value: unknown, w
   }
 }
 
-/** A loaded value must replace a stale one, even one touched during the load. `compareAndSet` treats a stale value as absent. */
+/**
+ * A loaded value must replace a stale one, even one touched during the load. `compareAndSet` treats a stale
+ * value as absent.
+ */
 export async function changeWhileStale(fuzzCall: FuzzCall): Promise<void> {
   const { pick, number, left } = fuzzCall;
   if (left().deadlineMs < NEEDED_MS) return;
@@ -55,7 +58,10 @@ export async function changeWhileStale(fuzzCall: FuzzCall): Promise<void> {
   });
 }
 
-/** Concurrent callers share one load. A caller that arrives after a tag deletion, or after the value's TTL, must get a newer load. */
+/**
+ * Concurrent callers share one load. A caller that arrives after a tag deletion, or after the value's TTL,
+ * must get a newer load.
+ */
 export async function shareLoads(fuzzCall: FuzzCall): Promise<void> {
   const { clock, pick, left } = fuzzCall;
   if (left().deadlineMs < NEEDED_MS) return;

@@ -1,11 +1,16 @@
-/** A node writes while its wall clock is far ahead. If the write fails, the error must say whether it may have taken effect. */
+/**
+ * A node writes while its wall clock is far ahead. If the write fails, the error must say whether it may have
+ * taken effect.
+ */
 import { messageOf } from "../../../../src/base/errors.ts";
 import { DEFAULT_TIMING, IndeterminateError } from "../../../../src/index.ts";
 import { endOf, failKnown, FOREVER_MS, must } from "../../workload/api/api-call.ts";
 import { withOwnCluster, type FuzzCall } from "../harness/machine-cluster.ts";
 import { aheadOf } from "../harness/skew.ts";
 
-/** The policies to draw from. `quorum` is the most frequent, because only it orders writes by wall-clock time. */
+/**
+ * The policies to draw from. `quorum` is the most frequent, because only it orders writes by wall-clock time.
+ */
 const POLICIES = ["quorum", "quorum", "quorum", "abd", "paxos", "async-primary"] as const;
 const AHEAD_MS = [300, 2000, 60_000] as const;
 
@@ -36,7 +41,10 @@ export async function writeAhead(fuzzCall: FuzzCall): Promise<void> {
 /** If each write advanced the timestamp by 1 ms, this many writes would exceed `stampAheadMs`. */
 const BURST = DEFAULT_TIMING.stampAheadMs + 20;
 
-/** A burst of writes within one millisecond must not be rejected as too far ahead, and the last write must win. */
+/**
+ * A burst of writes within one millisecond must not be rejected as too far ahead, and the last write must
+ * win.
+ */
 export async function writeBurst(fuzzCall: FuzzCall): Promise<void> {
   await withOwnCluster(fuzzCall, { policy: "quorum" }, async ({ caches: [cache, other] }) => {
     for (let count = 1; count <= BURST; count++) await cache.set("key", count, FOREVER_MS);

@@ -1,6 +1,6 @@
 /**
- * Deletes tags and namespaces while a node with delayed messages writes to them. The node starts its write before the deletion,
- * and its value arrives after the deletion.
+ * Deletes tags and namespaces while a node with delayed messages writes to them. The node starts its write
+ * before the deletion, and its value arrives after the deletion.
  */
 import { ms } from "@phyxius/clock";
 import type { Cache, Namespace } from "../../../../src/index.ts";
@@ -37,7 +37,10 @@ async function withLateNode(
   await withOwnCluster(fuzzCall, options, ({ caches }) => work(caches));
 }
 
-/** If a tag or namespace is deleted after a write or load has read its state, the written value must never become visible. */
+/**
+ * If a tag or namespace is deleted after a write or load has read its state, the written value must never
+ * become visible.
+ */
 export async function deleteMeanwhile(fuzzCall: FuzzCall): Promise<void> {
   const { clock, id, pick, number } = fuzzCall;
   const [isSaidLate, hasTag, isLoaded] = [pick(2) === 0, pick(2) === 0, pick(2) === 0];

@@ -19,8 +19,8 @@ const NEEDED_MS = 500;
 const KEYS = ["one", "two", "three"];
 
 /**
- * A waiting caller must run its own loader after `waitForOthersMs` and get the result, although the call has no explicit
- * deadline. Later callers must not wait for the crashed node at all.
+ * A waiting caller must run its own loader after `waitForOthersMs` and get the result, although the call has
+ * no explicit deadline. Later callers must not wait for the crashed node at all.
  */
 export async function loadAfterCrash(fuzzCall: FuzzCall): Promise<void> {
   const { clock, id, number, left } = fuzzCall;

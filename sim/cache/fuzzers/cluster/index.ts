@@ -1,6 +1,6 @@
 /**
- * Fuzzers that partition, crash and slow down a cluster of three nodes. The nodes use the clock of the simulated machine that
- * runs the fuzzer, and that machine may be paused.
+ * Fuzzers that partition, crash and slow down a cluster of three nodes. The nodes use the clock of the
+ * simulated machine that runs the fuzzer, and that machine may be paused.
  */
 import { oneOf } from "../harness/random.ts";
 import { loseHolder } from "./abandoned-locks.ts";
@@ -20,7 +20,10 @@ import { endWithValue } from "./near-copy-ttl.ts";
 import { writeAhead, writeBurst } from "./clock-ahead.ts";
 import type { FuzzCall } from "../harness/machine-cluster.ts";
 
-/** A saved plan's operation of the kind `own` selects a fuzzer from this list by index, so the order must not change. */
+/**
+ * A saved plan's operation of the kind `own` selects a fuzzer from this list by index, so the order must not
+ * change.
+ */
 export const CLUSTER_FUZZERS: readonly ((call: FuzzCall) => Promise<void>)[] = [
   answerLate,
   askWithoutOne,

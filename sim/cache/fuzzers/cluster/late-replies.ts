@@ -1,4 +1,7 @@
-/** All messages to one node are delayed. It must measure staleness from when it sent a request, not from when the response arrived. */
+/**
+ * All messages to one node are delayed. It must measure staleness from when it sent a request, not from when
+ * the response arrived.
+ */
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { withOwnCluster, type FuzzCall } from "../harness/machine-cluster.ts";
 import { delayIncoming } from "../harness/skew.ts";

@@ -15,8 +15,8 @@ const SOON_MS = 2;
 const NEEDED_MS = 400;
 
 /**
- * The replica that responds first has a clock that is behind. A near copy must still expire with its value, even if it has
- * already been read.
+ * The replica that responds first has a clock that is behind. A near copy must still expire with its value,
+ * even if it has already been read.
  */
 export async function endWithValue(fuzzCall: FuzzCall): Promise<void> {
   const { clock, id, pick, left } = fuzzCall;
@@ -37,8 +37,8 @@ export async function endWithValue(fuzzCall: FuzzCall): Promise<void> {
       await Promise.all(KEYS.map((key) => reader.get(key)));
       return sinceMs;
     };
-    // Write and read the keys once as a warm-up, because the first response from a node invalidates all of the reader's locally
-    // held (near) copies.
+    // Write and read the keys once as a warm-up, because the first response from a node invalidates all of
+    // the reader's locally held (near) copies.
     await keep(LASTING_MS);
     await pass(2 * LATE_MS);
     const endsMs = (await keep(TTL_MS)) + TTL_MS;

@@ -1,11 +1,17 @@
-/** Tests races in which another operation runs after a key's loader has started and before the load has finished. */
+/**
+ * Tests races in which another operation runs after a key's loader has started and before the load has
+ * finished.
+ */
 import type { Transport } from "../../../../src/wire/transport/transport.ts";
 import { endOf, must, createLatch } from "../../workload/api/api-call.ts";
 import { withOwnCluster, type FuzzCall } from "../harness/machine-cluster.ts";
 import { load } from "../../workload/api/load-methods.ts";
 import { TTL_MS } from "../harness/settings.ts";
 
-/** The policies to draw from. `naive` appears twice because it has no versions, and so handles this race with separate code. */
+/**
+ * The policies to draw from. `naive` appears twice because it has no versions, and so handles this race with
+ * separate code.
+ */
 const POLICIES = ["naive", "naive", "abd", "quorum", "paxos", "async-primary"] as const;
 const KEY = "value";
 const LOAD_MS = 20;
@@ -41,7 +47,10 @@ export async function writeWhileLoading(fuzzCall: FuzzCall): Promise<void> {
   );
 }
 
-/** A second caller misses while the loader runs, but receives the miss only after the load ends. It must still share that load. */
+/**
+ * A second caller misses while the loader runs, but receives the miss only after the load ends. It must still
+ * share that load.
+ */
 export async function missLate(fuzzCall: FuzzCall): Promise<void> {
   const { pick, number } = fuzzCall;
   let held: (() => void)[] | null = null;

@@ -1,4 +1,7 @@
-/** Runs every call on an isolated node. Each call must fail at its deadline, or succeed if the partition heals before then. */
+/**
+ * Runs every call on an isolated node. Each call must fail at its deadline, or succeed if the partition heals
+ * before then.
+ */
 import {
   type Cache,
   IndeterminateError,
@@ -16,7 +19,10 @@ import { mustFailWith } from "../harness/checks.ts";
 const USUAL_MS = 60;
 const TIMES_MS = [undefined, 40, 90] as const;
 const OTHERS = ["back soon", "gone", "silent"] as const;
-/** When the partition heals in the "back soon" case. Calls notice this quickly, because their retry delay is short. */
+/**
+ * When the partition heals in the "back soon" case. Calls notice this quickly, because their retry delay is
+ * short.
+ */
 const BACK_MS = 15;
 const RETRY_MS = 5;
 /** Tolerance for a call that runs several timers in sequence. */
@@ -54,7 +60,10 @@ const ONCE: Calls = {
   countKeys: ({ cache, namespace, limit }) => cache.countKeys({ namespace, ...limit }),
   listKeys: ({ cache, namespace, limit }) => cache.listKeys({ namespace, ...limit }),
 };
-/** The loading calls. Each reads the cache before it calls the loader, and that read takes at most the default deadline. */
+/**
+ * The loading calls. Each reads the cache before it calls the loader, and that read takes at most the default
+ * deadline.
+ */
 const LOADS: Calls = {
   getOrLoad: ({ part, limit }) => part.getOrLoad("loaded", () => 1, { whenUnavailable: "fail", ...limit }),
 };
@@ -95,7 +104,8 @@ export async function callWhenCutOff(fuzzCall: FuzzCall): Promise<void> {
     const endWatch = watchTimers(clock);
     if (state === "gone") for (const other of ["b", "c"]) network.leave(other);
     else network.cut(["a"], ["b", "c"]);
-    // Let the node learn which peers have left. The in-memory network reports that immediately, so 1 ms is enough.
+    // Let the node learn which peers have left. The in-memory network reports that immediately, so 1 ms is
+    // enough.
     await pass(1);
     const sinceMs = clock.now().monoMs;
     const ending = Object.entries(calls).map(async ([name, call]) => {
@@ -105,8 +115,8 @@ export async function callWhenCutOff(fuzzCall: FuzzCall): Promise<void> {
     await pass(BACK_MS);
     if (areBack) network.heal();
     const ends = await Promise.all(ending);
-    // A pause of the simulated machine would invalidate the timings. Sleep briefly, so that `watchTimers` can detect one before
-    // the results are checked.
+    // A pause of the simulated machine would invalidate the timings. Sleep briefly, so that `watchTimers` can
+    // detect one before the results are checked.
     await pass(1);
     if (!endWatch()) return;
     for (const { name, error, tookMs } of ends) {

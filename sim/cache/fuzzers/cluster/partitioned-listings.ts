@@ -18,7 +18,10 @@ const CUTS: readonly (readonly [one: readonly string[], others: readonly string[
   [[], []],
 ];
 const PER_PAGE = 4;
-/** The default deadline is shorter than a page's deadline, so that a peer reports its failure before the listing times out. */
+/**
+ * The default deadline is shorter than a page's deadline, so that a peer reports its failure before the
+ * listing times out.
+ */
 const USUAL_MS = 15;
 const PAGE_MS = 30;
 const RETRY_MS = 4;
@@ -48,7 +51,8 @@ export async function listWhenCutOff(fuzzCall: FuzzCall): Promise<void> {
       if (page === null) continue;
       listed.push(...page.keys);
       from = page.next;
-      // Between pages, run a listing from another node. It must not disturb this one, although nodes do not track who is listing.
+      // Between pages, run a listing from another node. It must not disturb this one, although nodes do not
+      // track who is listing.
       await other.listKeys({ namespace: "others" });
     }
     mustBe(listed.toSorted(), KEYS.toSorted(), "nobody changed the keys, and a listing with cut links had");

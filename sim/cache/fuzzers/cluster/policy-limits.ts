@@ -1,4 +1,7 @@
-/** Checks that each policy rejects the calls it does not support, and that even `naive` is correct without faults. */
+/**
+ * Checks that each policy rejects the calls it does not support, and that even `naive` is correct without
+ * faults.
+ */
 import { ms } from "@phyxius/clock";
 import { type Cache, type KeyedOperations, NotSupportedError } from "../../../../src/index.ts";
 import { endOf, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
@@ -39,8 +42,8 @@ const partOf = (cache: Cache, isNamed: boolean): KeyedOperations =>
 export async function tryAllCalls(fuzzCall: FuzzCall): Promise<void> {
   const { pick } = fuzzCall;
   const policies = Object.keys(ABILITIES);
-  // Choose the first policy, `naive`, at least half of the time, because campaigns that test the correct policies would otherwise
-  // never run it.
+  // Choose the first policy, `naive`, at least half of the time, because campaigns that test the correct
+  // policies would otherwise never run it.
   const place = pick(2) * pick(policies.length);
   const [policy, isNamed] = [policies[place], pick(2) === 0];
   await withOwnCluster(fuzzCall, { policy }, async ({ caches }) => {

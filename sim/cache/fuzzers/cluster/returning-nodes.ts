@@ -15,7 +15,10 @@ const WAIT_MS = 200;
 const NEEDED_MS = 600;
 const NOTHING_COUNTED = { writesLost: 0, deposed: 0 };
 
-/** A restarted node that reaches no peer must not report a miss. Once the partition heals, it must find the values. */
+/**
+ * A restarted node that reaches no peer must not report a miss. Once the partition heals, it must find the
+ * values.
+ */
 export async function returnAlone(fuzzCall: FuzzCall): Promise<void> {
   const { id, left } = fuzzCall;
   if (left().deadlineMs < NEEDED_MS) return;
@@ -69,7 +72,10 @@ export async function returnFromLoad(fuzzCall: FuzzCall): Promise<void> {
   );
 }
 
-/** Another node takes over the keys of a partitioned primary. The old primary must report exactly how many writes it lost. */
+/**
+ * Another node takes over the keys of a partitioned primary. The old primary must report exactly how many
+ * writes it lost.
+ */
 export async function loseWrites(fuzzCall: FuzzCall): Promise<void> {
   const { clock, pick, left } = fuzzCall;
   if (left().deadlineMs < NEEDED_MS) return;

@@ -1,4 +1,7 @@
-/** Generates random wire messages field by field. All types are equally likely, and fields take extreme values. */
+/**
+ * Generates random wire messages field by field. All types are equally likely, and fields take extreme
+ * values.
+ */
 import type { Configuration, Member } from "../../../../src/base/configuration.ts";
 import type { Votes } from "../../../../src/base/votes.ts";
 import type { CacheRecord } from "../../../../src/base/record.ts";

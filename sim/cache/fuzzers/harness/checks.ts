@@ -1,4 +1,7 @@
-/** Comparisons for fuzzers. Each takes a description that leads up to the observed value, and adds both values if it fails. */
+/**
+ * Comparisons for fuzzers. Each takes a description that leads up to the observed value, and adds both values
+ * if it fails.
+ */
 import { inspect, isDeepStrictEqual } from "node:util";
 import { InvalidArgumentError } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";

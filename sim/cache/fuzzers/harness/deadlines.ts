@@ -25,7 +25,10 @@ export async function within<Result>(
   return value as Result;
 }
 
-/** Starts a watchdog that detects machine pauses. The returned function stops it, and returns whether all timers fired on time. */
+/**
+ * Starts a watchdog that detects machine pauses. The returned function stops it, and returns whether all
+ * timers fired on time.
+ */
 export function watchTimers(clock: Clock): () => boolean {
   const watch = { isPunctual: true, isOver: false };
   const look = async (): Promise<void> => {

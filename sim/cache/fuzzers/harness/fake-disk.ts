@@ -1,13 +1,17 @@
 /**
- * An in-memory write-ahead log file. Tests can make its calls fail or wait, and inspect what a crash would leave.
+ * An in-memory write-ahead log file. Tests can make its calls fail or wait, and inspect what a crash would
+ * leave.
  *
- * A rejected call changes nothing. A failed call does the worst that `Disk` allows: an append is torn, later syncs have no
- * effect, and a crash undoes a replacement.
+ * A rejected call changes nothing. A failed call does the worst that `Disk` allows: an append is torn, later
+ * syncs have no effect, and a crash undoes a replacement.
  */
 import { type Disk, DiskError, type DiskErrorCode } from "../../../../src/storage/wal/disk.ts";
 import type { RandomInt } from "./random.ts";
 
-/** The ways in which the disk can fail. With `sync-failed`, appends still succeed. With `disk-full`, syncs still succeed. */
+/**
+ * The ways in which the disk can fail. With `sync-failed`, appends still succeed. With `disk-full`, syncs
+ * still succeed.
+ */
 export const DISK_PROBLEMS = ["disk-full", "disk-failed", "sync-failed"] as const;
 export type DiskProblem = (typeof DISK_PROBLEMS)[number];
 
@@ -41,7 +45,10 @@ export class FakeDisk implements Disk {
   readonly jobs: Job[] = [];
   /** The number of appends and replacements so far. */
   changeCount = 0;
-  /** Set once a write or a file replacement has failed, after which syncs no longer make data durable. Null until then. */
+  /**
+   * Set once a write or a file replacement has failed, after which syncs no longer make data durable. Null
+   * until then.
+   */
   private doubt: "write" | "replacement" | null = null;
   private replacementCount = 0;
   private readonly syncTime: () => Promise<void>;
@@ -112,7 +119,10 @@ export class FakeDisk implements Disk {
     );
   }
 
-  /** Returns random contents after a crash: the synced bytes, followed by a prefix of the unsynced bytes or by zeros. */
+  /**
+   * Returns random contents after a crash: the synced bytes, followed by a prefix of the unsynced bytes or by
+   * zeros.
+   */
   drawCrash(pick: RandomInt): Uint8Array {
     const rest = this.unsynced();
     const kept = rest.subarray(0, pick(rest.length + 1));

@@ -1,4 +1,7 @@
-/** Runs one real node in virtual time. The fuzzer plays all its peers: it sees each message, and decides how and when they respond. */
+/**
+ * Runs one real node in virtual time. The fuzzer plays all its peers: it sees each message, and decides how
+ * and when they respond.
+ */
 import type { BackgroundKit, BackgroundWork } from "../../../../src/replication/repair/background.ts";
 import type { Cache } from "../../../../src/index.ts";
 import type { Policy } from "../../../../src/policies/policy.ts";
@@ -78,7 +81,10 @@ function createWire(first: readonly string[], send: Transport["send"]) {
   return [transport, wire] as const;
 }
 
-/** Runs `work` against the node, then stops it. Returns the first failure found by `work` or a listener, or null. */
+/**
+ * Runs `work` against the node, then stops it. Returns the first failure found by `work` or a listener, or
+ * null.
+ */
 export async function amongFakePeers(
   pick: RandomInt,
   options: FakeOptions,

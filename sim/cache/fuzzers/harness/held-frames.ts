@@ -20,7 +20,9 @@ export class Gate {
     },
   });
 
-  /** Delivers all held messages addressed to `node` synchronously, and drops the rest. Null drops them all. */
+  /**
+   * Delivers all held messages addressed to `node` synchronously, and drops the rest. Null drops them all.
+   */
   release(node: string | null): void {
     for (const { to, send } of this.held.splice(0)) if (to === node) send();
   }

@@ -1,11 +1,17 @@
-/** Single-node caches and simulated files, for fuzzers that export values from one cache and import them into another. */
+/**
+ * Single-node caches and simulated files, for fuzzers that export values from one cache and import them into
+ * another.
+ */
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import type { CacheSetup } from "../../../../src/node/setup.ts";
 import { createSnapshotFiles } from "../../../../src/storage/wal/snapshot-file.ts";
 import { type Cache, openCache } from "../../../../src/index.ts";
 import { computerOf } from "../../adapter/simulated-computer.ts";
 
-/** Returns hooks with a new simulated file system. Caches that get the same hooks can read each other's exports. */
+/**
+ * Returns hooks with a new simulated file system. Caches that get the same hooks can read each other's
+ * exports.
+ */
 export function hooksWithFiles(): NonNullable<CacheSetup["hooks"]> {
   return { ...NO_HOOKS, files: createSnapshotFiles(computerOf()) };
 }

@@ -22,8 +22,8 @@ export interface OwnCluster {
 }
 
 /**
- * Runs `work` on a new cluster, then stops all nodes. The nodes share one machine and its clock. The only faults are those that
- * `work` injects, so any operation error that it does not handle is a failure.
+ * Runs `work` on a new cluster, then stops all nodes. The nodes share one machine and its clock. The only
+ * faults are those that `work` injects, so any operation error that it does not handle is a failure.
  */
 export async function withOwnCluster<Result>(
   { clock, id }: Pick<FuzzCall, "clock" | "id">,

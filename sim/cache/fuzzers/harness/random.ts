@@ -1,4 +1,6 @@
-/** Returns an integer from 0 to `count - 1`. A fuzzer makes all its random choices through one such function. */
+/**
+ * Returns an integer from 0 to `count - 1`. A fuzzer makes all its random choices through one such function.
+ */
 export type RandomInt = (count: number) => number;
 
 export function oneOf<Choice>(pick: RandomInt, choices: readonly Choice[]): Choice {

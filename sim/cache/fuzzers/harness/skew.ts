@@ -15,7 +15,10 @@ export function delayIncoming(node: string, byMs: number, only?: string): Connec
   });
 }
 
-/** Returns a transport wrapper that delays each outgoing message by `delayMs(sender)`, or sends it at once if that is 0. */
+/**
+ * Returns a transport wrapper that delays each outgoing message by `delayMs(sender)`, or sends it at once if
+ * that is 0.
+ */
 export function delaying(delayMs: (sender: string) => number): Connect {
   return (transport, clock) => ({
     ...transport,

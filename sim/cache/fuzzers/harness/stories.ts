@@ -1,4 +1,7 @@
-/** Runs several short scenarios ("stories") in one fuzzer. A failure message lists the steps of the failed scenario. */
+/**
+ * Runs several short scenarios ("stories") in one fuzzer. A failure message lists the steps of the failed
+ * scenario.
+ */
 import type { Clock } from "@phyxius/clock";
 import { problemOf } from "../../workload/api/api-call.ts";
 import type { Fuzzer } from "./fuzzer.ts";
@@ -49,7 +52,9 @@ export function repeating(
   return (pick, clock) => playTimes(times, () => story(pick, clock));
 }
 
-/** Runs an asynchronous test `times` times in sequence. Returns a description of the first failure, or null. */
+/**
+ * Runs an asynchronous test `times` times in sequence. Returns a description of the first failure, or null.
+ */
 export async function playInTurn(times: number, story: () => Promise<void>): Promise<string | null> {
   try {
     for (let time = 0; time < times; time++) await story();

@@ -1,6 +1,7 @@
 /**
- * Starts, crashes and stops cache nodes on an in-memory network. The caller supplies and advances the clock: `inTimedCluster`
- * uses virtual time, `withOwnCluster` uses a simulated machine's clock, and the unit tests' `createCluster` advances it manually.
+ * Starts, crashes and stops cache nodes on an in-memory network. The caller supplies and advances the clock:
+ * `inTimedCluster` uses virtual time, `withOwnCluster` uses a simulated machine's clock, and the unit tests'
+ * `createCluster` advances it manually.
  */
 import type { Clock } from "@phyxius/clock";
 import { type Hooks, NO_HOOKS } from "../../../../src/base/hooks.ts";
@@ -45,7 +46,10 @@ export interface Start extends Omit<CacheSetup, "transport" | "clock"> {
 
 export interface TestCluster {
   readonly network: InMemoryNetwork;
-  /** Starts a diskless node synchronously. If the node was already up, the network disconnects its previous incarnation. */
+  /**
+   * Starts a diskless node synchronously. If the node was already up, the network disconnects its previous
+   * incarnation.
+   */
   readonly create: (node: string, start?: Start) => Cache;
   readonly open: (node: string, start?: Start) => Promise<Cache>;
   /** @throws Error if the node is down */

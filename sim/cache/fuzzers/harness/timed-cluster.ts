@@ -27,14 +27,20 @@ export interface TimedCluster extends VirtualTime {
   readonly links: Links;
   /** The caches, in the same order as the `nodes` option. */
   readonly caches: readonly [Cache, Cache, Cache, ...Cache[]];
-  /** Crashes these nodes together, and restarts them with empty memory. They keep their write-ahead logs unless `start` is given. */
+  /**
+   * Crashes these nodes together, and restarts them with empty memory. They keep their write-ahead logs
+   * unless `start` is given.
+   */
   readonly restart: (nodes: readonly string[], start?: CacheSetup["start"]) => Promise<readonly Cache[]>;
 }
 
 export interface TimedOptions extends TestNodeOptions {
   /** The node names. The default is "a", "b" and "c". */
   readonly nodes?: readonly string[];
-  /** The initial delay of messages, which `links.delayOf` can change. By default, messages arrive synchronously. */
+  /**
+   * The initial delay of messages, which `links.delayOf` can change. By default, messages arrive
+   * synchronously.
+   */
   readonly delayMs?: number | DelayOf;
   /** If set, the nodes have write-ahead logs, and each sync takes this long. */
   readonly syncMs?: number | undefined;
@@ -42,7 +48,10 @@ export interface TimedOptions extends TestNodeOptions {
   readonly limitsOf?: Readonly<Record<string, CacheSetup["limits"]>>;
 }
 
-/** Runs `work` on a new cluster, then stops all nodes. Returns the failure that `work` returned or threw, or null. */
+/**
+ * Runs `work` on a new cluster, then stops all nodes. Returns the failure that `work` returned or threw, or
+ * null.
+ */
 export async function inTimedCluster(
   pick: RandomInt,
   options: TimedOptions,

@@ -1,6 +1,6 @@
 /**
- * A fuzzer's private clock, which jumps to the next timer whenever everything is idle. It uses none of the enclosing simulation's
- * time and is unaffected by machine pauses, so a fuzzer can assert exact timings.
+ * A fuzzer's private clock, which jumps to the next timer whenever everything is idle. It uses none of the
+ * enclosing simulation's time and is unaffected by machine pauses, so a fuzzer can assert exact timings.
  */
 import { type Clock, createControlledClock, ms } from "@phyxius/clock";
 import { problemOf } from "../../workload/api/api-call.ts";
@@ -9,7 +9,10 @@ import { type Shift, shifted } from "./skew.ts";
 export const START_MS = 1_800_000_000_000;
 /** After this many microtask turns without activity, everything is assumed to be waiting for a timer. */
 const QUIET_TURNS = 100;
-/** With no timer pending, only simulated file I/O can make progress. It finishes within this many rounds of `QUIET_TURNS`. */
+/**
+ * With no timer pending, only simulated file I/O can make progress. It finishes within this many rounds of
+ * `QUIET_TURNS`.
+ */
 const IDLE_ROUNDS = 50;
 const LOOK_MS = 20;
 
@@ -18,19 +21,29 @@ export interface VirtualTime {
   /** Change these offsets to step the clock. */
   readonly shift: Shift;
   readonly pass: (durationMs: number) => Promise<void>;
-  /** Advances time until the condition holds. Returns the elapsed time, or Infinity if `limitMs` passes first. */
+  /**
+   * Advances time until the condition holds. Returns the elapsed time, or Infinity if `limitMs` passes first.
+   */
   readonly until: (limitMs: number, isTrue: () => boolean) => Promise<number>;
   /** Advances time until the condition holds, and returns whether it did within `limitMs`. */
   readonly within: (limitMs: number, isTrue: () => boolean) => Promise<boolean>;
-  /** Makes each later clock read advance the time by `lookMs()`, to simulate computation. Timers are unaffected. */
+  /**
+   * Makes each later clock read advance the time by `lookMs()`, to simulate computation. Timers are
+   * unaffected.
+   */
   readonly slowDown: (lookMs: () => number) => void;
   /** The most time that `slowDown` has added within a single microtask turn. */
   readonly longestTurnMs: () => number;
-  /** Records activity, which postpones the jump to the next timer. Reading the clock does this automatically. */
+  /**
+   * Records activity, which postpones the jump to the next timer. Reading the clock does this automatically.
+   */
   readonly stir: () => void;
   /** The number of `stir` calls since time last advanced. */
   readonly stirsAtOnce: () => number;
-  /** Advances time until the call settles. Returns the string that it resolves to, a description of its error, or null. */
+  /**
+   * Advances time until the call settles. Returns the string that it resolves to, a description of its error,
+   * or null.
+   */
   readonly drive: (call: Promise<unknown>) => Promise<string | null>;
 }
 

@@ -1,4 +1,7 @@
-/** Network links for a timed cluster. They let a fuzzer set each message's delay, and record the messages sent by operations. */
+/**
+ * Network links for a timed cluster. They let a fuzzer set each message's delay, and record the messages sent
+ * by operations.
+ */
 import { ms } from "@phyxius/clock";
 import { createPlacement } from "../../../../src/index.ts";
 import { messageTypeOf } from "../../../../src/wire/message-kind.ts";

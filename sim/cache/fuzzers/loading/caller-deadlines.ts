@@ -1,6 +1,6 @@
 /**
- * Concurrent calls in a namespace have different deadlines, and the network fails at a random step. Each call must wait exactly
- * until its own deadline, and the namespace must count it once.
+ * Concurrent calls in a namespace have different deadlines, and the network fails at a random step. Each call
+ * must wait exactly until its own deadline, and the namespace must count it once.
  */
 import { IndeterminateError, type Namespace, UnavailableError } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
@@ -42,8 +42,8 @@ export function checkPerCallerDeadlines(pick: RandomInt): Promise<string | null>
       cluster.links.delayOf = () => 0;
       const place = await drawNamespace(pick, cluster.caches);
       const part = place.at(named(cluster.caches, GUEST));
-      // In half of the tests, write a key first. Without that write, the node may not learn that the namespace was cleared until
-      // the calls under test are running.
+      // In half of the tests, write a key first. Without that write, the node may not learn that the
+      // namespace was cleared until the calls under test are running.
       if (pick(2) === 0) await part.set("other", 0, TTL_MS);
       await cluster.pass(1);
       const what = `nothing came after ${answeredTrips} round trips in ${place.text}`;
@@ -70,7 +70,8 @@ function tryCalls(scene: Scene, calls: readonly NamedCall[]): Promise<string[]> 
   const { pick, clock, shift, pass, links, answeredTrips } = scene;
   const lostMs = clock.now().monoMs + answeredTrips * 2 * ONE_WAY_MS;
   links.delayOf = () => (clock.now().monoMs < lostMs ? ONE_WAY_MS : Infinity);
-  // In half of the tests, shift the clocks by half a millisecond, because real clocks return fractional milliseconds.
+  // In half of the tests, shift the clocks by half a millisecond, because real clocks return fractional
+  // milliseconds.
   const partMs = pick(2) / 2;
   void pass(1).then(() =>
     Object.assign(shift, { monoMs: shift.monoMs + partMs, wallMs: shift.wallMs + partMs }),

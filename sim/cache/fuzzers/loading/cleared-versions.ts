@@ -1,4 +1,7 @@
-/** A namespace must keep the cache's guarantees about versions, values, key lengths and rejected calls after any number of clears. */
+/**
+ * A namespace must keep the cache's guarantees about versions, values, key lengths and rejected calls after
+ * any number of clears.
+ */
 import { type Cache, InvalidArgumentError, type Namespace } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { KEY, TTL_MS, QUIET, without } from "../harness/settings.ts";
@@ -35,14 +38,19 @@ export function checkClearedVersions(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Finds the longest key that the namespace accepts. The namespace's name counts towards the key length limit. */
+/**
+ * Finds the longest key that the namespace accepts. The namespace's name counts towards the key length limit.
+ */
 async function longestKeyOf(part: Namespace): Promise<string> {
   let key = "k".repeat(KEY_BYTES_MAX - part.name.length);
   while ((await endOf(part.get(key))).error instanceof InvalidArgumentError && key !== "") key = key.slice(1);
   return key;
 }
 
-/** All read methods must return the same version. Compare-and-set must accept it, and reject versions from before a clear. */
+/**
+ * All read methods must return the same version. Compare-and-set must accept it, and reject versions from
+ * before a clear.
+ */
 async function swapVersions(
   any: () => Namespace,
   policy: string,
@@ -89,7 +97,10 @@ async function keepValues(part: Namespace, what: string): Promise<void> {
   }
 }
 
-/** Each call must accept the longest key and reject a longer one. A rejected call counts as neither a read nor a write. */
+/**
+ * Each call must accept the longest key and reject a longer one. A rejected call counts as neither a read nor
+ * a write.
+ */
 async function refuseKeys(
   pick: RandomInt,
   part: Namespace,

@@ -1,4 +1,7 @@
-/** Two nodes clear a namespace concurrently, and one writes to it between the clears. Afterwards, both must see the same values. */
+/**
+ * Two nodes clear a namespace concurrently, and one writes to it between the clears. Afterwards, both must
+ * see the same values.
+ */
 import { API_NAMESPACE } from "../../workload/api/api-call.ts";
 import { KEY, TTL_MS, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";

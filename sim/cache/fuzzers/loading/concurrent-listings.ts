@@ -1,6 +1,7 @@
 /**
- * Interleaves listings of the same and different namespaces while keys are added. A listing must contain every key that existed
- * at its first page, and no key that a read would miss. Counts must be exact, even while a node is unresponsive.
+ * Interleaves listings of the same and different namespaces while keys are added. A listing must contain
+ * every key that existed at its first page, and no key that a read would miss. Counts must be exact, even
+ * while a node is unresponsive.
  */
 import type { Cache } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";

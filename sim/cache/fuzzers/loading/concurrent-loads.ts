@@ -1,6 +1,6 @@
 /**
- * Two nodes load the same key, and the replicas purge another key's tombstone between the starts of the two loads. The key is
- * then written before one or both loads finish. Neither load may overwrite that write.
+ * Two nodes load the same key, and the replicas purge another key's tombstone between the starts of the two
+ * loads. The key is then written before one or both loads finish. Neither load may overwrite that write.
  */
 import type { Cache } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
@@ -33,8 +33,8 @@ export function checkConcurrentLoads(pick: RandomInt): Promise<string | null> {
     await pass(1);
     const countHolders = (): number => caches.filter((cache) => hasRecord(cache, OTHER)).length;
     const [early, late] = shuffled(pick, caches) as [Cache, Cache];
-    // The first load must start just before the tombstone is purged, but that time is unknown. So each step starts loading a new
-    // key, and only the last key is checked.
+    // The first load must start just before the tombstone is purged, but that time is unknown. So each step
+    // starts loading a new key, and only the last key is checked.
     let [key, ends] = ["", [] as (() => Promise<unknown>)[]];
     for (let step = 0; countHolders() > 0; step++) {
       must(step < STEPS_MAX, "the owners kept a deleted key long after its grace");

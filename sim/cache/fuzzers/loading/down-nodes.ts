@@ -1,6 +1,7 @@
 /**
- * A load must never wait for nodes that are known to be down, whether it is reading a key, namespace or tag, queueing, or storing
- * its value. A node is known to be down once the network reports it or it misses two pings.
+ * A load must never wait for nodes that are known to be down, whether it is reading a key, namespace or tag,
+ * queueing, or storing its value. A node is known to be down once the network reports it or it misses two
+ * pings.
  */
 import type { Cache } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
@@ -34,7 +35,8 @@ export function checkLoadsWithNodesDown(pick: RandomInt): Promise<string | null>
     const leave = (): void => gone.forEach((node) => network.leave(node));
     if (way === "had left") leave();
     else if (way === "left meanwhile") {
-      // Start some loads of the same keys on another node first, so that the node under test has to queue behind them.
+      // Start some loads of the same keys on another node first, so that the node under test has to queue
+      // behind them.
       for (const call of calls) if (pick(2) === 0) void endOf(loadSlowly(cluster, rival, call));
       void pass(LOAD_MS).then(leave);
     } else {
@@ -48,7 +50,10 @@ export function checkLoadsWithNodesDown(pick: RandomInt): Promise<string | null>
   });
 }
 
-/** Draws the loads to run. Some keys already have a tagged value, which a read may return only after checking the tag. */
+/**
+ * Draws the loads to run. Some keys already have a tagged value, which a read may return only after checking
+ * the tag.
+ */
 async function drawCalls({ pick, caches }: TimedCluster, cache: Cache): Promise<Call[]> {
   const places = [NO_NAMESPACE, await drawNamespace(pick, caches), await drawNamespace(pick, caches)];
   const calls = keysOf(16).map(async (key): Promise<Call> => {
@@ -69,8 +74,8 @@ function loadSlowly(
 
 async function requireSoon(cluster: TimedCluster, cache: Cache, call: Call, what: string): Promise<void> {
   const { key, place, options } = call;
-  // Sometimes start a plain read of the same key first. That read waits for the nodes that are down, and it must not delay the
-  // load.
+  // Sometimes start a plain read of the same key first. That read waits for the nodes that are down, and it
+  // must not delay the load.
   if (cluster.pick(3) === 0) void endOf(place.at(cache).getMany([key]));
   const startMs = cluster.clock.now().monoMs;
   const value = await loadSlowly(cluster, cache, call);

@@ -16,8 +16,8 @@ export function checkLoadsWithReplicasDown(pick: RandomInt): Promise<string | nu
     const cache = named(caches, without(shuffled(pick, FIVE), ...gone)[0]);
     await pass(10);
     const leave = (): void => gone.forEach((node) => network.leave(node));
-    // The replicas go down either before the load or while it waits for their responses. In the second case, the network reports
-    // each failure only once.
+    // The replicas go down either before the load or while it waits for their responses. In the second case,
+    // the network reports each failure only once.
     if (pick(2) === 0) leave();
     else {
       gate.rule = (_from, to) => gone.includes(to);

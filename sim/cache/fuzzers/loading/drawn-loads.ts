@@ -1,4 +1,7 @@
-/** Generates a loading call with random options and loader behaviour, and models what it must leave in the cache. */
+/**
+ * Generates a loading call with random options and loader behaviour, and models what it must leave in the
+ * cache.
+ */
 import type { LoadOptions } from "../../../../src/index.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 

@@ -1,4 +1,7 @@
-/** Tests tag and namespace deletions that race with a load, reach only one replica, or are stored on unreachable replicas. */
+/**
+ * Tests tag and namespace deletions that race with a load, reach only one replica, or are stored on
+ * unreachable replicas.
+ */
 import {
   type Cache,
   createPlacement,
@@ -18,8 +21,8 @@ const KEY = "value";
 const LATE_MS = 10;
 
 /**
- * Just after a loader on a slow node has read from its data source, the data changes and one of the value's tags is deleted. The
- * outdated value must not be served afterwards.
+ * Just after a loader on a slow node has read from its data source, the data changes and one of the value's
+ * tags is deleted. The outdated value must not be served afterwards.
  */
 export function checkTagAfterRead(pick: RandomInt): Promise<string | null> {
   const late = oneOf(pick, [delayOutgoing, delayOutgoing, delayIncoming]);
@@ -59,8 +62,8 @@ const READS: readonly ((part: KeyedOperations) => Promise<unknown>)[] = [
 ];
 
 /**
- * Under the `quorum` policy, the clearing of a namespace reaches only one replica. A client learns of it from that replica, and
- * then reads from the other replicas, which have missed it.
+ * Under the `quorum` policy, the clearing of a namespace reaches only one replica. A client learns of it from
+ * that replica, and then reads from the other replicas, which have missed it.
  */
 export function checkPartialClear(pick: RandomInt): Promise<string | null> {
   const name = `${API_NAMESPACE} ${pick(100)}`;

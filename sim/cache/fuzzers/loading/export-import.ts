@@ -1,6 +1,7 @@
 /**
- * Exports keys in every state, and imports them into a cluster that has its own writes and deletions. The import must store
- * exactly the values that those have not superseded, keep their expiry, stale period and tags, and report correct counts.
+ * Exports keys in every state, and imports them into a cluster that has its own writes and deletions. The
+ * import must store exactly the values that those have not superseded, keep their expiry, stale period and
+ * tags, and report correct counts.
  */
 import type { Cache } from "../../../../src/index.ts";
 import { TTL_MS, QUIET } from "../harness/settings.ts";

@@ -1,6 +1,6 @@
 /**
- * Runs imports during an outage, during writes, after tombstones were purged, and from a cluster that has cleared its namespaces
- * differently. An import must report correct counts, and never resurrect deleted data.
+ * Runs imports during an outage, during writes, after tombstones were purged, and from a cluster that has
+ * cleared its namespaces differently. An import must report correct counts, and never resurrect deleted data.
  */
 import { type Cache, type Imported, UnavailableError } from "../../../../src/index.ts";
 import { must, entriesOf } from "../../workload/api/api-call.ts";
@@ -43,7 +43,10 @@ export function checkImportFaults(pick: RandomInt): Promise<string | null> {
 
 const countsOf = ({ stored, skipped, failed }: Imported): object => ({ stored, skipped, failed });
 
-/** Two caches with the same history may assign the same versions. The later cache's deletions must still override the import. */
+/**
+ * Two caches with the same history may assign the same versions. The later cache's deletions must still
+ * override the import.
+ */
 async function importIntoTwin({ pass, alone }: Scene): Promise<void> {
   const begin = (cache: Cache) => Promise.all([cache.namespace("part").clear(), cache.deleteTag("tag")]);
   await alone(async (old) => {
@@ -83,7 +86,8 @@ async function importBesideWrites({ pick, caches, pass }: Scene): Promise<void> 
 
 async function importAfterForgetting({ pick, policy, caches, within }: Scene): Promise<void> {
   await within(4 * TIMING.graceMs, () => !caches.some((cache) => hasRecord(cache, KEY)));
-  // Under `async-primary`, always import on a member, because only a replica knows that it has purged a tombstone.
+  // Under `async-primary`, always import on a member, because only a replica knows that it has purged a
+  // tombstone.
   const node = policy === "async-primary" || pick(3) === 0 ? oneOf(pick, WITH_GUEST.members) : GUEST;
   const { stored, error } = await named(caches, node).importFrom(FILE);
   const what = `the owners had time to forget a deletion, and an import on ${node} gave the count and error`;

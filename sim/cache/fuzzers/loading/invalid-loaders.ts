@@ -1,4 +1,6 @@
-/** A batch loader returns something other than a Map. Each key must fail instead of being cached as missing. */
+/**
+ * A batch loader returns something other than a Map. Each key must fail instead of being cached as missing.
+ */
 import { LoadError } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { KEY, TTL_MS } from "../harness/settings.ts";

@@ -1,6 +1,6 @@
 /**
- * A node's reads of generations, the records that say whether a namespace was cleared or a tag deleted, are delayed. This must
- * not bring back old values or extend TTLs.
+ * A node's reads of generations, the records that say whether a namespace was cleared or a tag deleted, are
+ * delayed. This must not bring back old values or extend TTLs.
  */
 import { type Cache, createInMemoryNetwork, type KeyedOperations } from "../../../../src/index.ts";
 import { endOf, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
@@ -18,7 +18,9 @@ const CALLS = 8;
 const LOOK_MS = 10;
 const LOOKS = 10;
 
-/** Writes from before a clear finish in random order, while their node writes a new value to the namespace. */
+/**
+ * Writes from before a clear finish in random order, while their node writes a new value to the namespace.
+ */
 export function checkLateWritesAfterClear(pick: RandomInt): Promise<string | null> {
   let isSlow = false;
   const options = {
@@ -50,7 +52,10 @@ export function checkLateWritesAfterClear(pick: RandomInt): Promise<string | nul
   });
 }
 
-/** During an export, a node must check over slow links whether its values were cleared. The delay must not extend their TTLs. */
+/**
+ * During an export, a node must check over slow links whether its values were cleared. The delay must not
+ * extend their TTLs.
+ */
 export function checkSlowExport(pick: RandomInt): Promise<string | null> {
   let lateMs = 0;
   const hooks = hooksWithFiles();
@@ -74,8 +79,8 @@ export function checkSlowExport(pick: RandomInt): Promise<string | null> {
 }
 
 /**
- * Two separate single-node clusters clear the same namespace or tag, and so assign the same versions. Even so, the second must
- * not import the values that the first exports.
+ * Two separate single-node clusters clear the same namespace or tag, and so assign the same versions. Even
+ * so, the second must not import the values that the first exports.
  */
 export function checkIdenticalClears(pick: RandomInt): Promise<string | null> {
   const { clock, pass, drive } = createVirtualTime();

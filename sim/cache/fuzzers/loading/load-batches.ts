@@ -1,6 +1,7 @@
 /**
- * A batch call works on `concurrency` keys at a time, and starts none after its deadline. `getOrLoadMany` passes each missing key
- * to its loader once. It calls the loader when all keys are read, or a tenth of `loadMs` after the first miss.
+ * A batch call works on `concurrency` keys at a time, and starts none after its deadline. `getOrLoadMany`
+ * passes each missing key to its loader once. It calls the loader when all keys are read, or a tenth of
+ * `loadMs` after the first miss.
  */
 import type { Cache, KeyedOperations, ManyOptions } from "../../../../src/index.ts";
 import { namedKeyOf } from "../../../../src/base/key-names.ts";
@@ -110,7 +111,10 @@ async function loadInBatches(scene: Scene): Promise<void> {
   }
 }
 
-/** A batch waits for another caller's load of one key, whose result is already expired. The batch must then load that key at once. */
+/**
+ * A batch waits for another caller's load of one key, whose result is already expired. The batch must then
+ * load that key at once.
+ */
 async function loadAfterOthers({ pick, clock, pass, place, part }: Scene): Promise<void> {
   const [keys, tookMs] = [["shared", "own"], 4 * SOON_MS];
   const [startMs, askedMs] = [clock.now().monoMs, new Map<string, number>()];

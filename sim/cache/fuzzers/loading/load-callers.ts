@@ -1,6 +1,7 @@
 /**
- * Callers arrive during slow loads of their key, and some give up. Each must wait exactly until its deadline, its abort signal,
- * or the end of a load whose TTL had not expired when it arrived. A node may start a load only if no such load is running.
+ * Callers arrive during slow loads of their key, and some give up. Each must wait exactly until its deadline,
+ * its abort signal, or the end of a load whose TTL had not expired when it arrived. A node may start a load
+ * only if no such load is running.
  */
 import { AbortedError, LoadError, UnavailableError } from "../../../../src/index.ts";
 import { type End, endOf, must } from "../../workload/api/api-call.ts";
@@ -11,7 +12,10 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 import { drawPlace, type Place } from "./places.ts";
 
 const CALLERS = 7;
-/** Callers arrive at multiples of this interval. Loads end and callers give up between multiples, so there are no ties. */
+/**
+ * Callers arrive at multiples of this interval. Loads end and callers give up between multiples, so there are
+ * no ties.
+ */
 const BEAT_MS = 10;
 
 interface Load {
@@ -74,8 +78,8 @@ async function crowd({ pick, caches, clock, pass }: TimedCluster, place: Place, 
 }
 
 /**
- * Whether the node may start another load. It may if the most recent load has failed or its value has expired, or if an older
- * load stored its result after the most recent one began.
+ * Whether the node may start another load. It may if the most recent load has failed or its value has
+ * expired, or if an older load stored its result after the most recent one began.
  */
 function isNeeded(nowMs: number, earlier: readonly Load[], ttlMs: number): boolean {
   const last = earlier.at(-1);
@@ -91,8 +95,8 @@ function isRight(
 ): boolean {
   if (endMs >= limitMs)
     return endMs === limitMs && error instanceof (limit === "signal" ? AbortedError : UnavailableError);
-  // If `ttlMs` is a function, a waiting caller learns only at the end of a load that its value has expired. The caller may then
-  // get the value of a newer load that has finished meanwhile.
+  // If `ttlMs` is a function, a waiting caller learns only at the end of a load that its value has expired.
+  // The caller may then get the value of a newer load that has finished meanwhile.
   const tooOld = isDecided
     ? loads.find((each) => !each.fails && each.endMs === endMs && startMs >= each.startMs + ttlMs)
     : undefined;

@@ -17,7 +17,10 @@ const USUAL_LOAD_MS = 30_000;
 const TIMING = { ...QUIET, deadlineMs: DEADLINE_MS };
 const FAILURES = { late: LoadError, throws: LoadError, stopped: StoppedError, "just in time": null };
 
-/** A loader gets exactly `loadMs`, regardless of the operation deadline. All its callers must get the outcome promptly. */
+/**
+ * A loader gets exactly `loadMs`, regardless of the operation deadline. All its callers must get the outcome
+ * promptly.
+ */
 export function checkLoaderTimeouts(pick: RandomInt): Promise<string | null> {
   const story = oneOf(pick, [
     "late",
@@ -60,7 +63,10 @@ export function checkLoaderTimeouts(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Callers that cannot read the cache share one load. Its value must not be stored, or given to a caller that can read the cache. */
+/**
+ * Callers that cannot read the cache share one load. Its value must not be stored, or given to a caller that
+ * can read the cache.
+ */
 export function checkLoadsWithoutLookup(pick: RandomInt): Promise<string | null> {
   return inTimedCluster(pick, { policy: oneOf(pick, SAFE_POLICIES), timing: TIMING }, async (cluster) => {
     const { caches, network, clock, pass } = cluster;
@@ -98,7 +104,10 @@ export function checkLoadsWithoutLookup(pick: RandomInt): Promise<string | null>
   });
 }
 
-/** The batch loader must be called once with exactly the missing keys, and the results must keep the order of the keys. */
+/**
+ * The batch loader must be called once with exactly the missing keys, and the results must keep the order of
+ * the keys.
+ */
 export function checkBatchLoaderCall(pick: RandomInt): Promise<string | null> {
   const options = { policy: oneOf(pick, POLICIES), timing: NO_REPAIR, delayMs: 1 };
   return inTimedCluster(pick, options, async ({ caches, clock, pass }) => {

@@ -9,14 +9,17 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import { mustBeAtMost, mustHave } from "../harness/checks.ts";
 
 const TRIP_MS = 2;
-/** The next load must start within this time after the previous one ends. This is much shorter than the retry delay. */
+/**
+ * The next load must start within this time after the previous one ends. This is much shorter than the retry
+ * delay.
+ */
 const HANDOVER_MS = 10 * TRIP_MS;
 const LONG_MS = 60_000;
 const ONCE = { waitForOthersMs: 5000, negativeTtlMs: LONG_MS, ttlMs: LONG_MS };
 
 /**
- * Checks that only one node at a time loads a key. If that node stores no value, the next node must start loading at once. If it
- * stores a value, all waiting nodes must receive it.
+ * Checks that only one node at a time loads a key. If that node stores no value, the next node must start
+ * loading at once. If it stores a value, all waiting nodes must receive it.
  */
 export function checkLoadQueues(pick: RandomInt): Promise<string | null> {
   // The state of the first replica of `KEY`.
@@ -67,7 +70,10 @@ async function standInLine(cluster: TimedCluster, askers: readonly Cache[], key:
   }
 }
 
-/** `waitForOthersMs` may add two round trips to a load, and none to a hit. Only one node may refresh a stale value. */
+/**
+ * `waitForOthersMs` may add two round trips to a load, and none to a hit. Only one node may refresh a stale
+ * value.
+ */
 export function checkLoadQueueCosts(pick: RandomInt): Promise<string | null> {
   const options = { policy: oneOf(pick, POLICIES), timing: NO_REPAIR, delayMs: TRIP_MS / 2 };
   return inTimedCluster(pick, options, async ({ caches, clock, pass }) => {

@@ -1,6 +1,7 @@
 /**
- * Runs sequential loads of a few keys with random options and loaders, mixed with writes and deletes. Messages are instantaneous,
- * so the documentation determines exactly what each call does and what the cache holds at any time.
+ * Runs sequential loads of a few keys with random options and loaders, mixed with writes and deletes.
+ * Messages are instantaneous, so the documentation determines exactly what each call does and what the cache
+ * holds at any time.
  */
 import type { Cache } from "../../../../src/index.ts";
 import { API_NAMESPACE } from "../../workload/api/api-call.ts";
@@ -26,7 +27,8 @@ interface Scene extends TimedCluster {
 export function checkLoadSequences(pick: RandomInt): Promise<string | null> {
   const policy = oneOf(pick, [...POLICIES, "naive"]);
   const hasVersions = policy !== "naive";
-  // Under `naive`, a non-replica keeps values that it has read past their expiry, so make every node a replica.
+  // Under `naive`, a non-replica keeps values that it has read past their expiry, so make every node a
+  // replica.
   const replication = hasVersions ? oneOf(pick, [1, 3]) : 3;
   const options = { policy, defaultTtlMs: DEFAULT_TTL_MS, replication, timing: QUIET };
   return inTimedCluster(pick, options, async (cluster) => {
@@ -59,8 +61,8 @@ async function takeStep(scene: Scene, model: KeyModel): Promise<void> {
 }
 
 /**
- * Draws a wait that usually ends at a boundary, or 1 ms before it. The boundaries are the times at which the value goes stale,
- * the value expires, and the pause after a failed load ends.
+ * Draws a wait that usually ends at a boundary, or 1 ms before it. The boundaries are the times at which the
+ * value goes stale, the value expires, and the pause after a failed load ends.
  */
 function drawWaitMs({ pick, clock }: Scene, { kept, failures, pauseMs }: KeyModel, cache: Cache): number {
   const pausedUntilMs = (failures.get(cache)?.atMs ?? Infinity) + (pauseMs ?? STALE_PAUSE_MS);
@@ -75,7 +77,10 @@ function drawWaitMs({ pick, clock }: Scene, { kept, failures, pauseMs }: KeyMode
   return waitMs > 0 && waitMs < Infinity ? waitMs : 1;
 }
 
-/** Performs a random write or deletion, and updates the models. Returns whether it invalidates a load of the key with these tags. */
+/**
+ * Performs a random write or deletion, and updates the models. Returns whether it invalidates a load of the
+ * key with these tags.
+ */
 async function disturb(
   scene: Scene,
   model: KeyModel,

@@ -26,7 +26,10 @@ export interface KeyModel {
 
 interface LoadStep extends Pick<LoadCall, "cache" | "place" | "drawn"> {
   readonly model: KeyModel;
-  /** A concurrent change that runs during the loader and updates the model. Returns whether it invalidates the load. */
+  /**
+   * A concurrent change that runs during the loader and updates the model. Returns whether it invalidates the
+   * load.
+   */
   readonly disturb: (() => Promise<boolean>) | null;
 }
 

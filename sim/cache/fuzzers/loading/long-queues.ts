@@ -1,4 +1,7 @@
-/** With `waitForOthersMs`, a node waits for another node's load, but at most for that long, and never after the load has ended. */
+/**
+ * With `waitForOthersMs`, a node waits for another node's load, but at most for that long, and never after
+ * the load has ended.
+ */
 import type { Cache, KeyedOperations, LoadOptions } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { load, lookUpOrLoad } from "../../workload/api/load-methods.ts";
@@ -62,7 +65,10 @@ function mustBeSoon(atMs: number, dueMs: number, what: string): void {
   );
 }
 
-/** The second node in the queue stops waiting and runs its own loader. The other queued nodes must be unaffected. */
+/**
+ * The second node in the queue stops waiting and runs its own loader. The other queued nodes must be
+ * unaffected.
+ */
 async function leaveLine(scene: Scene): Promise<void> {
   const { pick, caches, clock, pass } = scene;
   const [first, hasty, ...rest] = shuffled(pick, caches) as [Cache, Cache, ...Cache[]];
@@ -115,7 +121,9 @@ async function refreshInLine({ pick, caches, pass, place }: Scene): Promise<void
   }
 }
 
-/** The response that grants a node its turn to load is lost. The node must not end up queueing behind itself. */
+/**
+ * The response that grants a node its turn to load is lost. The node must not end up queueing behind itself.
+ */
 async function loseMessages(scene: Scene): Promise<void> {
   const { pick, caches, clock, place, links } = scene;
   const guest = named(caches, GUEST);

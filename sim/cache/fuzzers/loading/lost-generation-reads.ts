@@ -1,6 +1,6 @@
 /**
- * Sets up a node that can reach the replicas of keys, but can be prevented from reading whether a namespace was cleared or a tag
- * deleted.
+ * Sets up a node that can reach the replicas of keys, but can be prevented from reading whether a namespace
+ * was cleared or a tag deleted.
  */
 import type { Namespace } from "../../../../src/index.ts";
 import { isGenerationKey } from "../../../../src/base/key-names.ts";
@@ -15,14 +15,20 @@ export const TIMING = { ...QUIET, deadlineMs: 100, retryMs: 10, retryMsMax: 10 }
 
 export interface LoadingScene extends TimedCluster {
   readonly place: NamedPlace;
-  /** The namespace as accessed through a non-member node. `lose` drops that node's checks of whether the namespace was cleared. */
+  /**
+   * The namespace as accessed through a non-member node. `lose` drops that node's checks of whether the
+   * namespace was cleared.
+   */
   readonly part: Namespace;
   readonly lose: (isLost: boolean) => void;
 }
 
 const isOfGeneration = (message: Message): boolean => "key" in message && isGenerationKey(message.key);
 
-/** Runs `work` after a non-member node has read a value from the namespace. Returns a failure description, or null. */
+/**
+ * Runs `work` after a non-member node has read a value from the namespace. Returns a failure description, or
+ * null.
+ */
 export function withLostQuestions(
   pick: RandomInt,
   work: (scene: LoadingScene) => Promise<void>,

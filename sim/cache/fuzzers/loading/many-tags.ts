@@ -1,4 +1,7 @@
-/** A value can have up to 16 tags with arbitrary names. Deleting any of them, and no other tag, must delete the value. */
+/**
+ * A value can have up to 16 tags with arbitrary names. Deleting any of them, and no other tag, must delete
+ * the value.
+ */
 import type { Cache } from "../../../../src/index.ts";
 import { load } from "../../workload/api/load-methods.ts";
 import { keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
@@ -8,7 +11,9 @@ import { mustEqual } from "../harness/checks.ts";
 import { drawPlace } from "./places.ts";
 
 const TAGS_MAX = 16;
-/** Tag names that collide with properties of `Object`, or contain characters that the record encoding uses. */
+/**
+ * Tag names that collide with properties of `Object`, or contain characters that the record encoding uses.
+ */
 const ODD_TAGS = ["__proto__", "constructor", "0", "a:b", '"}', "@1:", "é😀"];
 const DELETIONS = 3;
 

@@ -1,6 +1,6 @@
 /**
- * With near copies, a node may return a cleared value for at most `staleMsMax`, and never after its own clear. Writes after a
- * clear must survive, and be cached as near copies again.
+ * With near copies, a node may return a cleared value for at most `staleMsMax`, and never after its own
+ * clear. Writes after a clear must survive, and be cached as near copies again.
  */
 import type { Namespace } from "../../../../src/index.ts";
 import { endOf, must, entriesOf } from "../../workload/api/api-call.ts";
@@ -73,7 +73,10 @@ async function clearElsewhere(scene: Scene): Promise<void> {
   await requireCleared(scene, `another node cleared ${place.text} ${STALE_MS} ms ago`);
 }
 
-/** The reading node clears the namespace itself, possibly during a read or through a different `Namespace` object. */
+/**
+ * The reading node clears the namespace itself, possibly during a read or through a different `Namespace`
+ * object.
+ */
 async function clearHere(scene: Scene): Promise<void> {
   const { pick, caches, pass, place, part } = scene;
   const clearing = pick(2) === 0 ? part : named(caches, GUEST).namespace(place.name);

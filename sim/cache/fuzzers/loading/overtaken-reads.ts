@@ -1,4 +1,7 @@
-/** A namespace is cleared while responses to an earlier read are in flight. Later reads must not reuse those responses. */
+/**
+ * A namespace is cleared while responses to an earlier read are in flight. Later reads must not reuse those
+ * responses.
+ */
 import { endOf } from "../../workload/api/api-call.ts";
 import { named } from "../harness/node-states.ts";
 import { KEY, TTL_MS, QUIET } from "../harness/settings.ts";
@@ -10,8 +13,8 @@ import { drawNamespace, GUEST, WITH_GUEST } from "./places.ts";
 const STALE_MS = 200;
 
 /**
- * Clears a namespace while a read of its generation is in flight. With near copies (locally cached values), only the clearing
- * node must see the clear immediately, so in that case the reading node does the clearing.
+ * Clears a namespace while a read of its generation is in flight. With near copies (locally cached values),
+ * only the clearing node must see the clear immediately, so in that case the reading node does the clearing.
  */
 export function checkOvertakenGenerationReads(pick: RandomInt): Promise<string | null> {
   const nearCopies = oneOf(pick, [undefined, { staleMsMax: STALE_MS }]);

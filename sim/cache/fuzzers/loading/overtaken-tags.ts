@@ -1,4 +1,7 @@
-/** An operation on a tagged value takes a slow node several steps. Other nodes change the key or delete a tag between those steps. */
+/**
+ * An operation on a tagged value takes a slow node several steps. Other nodes change the key or delete a tag
+ * between those steps.
+ */
 import type { Cache, KeyedOperations } from "../../../../src/index.ts";
 import { API_NAMESPACE, must } from "../../workload/api/api-call.ts";
 import { delayIncoming, delayOutgoing } from "../harness/skew.ts";
@@ -43,7 +46,9 @@ const READS: readonly ((part: KeyedOperations, key: string) => Promise<unknown>)
   (part, key) => part.getOrLoad(key, () => "loaded"),
 ];
 
-/** A value is replaced, and then the old value's tag is deleted. A concurrent read must always find a value. */
+/**
+ * A value is replaced, and then the old value's tag is deleted. A concurrent read must always find a value.
+ */
 export function checkReplacedTags(pick: RandomInt): Promise<string | null> {
   return inEachGap(pick, POLICIES, async ({ slow, fast, cache, key, wait }) => {
     await fast.set(key, "old", TTL_MS, { tags: [key] });
@@ -88,7 +93,10 @@ export function checkSetAfterTagDeletion(pick: RandomInt): Promise<string | null
   });
 }
 
-/** After a tag deletion, a compare-and-set that expects no value must succeed, even if another node deletes the key meanwhile. */
+/**
+ * After a tag deletion, a compare-and-set that expects no value must succeed, even if another node deletes
+ * the key meanwhile.
+ */
 export function checkDeleteAfterTagDeletion(pick: RandomInt): Promise<string | null> {
   return inEachGap(pick, ["paxos", "async-primary"], async ({ slow, fast, cache, key, wait }) => {
     await fast.set(key, "old", TTL_MS, { tags: [key] });

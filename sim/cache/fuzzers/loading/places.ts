@@ -1,4 +1,7 @@
-/** Chooses where a fuzzer keeps its keys. The root, a new namespace and a cleared namespace each use different code paths. */
+/**
+ * Chooses where a fuzzer keeps its keys. The root, a new namespace and a cleared namespace each use different
+ * code paths.
+ */
 import { memoized } from "../../../engine/kernel/collections.ts";
 import type { Cache, KeyedOperations, Namespace } from "../../../../src/index.ts";
 import { API_NAMESPACE } from "../../workload/api/api-call.ts";
@@ -13,8 +16,8 @@ export interface Place {
   /** The namespace's name, or undefined for the root. */
   readonly name: string | undefined;
   /**
-   * Returns this namespace, or the root, on the given node. Repeated calls return the same object, because each object keeps its
-   * own statistics.
+   * Returns this namespace, or the root, on the given node. Repeated calls return the same object, because
+   * each object keeps its own statistics.
    */
   readonly at: (cache: Cache) => KeyedOperations;
 }

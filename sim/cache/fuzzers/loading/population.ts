@@ -5,7 +5,10 @@ import { type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf } from "../harness/random.ts";
 import { namespaceOf, NO_NAMESPACE, type Place } from "./places.ts";
 
-/** Tags that do not hide their values. "new tag" was never deleted, and "used tag" was deleted before any value had it. */
+/**
+ * Tags that do not hide their values. "new tag" was never deleted, and "used tag" was deleted before any
+ * value had it.
+ */
 export const LIVE_TAGS = ["new tag", "used tag"];
 const DELETED_TAG = "deleted tag";
 const SHORT_MS = 5;
@@ -40,7 +43,10 @@ export interface Population {
 export const isLive = ({ fate }: Inhabitant): boolean =>
   fate === "set" || fate === "endless" || fate === "loaded";
 
-/** Fills the cluster. One namespace has already been cleared, and its name is a prefix of the other namespace's name. */
+/**
+ * Fills the cluster. One namespace has already been cleared, and its name is a prefix of the other
+ * namespace's name.
+ */
 export async function populate(cluster: TimedCluster, keysEach: number): Promise<Population> {
   const { pick, caches, clock, pass } = cluster;
   const [cleared, any] = [namespaceOf("part"), (): Cache => oneOf(pick, caches)];

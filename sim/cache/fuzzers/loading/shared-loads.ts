@@ -1,6 +1,6 @@
 /**
- * Several callers share a load that outlasts the operation deadline. Each must get its own copy of the value and a correct
- * `isStored`. Failing to store the value must not count as a failure of the source.
+ * Several callers share a load that outlasts the operation deadline. Each must get its own copy of the value
+ * and a correct `isStored`. Failing to store the value must not count as a failure of the source.
  */
 import { type Cache, type Loaded, StoppedError } from "../../../../src/index.ts";
 import { type End, endOf, must } from "../../workload/api/api-call.ts";
@@ -74,7 +74,10 @@ async function storeLate(scene: Scene): Promise<void> {
   mustEqual(await place.at(caches[0]).get("slow"), VALUE, `${what} left`);
 }
 
-/** The first load's result is expired or uncacheable by the time a late caller arrives, so that caller must load again. */
+/**
+ * The first load's result is expired or uncacheable by the time a late caller arrives, so that caller must
+ * load again.
+ */
 async function shareTooLate({ pick, pass, place, guest }: Scene, old: string | undefined): Promise<void> {
   const [key, part] = [`late for ${old}`, place.at(guest)];
   const ttlMs = old === undefined ? DEADLINE_MS / 4 : 0;
@@ -105,7 +108,10 @@ async function failToStore(scene: Scene): Promise<void> {
   mustEqual(next, "next", `${what} the next call gave`);
 }
 
-/** A load starts while the node is partitioned. A later caller that has seen a deletion of the key must not share it. */
+/**
+ * A load starts while the node is partitioned. A later caller that has seen a deletion of the key must not
+ * share it.
+ */
 async function seeAgain({ pick, caches, pass, network, guest }: Scene): Promise<void> {
   const key = "seen again";
   async function loadAfterDeletion(): Promise<string | undefined> {

@@ -1,6 +1,6 @@
 /**
- * With some nodes unresponsive or suspected, a listing or count must include all keys or fail. It must not fail while the
- * unresponsive nodes are fewer than a write quorum.
+ * With some nodes unresponsive or suspected, a listing or count must include all keys or fail. It must not
+ * fail while the unresponsive nodes are fewer than a write quorum.
  */
 import { type Cache, UnavailableError } from "../../../../src/index.ts";
 import { endOf, must, entriesOf } from "../../workload/api/api-call.ts";
@@ -25,8 +25,8 @@ export function checkSilentListings(pick: RandomInt): Promise<string | null> {
       silent.push(self);
       network.cut([cache.self], [self]);
       const mayFail = silent.length > replication / 2;
-      // Under `async-primary`, an unresponsive primary may hold the only copy of a write. So listings may fail until it is
-      // suspected and other nodes take over its keys.
+      // Under `async-primary`, an unresponsive primary may hold the only copy of a write. So listings may
+      // fail until it is suspected and other nodes take over its keys.
       const mayHoldAlone = options.policy === "async-primary";
       await requireAll(cache, mayFail || mayHoldAlone, `${silent.length} nodes were silent`);
       await until(5 * TIMING.healthMs, () => suspects(cache, silent));

@@ -1,6 +1,6 @@
 /**
- * Under memory pressure, nodes purge tombstones early. They must keep a tombstone while a slow load of its key runs, regardless
- * of other loads, and purge it soon after all loads end.
+ * Under memory pressure, nodes purge tombstones early. They must keep a tombstone while a slow load of its
+ * key runs, regardless of other loads, and purge it soon after all loads end.
  */
 import type { Cache, KeyedOperations, LoadOptions } from "../../../../src/index.ts";
 import { endOf, API_NAMESPACE } from "../../workload/api/api-call.ts";
@@ -17,7 +17,10 @@ const PATIENCE_MS = 5000;
 const OTHERS_MAX = 4;
 const BALLAST = 6;
 const BALLAST_LENGTH = 100;
-/** Store limits under which the filler keys use more than half of the capacity, but leave enough for all loads. */
+/**
+ * Store limits under which the filler keys use more than half of the capacity, but leave enough for all
+ * loads.
+ */
 const CAPACITIES = [
   { limits: { recordsMax: 2 * BALLAST } },
   { limits: { bytesMax: 1.5 * BALLAST * BALLAST_LENGTH } },
@@ -40,7 +43,10 @@ async function deleteWhileLoading(cluster: TimedCluster, evicts: boolean): Promi
     await caches[0].set(`ballast ${place}`, "b".repeat(BALLAST_LENGTH), TTL_MS);
   }
 
-  /** Loads another key, starting before or after the slow load. The loader throws, finds nothing, or returns a value. */
+  /**
+   * Loads another key, starting before or after the slow load. The loader throws, finds nothing, or returns a
+   * value.
+   */
   async function loadOther(place: number): Promise<void> {
     const [way, end, afterMs, forMs] = [pick(6), pick(3), pick(2) * pick(FORGET_MS), pick(FORGET_MS / 2)];
     const loader = async (): Promise<number | undefined> => {

@@ -1,6 +1,6 @@
 /**
- * A node cannot read whether namespaces were cleared or tags deleted. Loads must proceed without storing, and other calls must
- * fail.
+ * A node cannot read whether namespaces were cleared or tags deleted. Loads must proceed without storing, and
+ * other calls must fail.
  */
 import { LoadError, type Namespace, UnavailableError } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
@@ -47,8 +47,8 @@ export function checkMissedClear(pick: RandomInt): Promise<string | null> {
 }
 
 /**
- * Loads through a node that cannot check whether the namespace was cleared. Each call must run its loader and store nothing, or
- * fail if `whenUnavailable` is "fail".
+ * Loads through a node that cannot check whether the namespace was cleared. Each call must run its loader and
+ * store nothing, or fail if `whenUnavailable` is "fail".
  */
 async function loadBlindly({ pick, caches, clock, place, part, lose }: LoadingScene): Promise<void> {
   const what = `a node could not ask whether ${place.text} was cleared, and`;
@@ -80,7 +80,10 @@ function readsOf(part: Namespace): number {
   return hits + misses + getErrors;
 }
 
-/** A failed batch call must still return a result for each key, even if its keys are a one-shot iterator or it is aborted. */
+/**
+ * A failed batch call must still return a result for each key, even if its keys are a one-shot iterator or it
+ * is aborted.
+ */
 async function failEachKey({ pass, place, part, lose }: LoadingScene): Promise<void> {
   const [keys, giving] = [keysOf(2), new AbortController()];
   lose(true);
@@ -103,8 +106,8 @@ async function failEachKey({ pass, place, part, lose }: LoadingScene): Promise<v
 }
 
 /**
- * A tag is deleted while its value is being loaded. A later caller must not get that value if it can see the deletion, or if it
- * uses `whenUnavailable: "fail"`.
+ * A tag is deleted while its value is being loaded. A later caller must not get that value if it can see the
+ * deletion, or if it uses `whenUnavailable: "fail"`.
  */
 async function doubtTags(
   { pick, caches, pass, lose }: LoadingScene,
@@ -130,8 +133,8 @@ async function doubtTags(
 }
 
 /**
- * Checks that after a loader fails, the key's loader is not called again for `pauseMs`, even while the node is partitioned and
- * other keys' loaders fail.
+ * Checks that after a loader fails, the key's loader is not called again for `pauseMs`, even while the node
+ * is partitioned and other keys' loaders fail.
  */
 async function pauseBlindly({ pick, caches, pass, network, place, part }: LoadingScene): Promise<void> {
   const parts = [part, named(caches, GUEST)];

@@ -1,6 +1,6 @@
 /**
- * Loaders request each other's keys, abort those requests, and finish, in random order. The cache must immediately reject a call
- * that would deadlock, and no other call.
+ * Loaders request each other's keys, abort those requests, and finish, in random order. The cache must
+ * immediately reject a call that would deadlock, and no other call.
  */
 import { InvalidArgumentError, type KeyedOperations } from "../../../../src/index.ts";
 import { type End, endOf, must } from "../../workload/api/api-call.ts";
@@ -19,7 +19,10 @@ interface Wait {
   end?: End<unknown>;
 }
 
-/** A running loader invocation. It executes tasks in its own async context, so that the cache attributes them to it. */
+/**
+ * A running loader invocation. It executes tasks in its own async context, so that the cache attributes them
+ * to it.
+ */
 interface Runner {
   readonly keys: readonly string[];
   readonly waits: Wait[];

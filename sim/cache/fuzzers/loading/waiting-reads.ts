@@ -1,6 +1,6 @@
 /**
- * A read finds a value, and only later learns that its namespace was not cleared. The result must be up to date at that later
- * time, and the read must be counted once.
+ * A read finds a value, and only later learns that its namespace was not cleared. The result must be up to
+ * date at that later time, and the read must be counted once.
  */
 import { must } from "../../workload/api/api-call.ts";
 import { TTL_MS } from "../harness/settings.ts";

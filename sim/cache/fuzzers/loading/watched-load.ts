@@ -13,7 +13,9 @@ export interface LoadCall {
   readonly key: string;
   readonly drawn: DrawnLoad;
   readonly pauseMs: LoadOptions["pauseMs"];
-  /** Runs while the loader is in progress. It is skipped if the loader is not called or throws synchronously. */
+  /**
+   * Runs while the loader is in progress. It is skipped if the loader is not called or throws synchronously.
+   */
   readonly meanwhile: () => Promise<void>;
 }
 

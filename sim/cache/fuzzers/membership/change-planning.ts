@@ -87,7 +87,10 @@ export function checkPlannedMembers(pick: RandomInt): string | null {
   return null;
 }
 
-/** Checks that each key is stored on its replicas, spread over as many zones as possible. Returns a failure description, or null. */
+/**
+ * Checks that each key is stored on its replicas, spread over as many zones as possible. Returns a failure
+ * description, or null.
+ */
 function misplaced(caches: readonly Cache[], members: readonly Member[], replication: number): string | null {
   const zones = new Map(members.flatMap(({ id, zone }) => (zone === null ? [] : [[id, zone] as const])));
   const nodes = members.map(({ id }) => id);

@@ -1,4 +1,7 @@
-/** The coordinator of a membership change fails halfway through. The other nodes must complete the change without it. */
+/**
+ * The coordinator of a membership change fails halfway through. The other nodes must complete the change
+ * without it.
+ */
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { named } from "../harness/node-states.ts";
 import { FIVE, KEY, PATIENT } from "../harness/settings.ts";

@@ -16,8 +16,8 @@ export interface Story extends Cast {
   readonly rival: "nowhere" | (typeof RIVALS)[number];
   readonly rivalTo: readonly string[];
   /**
-   * Whether the node under test requests a membership change of its own. If false, it only completes the competing change
-   * described by `rival`.
+   * Whether the node under test requests a membership change of its own. If false, it only completes the
+   * competing change described by `rival`.
    */
   readonly isAsked: boolean;
   readonly deadlineMs: number;

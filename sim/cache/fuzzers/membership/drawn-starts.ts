@@ -50,17 +50,17 @@ export function drawSetting(pick: RandomInt): Setting {
 export const fallsSilent = ({ role, before }: Peer): boolean => role === "silent" && before !== null;
 
 /**
- * Whether this combination of peers is worth testing. It is if too few peers have their data for the starting node to simply copy
- * it, and the startup rules allow exactly one outcome.
+ * Whether this combination of peers is worth testing. It is if too few peers have their data for the starting
+ * node to simply copy it, and the startup rules allow exactly one outcome.
  */
 export function hasOneOutcome({ peers, replication }: Setting): boolean {
   const lacking = peers.filter(({ role }) => role !== "voter");
   if (lacking.length <= replication - 1 - neededOf(replication)) return false;
-  // The outcome is ambiguous if one peer stops responding while another, which had been declared dead, comes back: the starting
-  // node may or may not count the latter as unresponsive in that round of polling.
+  // The outcome is ambiguous if one peer stops responding while another, which had been declared dead, comes
+  // back: the starting node may or may not count the latter as unresponsive in that round of polling.
   if (peers.some(fallsSilent) && peers.some(({ before }) => before === "over")) return false;
-  // If any peer has been declared dead, the outcome is certain only if another peer responds, so that the starting node can learn
-  // of that.
+  // If any peer has been declared dead, the outcome is certain only if another peer responds, so that the
+  // starting node can learn of that.
   const hasEnds = peers.some(({ role, before }) => role === "over" || before === "over");
   return !hasEnds || peers.some((peer) => answers(peer) && peer.before === null);
 }

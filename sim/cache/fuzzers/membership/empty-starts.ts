@@ -1,7 +1,7 @@
 /**
- * Starts a node with empty memory among fake members in various states. The node must copy their data, start without data, delete
- * keys that too few replicas remember, proceed without unresponsive members, or wait, exactly as
- * `docs/decisions/0022-restarts.md` specifies.
+ * Starts a node with empty memory among fake members in various states. The node must copy their data, start
+ * without data, delete keys that too few replicas remember, proceed without unresponsive members, or wait,
+ * exactly as `docs/decisions/0022-restarts.md` specifies.
  */
 import { neededOf } from "../../../../src/replication/quorum/catch-up.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -29,8 +29,8 @@ const WAITING: Expected = { deeds: [], fromMs: 0, untilMs: Infinity };
 const silenceMsOf = ({ wasOvertaken }: Setting): number => WAITS.silenceMs * (wasOvertaken ? 2 : 1);
 
 /**
- * Returns the earliest time at which the node may declare the silent members dead. That time is Infinity unless all responding
- * members have lost their data, and there are enough of them to continue alone.
+ * Returns the earliest time at which the node may declare the silent members dead. That time is Infinity
+ * unless all responding members have lost their data, and there are enough of them to continue alone.
  */
 function declaredMs(setting: Setting): number {
   const { peers, silentMax, callMs, isChanging } = setting;
@@ -46,8 +46,8 @@ function declaredMs(setting: Setting): number {
 }
 
 /**
- * Returns the time at which the node is expected to delete the keys that too few replicas still remember. Members that have also
- * lost data go one after another, in the order of their names.
+ * Returns the time at which the node is expected to delete the keys that too few replicas still remember.
+ * Members that have also lost data go one after another, in the order of their names.
  */
 function buriedMs({ self, peers, replication, isChanging, movedMs }: Setting): number {
   if (isChanging && movedMs === 0) return Infinity;
@@ -66,8 +66,8 @@ function expectedOf(setting: Setting): Expected {
   const dueMs = declared.length > 0 ? declaredMs(setting) : isRemembered ? buriedMs(setting) : 0;
   if (dueMs === Infinity) return WAITING;
   const untilMs = dueMs + SPARE_MS;
-  // Allow the node to act one silence period earlier if a member stops responding only after sending its records, because that
-  // member then misses just one poll.
+  // Allow the node to act one silence period earlier if a member stops responding only after sending its
+  // records, because that member then misses just one poll.
   const fromMs = dueMs - (peers.some(fallsSilent) ? silenceMsOf(setting) : 0);
   if (present.length + 1 < quorum) return { deeds: declared, fromMs, untilMs: untilMs + WATCHED_MS };
   const blank = [...(isChanging ? [] : ["clears"]), ...givers.map(({ node }) => `pulls ${node} again`)];
@@ -75,8 +75,8 @@ function expectedOf(setting: Setting): Expected {
 }
 
 /**
- * Checks that the node received each responding member's records and state before it voted. Also checks what the node has
- * concluded about earlier incarnations (process lifetimes).
+ * Checks that the node received each responding member's records and state before it voted. Also checks what
+ * the node has concluded about earlier incarnations (process lifetimes).
  */
 function mustHaveAsked(
   { peers }: Setting,

@@ -1,4 +1,7 @@
-/** Checks when nodes that restart with empty memory may vote again, including in larger clusters and during membership changes. */
+/**
+ * Checks when nodes that restart with empty memory may vote again, including in larger clusters and during
+ * membership changes.
+ */
 import { type Cache, createPlacement } from "../../../../src/index.ts";
 import { majorityOf } from "../../../../src/replication/membership/placement.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
@@ -10,14 +13,14 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 const NODES = ["a", "b", "c", "d", "e", "f"];
 /**
- * The accepted range for the documented wait of 500 ms. It is wide because nodes notice the end of the wait only at their next
- * retry.
+ * The accepted range for the documented wait of 500 ms. It is wide because nodes notice the end of the wait
+ * only at their next retry.
  */
 const SILENCE = { fromMs: 400, untilMs: 1000 };
 
 /**
- * A bare majority of replicas acknowledges a write. Some of them restart while the rest are partitioned, usually during a
- * membership change. No read may return the previous value.
+ * A bare majority of replicas acknowledges a write. Some of them restart while the rest are partitioned,
+ * usually during a membership change. No read may return the previous value.
  */
 export function checkBareMajorityWrite(pick: RandomInt): Promise<string | null> {
   const [added = "", ...others] = shuffled(pick, NODES);
@@ -77,8 +80,8 @@ export function checkAwaitedVote(pick: RandomInt): Promise<string | null> {
 }
 
 /**
- * Some of five nodes are unreachable, and all or all but one of the others restart. The restarted nodes may proceed alone only if
- * all reachable nodes are empty and form a majority of every key's replicas.
+ * Some of five nodes are unreachable, and all or all but one of the others restart. The restarted nodes may
+ * proceed alone only if all reachable nodes are empty and form a majority of every key's replicas.
  */
 export function checkFiveNodeRestarts(pick: RandomInt): Promise<string | null> {
   const { replication, silentCount, keptCount } = oneOf(pick, [

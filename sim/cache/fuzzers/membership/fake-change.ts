@@ -1,4 +1,7 @@
-/** Runs a membership change on one real node among fake members, and records the node's actions and their times. */
+/**
+ * Runs a membership change on one real node among fake members, and records the node's actions and their
+ * times.
+ */
 import { createControlledClock } from "@phyxius/clock";
 import type { RunContext } from "@phyxius/effect";
 import { createFailStop } from "../../../../src/base/fail-stop.ts";
@@ -30,8 +33,8 @@ const PARTS = 100;
 /** Describes how a fake member behaves, by giving the time at which each of its behaviours starts or ends. */
 export interface Habits {
   /**
-   * The time at which the member has caught up after a restart. Until then, it is down or silent as `away` says, or replies that
-   * it is still catching up.
+   * The time at which the member has caught up after a restart. Until then, it is down or silent as `away`
+   * says, or replies that it is still catching up.
    */
   readonly wholeMs: number;
   readonly away: "down" | "silent" | null;
@@ -44,7 +47,10 @@ export interface Cast {
   readonly self: string;
   readonly from: readonly string[];
   readonly habits: Readonly<Record<string, Habits>>;
-  /** Whether the node knows of the members' restarts from the start. If false, it learns of them from their replies. */
+  /**
+   * Whether the node knows of the members' restarts from the start. If false, it learns of them from their
+   * replies.
+   */
   readonly knowsRestarts: boolean;
 }
 

@@ -1,4 +1,6 @@
-/** Starts one real node with empty memory among fake members, and records the node's actions and their times. */
+/**
+ * Starts one real node with empty memory among fake members, and records the node's actions and their times.
+ */
 import { createControlledClock } from "@phyxius/clock";
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import { NO_VOTES } from "../../../../src/base/votes.ts";
@@ -14,8 +16,8 @@ export const WAITS = { retryMs: 20, silenceMs: 150, patienceMs: { blank: 400, pa
 const SETTLED_MS = 40;
 
 /**
- * The state of a fake member. A "partial" member can vote on only some keys. An "over" member has been declared dead by the
- * others.
+ * The state of a fake member. A "partial" member can vote on only some keys. An "over" member has been
+ * declared dead by the others.
  */
 export type Role = "empty" | "partial" | "voter" | "down" | "over" | "silent";
 
@@ -23,15 +25,15 @@ export interface Peer {
   readonly node: string;
   readonly role: Role;
   /**
-   * The peer's initial state. It switches to the state in `role` when the node under test first polls the members. A peer that is
-   * "empty until it is called" switches only after it has replied to that poll.
+   * The peer's initial state. It switches to the state in `role` when the node under test first polls the
+   * members. A peer that is "empty until it is called" switches only after it has replied to that poll.
    */
   readonly before: "empty" | "empty in another life" | "empty until it is called" | "down" | "over" | null;
   readonly knowsNode: boolean;
   readonly hadNothing: boolean;
   /**
-   * The message that the peer misses: the node's first poll of the members ("call"), or its first list of dead incarnations
-   * ("news").
+   * The message that the peer misses: the node's first poll of the members ("call"), or its first list of
+   * dead incarnations ("news").
    */
   readonly misses: "call" | "news" | null;
 }
@@ -52,11 +54,14 @@ export interface Setting {
 }
 
 export interface Played extends MemberParts {
-  /** The time of the node's first action of each kind, such as "votes", or "declares b" when it declares member b dead. */
+  /**
+   * The time of the node's first action of each kind, such as "votes", or "declares b" when it declares
+   * member b dead.
+   */
   readonly deeds: Map<string, number>;
   /**
-   * The replies that the node received before it voted, from members in their final role. "gift b" means that b sent its records,
-   * and "call b" that b reported its state.
+   * The replies that the node received before it voted, from members in their final role. "gift b" means that
+   * b sent its records, and "call b" that b reported its state.
    */
   readonly heard: Set<string>;
 }
@@ -106,7 +111,9 @@ class Stage {
     for (const { run } of due) run();
   }
 
-  /** Simulates a peer's reply to a poll of its state or, if `request` is null, to a request for its records. */
+  /**
+   * Simulates a peer's reply to a poll of its state or, if `request` is null, to a request for its records.
+   */
   ask(node: string, request: number | null): void {
     const { incarnations, catchUp, heard, membership } = this.fake;
     const peer = this.peerNamed(node);

@@ -1,6 +1,6 @@
 /**
- * Two nodes restart empty, so that some or all keys survive on too few replicas. After the documented wait, those keys must be
- * deleted, and all other keys must keep their values.
+ * Two nodes restart empty, so that some or all keys survive on too few replicas. After the documented wait,
+ * those keys must be deleted, and all other keys must keep their values.
  */
 import { FOREVER_MS, must } from "../../workload/api/api-call.ts";
 import { hasRecord, votes, namesOf } from "../harness/node-states.ts";
@@ -13,8 +13,8 @@ const CLUSTERS = [
 ];
 const KEY_COUNT = 6;
 /**
- * How much longer than `waitMs` the restarted nodes may take to vote again. They notice the end of the wait only at their next
- * retry, and the second node then has to catch up from the first.
+ * How much longer than `waitMs` the restarted nodes may take to vote again. They notice the end of the wait
+ * only at their next retry, and the second node then has to catch up from the first.
  */
 const LATE_MS = 4000;
 
@@ -28,8 +28,8 @@ export function checkForgottenKeys(pick: RandomInt): Promise<string | null> {
     const kept = shuffled(pick, caches);
     const crashed = kept.splice(0, 2);
     const isOfBoth = (key: string): boolean => crashed.every((cache) => hasRecord(cache, key));
-    // Add keys until one is stored on both nodes that will crash. Otherwise no key would be lost, and the nodes would not have to
-    // wait after their restart.
+    // Add keys until one is stored on both nodes that will crash. Otherwise no key would be lost, and the
+    // nodes would not have to wait after their restart.
     while (!keys.some(isOfBoth)) {
       const key = `more ${keys.length}`;
       keys.push(key);

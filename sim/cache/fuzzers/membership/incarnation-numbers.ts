@@ -1,6 +1,7 @@
 /**
- * A new incarnation number must exceed the given lower bound and all numbers from earlier milliseconds. An end marker, which
- * declares an incarnation dead, must sort between past and future incarnations, and no node may use it as its own number.
+ * A new incarnation number must exceed the given lower bound and all numbers from earlier milliseconds. An
+ * end marker, which declares an incarnation dead, must sort between past and future incarnations, and no node
+ * may use it as its own number.
  */
 import type { Clock } from "@phyxius/clock";
 import {

@@ -1,6 +1,7 @@
 /**
- * Feeds a node random updates about its peers, and compares it with a model: each peer's latest incarnation, and whether it is
- * down, has been met, or has restarted. The node must ignore non-members, and signal each change that could let it vote.
+ * Feeds a node random updates about its peers, and compares it with a model: each peer's latest incarnation,
+ * and whether it is down, has been met, or has restarted. The node must ignore non-members, and signal each
+ * change that could let it vote.
  */
 import { createAtom } from "@phyxius/atom";
 import type { Clock } from "@phyxius/clock";

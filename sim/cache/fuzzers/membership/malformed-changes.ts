@@ -1,4 +1,7 @@
-/** A malformed membership change must throw `InvalidArgumentError`. A member added without a zone must get the zone null. */
+/**
+ * A malformed membership change must throw `InvalidArgumentError`. A member added without a zone must get the
+ * zone null.
+ */
 import { InvalidArgumentError } from "../../../../src/base/errors.ts";
 import { firstConfiguration, membersAfter } from "../../../../src/base/configuration.ts";
 import { must } from "../../workload/api/api-call.ts";

@@ -1,4 +1,7 @@
-/** Builds a node's membership components in isolation. Fuzzers fake all peers, so they need no network and run synchronously. */
+/**
+ * Builds a node's membership components in isolation. Fuzzers fake all peers, so they need no network and run
+ * synchronously.
+ */
 import { type Atom, createAtom } from "@phyxius/atom";
 import type { Clock } from "@phyxius/clock";
 import { createPlacement } from "../../../../src/index.ts";
@@ -76,7 +79,9 @@ export function drawHistory(pick: RandomInt, replication: number): Configuration
   return history;
 }
 
-/** Returns a key's replica sets: one set, or during a membership change the old set followed by the new one. */
+/**
+ * Returns a key's replica sets: one set, or during a membership change the old set followed by the new one.
+ */
 export function groupsOf({ members, previous }: Configuration, replication: number, key: string): string[][] {
   const lists = previous === null ? [members] : [previous, members];
   return lists.map((list) => [...createPlacement({ nodes: idsOf(list), replication }).ownersOf(key)]);

@@ -1,7 +1,8 @@
 /**
- * Checks how a member votes on membership changes. It may vote only on the next configuration, and only if it has not lost its
- * earlier votes. It must reject ballots below the one that it promised, report the proposal that it accepted, and send its
- * configuration to outdated peers. It may confirm that it has copied its newly assigned keys only after it has done so.
+ * Checks how a member votes on membership changes. It may vote only on the next configuration, and only if it
+ * has not lost its earlier votes. It must reject ballots below the one that it promised, report the proposal
+ * that it accepted, and send its configuration to outdated peers. It may confirm that it has copied its newly
+ * assigned keys only after it has done so.
  */
 import type { Clock } from "@phyxius/clock";
 import { compareVersions } from "../../../../src/base/version.ts";
@@ -29,7 +30,9 @@ interface Voter {
   votes: Votes;
   remembers: boolean;
   hasTakenOver: boolean;
-  /** How many requests to confirm that the member has taken over its new keys arrived before it had done so. */
+  /**
+   * How many requests to confirm that the member has taken over its new keys arrived before it had done so.
+   */
   awaited: number;
 }
 

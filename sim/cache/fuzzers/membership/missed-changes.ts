@@ -1,7 +1,7 @@
 /**
- * A node advances through a sequence of configurations, and skips some. It must drop each key that it did not own throughout, and
- * no other key unless it missed a whole change. It must report the dropped keys, and reset its votes and pull state in each
- * epoch.
+ * A node advances through a sequence of configurations, and skips some. It must drop each key that it did not
+ * own throughout, and no other key unless it missed a whole change. It must report the dropped keys, and
+ * reset its votes and pull state in each epoch.
  */
 import type { Clock } from "@phyxius/clock";
 import { NO_VOTES } from "../../../../src/base/votes.ts";
@@ -19,8 +19,8 @@ const STORIES = 6;
 const VERSION = { counter: 1, node: SELF, incarnation: 1 };
 
 /**
- * Gives the node a record for every key that it may hold, a ballot promise, and a completed copy of a peer's records. Returns the
- * keys.
+ * Gives the node a record for every key that it may hold, a ballot promise, and a completed copy of a peer's
+ * records. Returns the keys.
  */
 function fill({ state, membership }: MemberParts): string[] {
   const keys = KEYS.filter((key) => membership.mayHold(key));

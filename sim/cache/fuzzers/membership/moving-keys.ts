@@ -1,4 +1,7 @@
-/** Changes the membership on a slow network without faults. Under every policy, each read must see the preceding write. */
+/**
+ * Changes the membership on a slow network without faults. Under every policy, each read must see the
+ * preceding write.
+ */
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { named } from "../harness/node-states.ts";
 import { FIVE, keysOf, TTL_MS, PATIENT, QUIET } from "../harness/settings.ts";

@@ -1,4 +1,7 @@
-/** A membership change gets only its proposer's vote. The other nodes decide on another change while the proposer is partitioned. */
+/**
+ * A membership change gets only its proposer's vote. The other nodes decide on another change while the
+ * proposer is partitioned.
+ */
 import type { Cache } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { named } from "../harness/node-states.ts";
@@ -7,7 +10,10 @@ import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import { idsOf } from "./member-parts.ts";
 
-/** Enough time for a node to notice that its change has no coordinator, or that the others have a newer configuration. */
+/**
+ * Enough time for a node to notice that its change has no coordinator, or that the others have a newer
+ * configuration.
+ */
 const NOTICE_MS = 8000;
 
 const membersOf = (cache: Cache): string => idsOf(cache.members().members).toSorted().join(", ");

@@ -1,4 +1,7 @@
-/** The membership changes during an operation. The node must discard the old members' responses, and contact the new members. */
+/**
+ * The membership changes during an operation. The node must discard the old members' responses, and contact
+ * the new members.
+ */
 import { createPlacement } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { carries } from "../harness/held-frames.ts";
@@ -10,8 +13,8 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 const NODES = ["a", "b", "c", "d", "e", "f"];
 
 /**
- * A read finds a value on only one replica, and learns of a membership change before its write-back. It may return the value only
- * once a majority of the new replicas has it.
+ * A read finds a value on only one replica, and learns of a membership change before its write-back. It may
+ * return the value only once a majority of the new replicas has it.
  */
 export function checkOvertakenRead(pick: RandomInt): Promise<string | null> {
   const [reader = "", holder = "", second = "", third = "", ...add] = shuffled(pick, NODES);
@@ -24,8 +27,8 @@ export function checkOvertakenRead(pick: RandomInt): Promise<string | null> {
     gate.rule = (_from, _to, message) => carries(message, "new");
     await endOf(named(caches, holder).set(key, "new", 60_000, { deadlineMs: 10 }));
     gate.release(holder);
-    // In half of the runs, let one response arrive at once while the other is lost. The membership then changes during the read's
-    // first phase instead of after it.
+    // In half of the runs, let one response arrive at once while the other is lost. The membership then
+    // changes during the read's first phase instead of after it.
     const prompt = pick(2) === 0 ? holder : null;
     gate.rule = (from, to, message) =>
       to === reader ? from !== prompt : to !== holder && carries(message, "new");
@@ -35,8 +38,8 @@ export function checkOvertakenRead(pick: RandomInt): Promise<string | null> {
     if (prompt !== null) gate.release(null);
     network.cut([holder], without(NODES, reader));
     await named(caches, second).changeMembers({ add, remove: [holder] });
-    // The responses to the reader are still held back. Wait until it retries, so that a rejection that names the new members is
-    // queued behind those responses.
+    // The responses to the reader are still held back. Wait until it retries, so that a rejection that names
+    // the new members is queued behind those responses.
     await pass(400);
     const replicas = createPlacement({ nodes: [second, third, ...add] }).ownersOf(key);
     // Deliver the write-back only to the first replica that it is sent to.
@@ -60,8 +63,8 @@ export function checkOvertakenRead(pick: RandomInt): Promise<string | null> {
 }
 
 /**
- * A node completes a membership change, and is partitioned before the members acknowledge it. A second change then drains and
- * stops most of those members. The first call must still finish when the node reconnects.
+ * A node completes a membership change, and is partitioned before the members acknowledge it. A second change
+ * then drains and stops most of those members. The first call must still finish when the node reconnects.
  */
 export function checkOvertakenChange(pick: RandomInt): Promise<string | null> {
   const [first = "", second = "", third = "", added = "", ...add] = shuffled(pick, NODES);
@@ -88,7 +91,10 @@ export function checkOvertakenChange(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** A cluster shrinks to one member, or grows from one. No node may use the single-node fast path during the change. */
+/**
+ * A cluster shrinks to one member, or grows from one. No node may use the single-node fast path during the
+ * change.
+ */
 export function checkLoneMember(pick: RandomInt): Promise<string | null> {
   const [lone = "", ...others] = shuffled(pick, NODES.slice(0, 3));
   const grows = pick(2) === 0;
@@ -99,8 +105,8 @@ export function checkLoneMember(pick: RandomInt): Promise<string | null> {
   return inTimedCluster(pick, options, async ({ caches, pass, gate }) => {
     const cache = named(caches, lone);
     await Promise.all(keys.map((key) => cache.set(key, "old")));
-    // Stall the membership change either before or after the keys move to their new replicas, by holding back one type of
-    // message.
+    // Stall the membership change either before or after the keys move to their new replicas, by holding back
+    // one type of message.
     const held = oneOf(pick, ["pull-reply", "configuration"]);
     gate.rule = (_from, _to, { type }) => type === held;
     const changing = endOf(cache.changeMembers(grows ? { add: others } : { drain: others }));

@@ -1,6 +1,6 @@
 /**
- * A key must have `replication` replicas, spread over as many zones as possible. Placement may depend only on the key and the
- * members, and removing a member may move only that member's keys.
+ * A key must have `replication` replicas, spread over as many zones as possible. Placement may depend only on
+ * the key and the members, and removing a member may move only that member's keys.
  */
 import { createPlacement } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -12,7 +12,10 @@ const NODES = ["a", "B", "n10", "n9", "é", "node-6", "z"];
 const ZONES = ["east", "west", "north", "", "a"];
 const STORIES = 40;
 
-/** Reorders the ranking so that each zone's best node comes first. A node without a zone counts as its own zone. */
+/**
+ * Reorders the ranking so that each zone's best node comes first. A node without a zone counts as its own
+ * zone.
+ */
 function spread(ranking: readonly string[], zones: ReadonlyMap<string, string>): string[] {
   const isFirst = (node: string): boolean =>
     !zones.has(node) || ranking.find((other) => zones.get(other) === zones.get(node)) === node;

@@ -1,7 +1,8 @@
 /**
- * A membership change must start once enough members have caught up, and complete once enough new members have taken over. The
- * call must resolve as soon as a majority and all drained nodes know the result. It first completes any competing change, and
- * fails if that altered the members. It must never leak a request or timer.
+ * A membership change must start once enough members have caught up, and complete once enough new members
+ * have taken over. The call must resolve as soon as a majority and all drained nodes know the result. It
+ * first completes any competing change, and fails if that altered the members. It must never leak a request
+ * or timer.
  */
 import { ConflictingChangeError } from "../../../../src/base/errors.ts";
 import { finalOf, jointOf } from "../../../../src/base/configuration.ts";
@@ -73,8 +74,8 @@ function mustBeOnTime({ deeds, epochs, nowMs }: FakeChange, story: Story, what: 
       ),
     ],
   ];
-  // Find the time by which all temporarily unreachable members have caught up, because the steps after the proposal may have to
-  // wait for them.
+  // Find the time by which all temporarily unreachable members have caught up, because the steps after the
+  // proposal may have to wait for them.
   const backMs = Math.max(
     ...Object.values(story.habits).map(({ wholeMs, away }) => (away === null ? 0 : wholeMs)),
   );

@@ -1,6 +1,6 @@
 /**
- * A read quorum of old replicas is partitioned, and the other nodes remove them. Either the change must wait for them, or no
- * write that they would miss may succeed.
+ * A read quorum of old replicas is partitioned, and the other nodes remove them. Either the change must wait
+ * for them, or no write that they would miss may succeed.
  */
 import { majorityOf } from "../../../../src/replication/membership/placement.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";

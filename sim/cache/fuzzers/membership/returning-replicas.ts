@@ -1,4 +1,7 @@
-/** A node hands keys to a new member, and owns them again after that member leaves. Keys deleted in between must stay deleted. */
+/**
+ * A node hands keys to a new member, and owns them again after that member leaves. Keys deleted in between
+ * must stay deleted.
+ */
 import { hasRecord, named } from "../harness/node-states.ts";
 import { keysOf, TTL_MS, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, SAFE_POLICIES } from "../harness/timed-cluster.ts";
@@ -10,8 +13,8 @@ const GRACE_MS = 4000;
 const REPAIRED_MS = 1500;
 
 /**
- * Checks a node that hands keys to a new member and gets them back when that member leaves. The node misses some of these
- * membership changes, or restarts from its write-ahead log afterwards, or both.
+ * Checks a node that hands keys to a new member and gets them back when that member leaves. The node misses
+ * some of these membership changes, or restarts from its write-ahead log afterwards, or both.
  */
 export function checkReturningReplicas(pick: RandomInt): Promise<string | null> {
   const [returning = "", first = "", second = "", added = ""] = shuffled(pick, NODES);

@@ -1,7 +1,8 @@
 /**
- * Tests roll calls, in which a restarted node asks each member for its state. A roll call must retry each member until it replies
- * or is down, and must finish exactly once. It must ignore non-members, and members that do not yet know of every dead
- * incarnation. Two rounds agree only if they find the same incarnation in the same state.
+ * Tests roll calls, in which a restarted node asks each member for its state. A roll call must retry each
+ * member until it replies or is down, and must finish exactly once. It must ignore non-members, and members
+ * that do not yet know of every dead incarnation. Two rounds agree only if they find the same incarnation in
+ * the same state.
  */
 import {
   isSame,

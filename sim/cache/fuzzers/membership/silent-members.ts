@@ -1,6 +1,6 @@
 /**
- * Checks that a node which is not a cluster member can start while a minority of the members is unreachable, without waiting for
- * them.
+ * Checks that a node which is not a cluster member can start while a minority of the members is unreachable,
+ * without waiting for them.
  */
 import { must } from "../../workload/api/api-call.ts";
 import { named, votes } from "../harness/node-states.ts";

@@ -1,4 +1,7 @@
-/** Nodes start empty while others are unreachable. Checks when they proceed alone, and what happens when the others return. */
+/**
+ * Nodes start empty while others are unreachable. Checks when they proceed alone, and what happens when the
+ * others return.
+ */
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import type { Cache } from "../../../../src/index.ts";
 import type { InMemoryNetwork } from "../../../../src/wire/transport/in-memory-transport.ts";
@@ -10,7 +13,10 @@ import { createTestCluster } from "../harness/test-cluster.ts";
 
 const NODES = ["n1", "n2", "n3"];
 const VALUE = "value";
-/** Bounds for the documented waits: 500 ms, or 3 s after a restart. Nodes notice that a wait has ended only at their next retry. */
+/**
+ * Bounds for the documented waits: 500 ms, or 3 s after a restart. Nodes notice that a wait has ended only at
+ * their next retry.
+ */
 const FIRST = { fromMs: 450, untilMs: 900 };
 const RESTARTED = { fromMs: 3000, untilMs: 4000 };
 const RETURN_MS = 4000;
@@ -58,7 +64,9 @@ function write({ within }: Scene, ...replicas: readonly [Cache, ...Cache[]]): Pr
   return within(RETURN_MS, () => replicas.every((cache) => votes(cache) && hasValue(cache)));
 }
 
-/** Two of three nodes are empty, and proceed without the third. When the third returns, it must drop its data. */
+/**
+ * Two of three nodes are empty, and proceed without the third. When the third returns, it must drop its data.
+ */
 async function goOnWithout(scene: Scene): Promise<string | null> {
   const { pick, network, start, pass, until, within } = scene;
   const [a, b, c] = scene.nodes;
@@ -103,8 +111,8 @@ async function waitForSilent(scene: Scene): Promise<string | null> {
 }
 
 /**
- * Node A declares a silent peer dead, but its announcement is lost. The other two then declare A dead, and their decision must
- * win.
+ * Node A declares a silent peer dead, but its announcement is lost. The other two then declare A dead, and
+ * their decision must win.
  */
 async function takeBack(scene: Scene): Promise<string | null> {
   const { pick, network, start, declarers, pass, until, within } = scene;
@@ -123,8 +131,9 @@ async function takeBack(scene: Scene): Promise<string | null> {
   await until(RESTARTED.untilMs, () => declarers.length > 0);
   const [gone, other] = declarers[0] === a ? [first, second] : [second, first];
   await until(RESTARTED.untilMs, () => votes(other) && votes(third));
-  // Continue only if the other nodes have declared `gone` dead and it has not learned of that. If two nodes declared the silent
-  // peer dead at the same time, the announcement got through, and there is nothing to test.
+  // Continue only if the other nodes have declared `gone` dead and it has not learned of that. If two nodes
+  // declared the silent peer dead at the same time, the announcement got through, and there is nothing to
+  // test.
   const isUnheard = incarnationOf(gone) < (third.getStateSnapshot().incarnations.get(gone.self) ?? 1);
   if (!isUnheard || !(await write(scene, other, third))) return null;
   const [incarnation, ended] = [incarnationOf(third), incarnationOf(gone)];

@@ -1,4 +1,7 @@
-/** A node stops while its membership change awaits responses. The call must end immediately with an indeterminate error. */
+/**
+ * A node stops while its membership change awaits responses. The call must end immediately with an
+ * indeterminate error.
+ */
 import { IndeterminateError } from "../../../../src/index.ts";
 import { endOf, hasEnded, must } from "../../workload/api/api-call.ts";
 import { FIVE, PATIENT } from "../harness/settings.ts";

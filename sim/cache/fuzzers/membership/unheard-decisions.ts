@@ -1,4 +1,7 @@
-/** A majority accepts a membership change, but only its proposer learns the result. Then another node proposes a different change. */
+/**
+ * A majority accepts a membership change, but only its proposer learns the result. Then another node proposes
+ * a different change.
+ */
 import { ConflictingChangeError } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { named } from "../harness/node-states.ts";
@@ -7,8 +10,8 @@ import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 /**
- * A membership change is decided, but only its proposer knows. A second node that then proposes a different change must complete
- * the first one.
+ * A membership change is decided, but only its proposer knows. A second node that then proposes a different
+ * change must complete the first one.
  */
 export function checkMissedDecision(pick: RandomInt): Promise<string | null> {
   const [first = "", second = "", third = "", added = "", rival = ""] = shuffled(pick, FIVE);

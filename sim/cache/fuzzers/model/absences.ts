@@ -29,11 +29,14 @@ async function changeAll(session: Session, draw: Draw): Promise<void> {
   else await setAll(session, cache, Infinity);
 }
 
-/** A node reads all keys, is partitioned while they all change, and reads them again shortly after it returns. */
+/**
+ * A node reads all keys, is partitioned while they all change, and reads them again shortly after it returns.
+ */
 export async function absence(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, pass } = session;
   await recover(session);
-  // Choose non-members more often. They are not replicas of any key, and so hold only locally cached (near) copies.
+  // Choose non-members more often. They are not replicas of any key, and so hold only locally cached (near)
+  // copies.
   const members = world.replication < 3 ? [] : cluster.members();
   const nodes = [...members, ...members.flatMap(() => sparesOf(session)), ...sparesOf(session)];
   if (nodes.length === 0) return null;
@@ -70,7 +73,10 @@ export async function fullDisk(session: Session, draw: Draw): Promise<string | n
   return `${cache.self} has room again`;
 }
 
-/** A write reaches one replica only after the other replicas have overwritten it, because it was delayed or had to be resent. */
+/**
+ * A write reaches one replica only after the other replicas have overwritten it, because it was delayed or
+ * had to be resent.
+ */
 export async function lateWrites(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, pass } = session;
   if (world.replication < 3 || hasPrimary(session)) return null;
@@ -79,7 +85,8 @@ export async function lateWrites(session: Session, draw: Draw): Promise<string |
   const isOutside = spare !== undefined && draw.uniform("outside") < 0.6;
   const writer = isOutside ? spare : draw.pick("writer", reachable(session));
   const replica = draw.pick("owner", without(reachable(session), writer));
-  // With ample capacity, delay messages by less than an eighth of the grace period, which is the most that the nodes tolerate.
+  // With ample capacity, delay messages by less than an eighth of the grace period, which is the most that
+  // the nodes tolerate.
   const lateMs = world.capacity === "ample" ? TIMING.graceMs / 10 : TIMING.graceMs;
   const isLost = world.capacity === "ample" && draw.uniform("lost") < 0.7;
   const isMeant = (from: string, to: string): boolean => from === writer && to === replica;

@@ -48,7 +48,10 @@ export async function deleteAll(session: Session, cache: Cache): Promise<void> {
   session.model.delete(() => true);
 }
 
-/** Reads all keys with `getMany`. With near copies it reads twice, since the first read only creates the copies. */
+/**
+ * Reads all keys with `getMany`. With near copies it reads twice, since the first read only creates the
+ * copies.
+ */
 export async function getAll(
   session: Session,
   cache: Cache,
@@ -77,7 +80,9 @@ export async function getAll(
   }
 }
 
-/** Reads all keys on a node that reaches only some peers. A read may fail, but must not return a wrong value. */
+/**
+ * Reads all keys on a node that reaches only some peers. A read may fail, but must not return a wrong value.
+ */
 export async function getSome(session: Session, draw: Draw, cache: Cache): Promise<void> {
   const { world, cluster, trail } = session;
   const silent = world.nodes.filter((node) => node !== cache.self && draw.uniform(`silent ${node}`) < 0.5);
@@ -91,7 +96,10 @@ export async function getSome(session: Session, draw: Draw, cache: Cache): Promi
   cluster.linkDelays = null;
 }
 
-/** Lists all keys page by page. This may fail while a primary is partitioned, since it may hold the only copy of a key. */
+/**
+ * Lists all keys page by page. This may fail while a primary is partitioned, since it may hold the only copy
+ * of a key.
+ */
 export async function listAll(session: Session, draw: Draw): Promise<void> {
   try {
     await requireListed(session, draw);
@@ -127,8 +135,8 @@ async function requireListed(session: Session, draw: Draw): Promise<void> {
   if (!isRepaired) return;
   const gone = world.keys.find((key) => model.presenceOf(key, span) === "absent" && listed.includes(key));
   must(gone === undefined, `"${gone}" had no value, and was on a page of ${cache.self}`);
-  // Do not compare the count with the listing if clocks differ, because a value may have expired on the replica that counts it
-  // but not on the one that lists it.
+  // Do not compare the count with the listing if clocks differ, because a value may have expired on the
+  // replica that counts it but not on the one that lists it.
   if (world.isRelative || skewMsOf(world) > 0 || session.setBackMs > 0) return;
   // Values may expire during the listing, so bound its size by the counts before and after it.
   const [{ size }, countAfter] = [new Set(listed), await count()];

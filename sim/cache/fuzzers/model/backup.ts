@@ -1,6 +1,6 @@
 /**
- * A step of the model-based test: all members export their values, and a new node imports them. That node must then match the
- * model.
+ * A step of the model-based test: all members export their values, and a new node imports them. That node
+ * must then match the model.
  */
 import type { Cache } from "../../../../src/index.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";

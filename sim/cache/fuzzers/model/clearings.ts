@@ -10,15 +10,15 @@ import { drawNode, partOf, type Session, sparesOf } from "./session.ts";
 import { STALE_MS } from "./world.ts";
 
 /**
- * Clears the namespace just after another node has read it. That node's reads may be briefly stale, but its later writes must
- * survive.
+ * Clears the namespace just after another node has read it. That node's reads may be briefly stale, but its
+ * later writes must survive.
  */
 export async function clear(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, pass, model } = session;
   if (world.namespace === undefined) return null;
   const cache = drawNode(session, draw);
-  // Spare nodes outside the cluster are candidates too. They are slower to learn of the clear, since only the replicas of the
-  // namespace's generation key see it immediately.
+  // Spare nodes outside the cluster are candidates too. They are slower to learn of the clear, since only the
+  // replicas of the namespace's generation key see it immediately.
   const other = cluster.cacheOf(
     draw.pick("other", [drawNode(session, draw.at("other")).self, ...sparesOf(session)]),
   );
@@ -33,12 +33,14 @@ export async function clear(session: Session, draw: Draw): Promise<string | null
 }
 
 const LOOK = { deadlineMs: 40 };
-/** The message types that still get through, so that the primary responds to clients but replicates nothing. */
+/**
+ * The message types that still get through, so that the primary responds to clients but replicates nothing.
+ */
 const ANSWERS: ReadonlySet<string> = new Set(["policy-reply", "ping", "pong"]);
 
 /**
- * A primary clears the namespace, and crashes before replicating that. One node has already seen the namespace as cleared, and
- * must afterwards see the same values as the other nodes.
+ * A primary clears the namespace, and crashes before replicating that. One node has already seen the
+ * namespace as cleared, and must afterwards see the same values as the other nodes.
  */
 export async function loseClearing(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, pass, trail } = session;

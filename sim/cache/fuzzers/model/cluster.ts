@@ -1,4 +1,7 @@
-/** Runs the nodes of a model test in one simulated program. They share its clock, which the test can shift for all nodes at once. */
+/**
+ * Runs the nodes of a model test in one simulated program. They share its clock, which the test can shift for
+ * all nodes at once.
+ */
 import { type Clock, ms } from "@phyxius/clock";
 import { type Cache, messageTypeOf } from "../../../../src/index.ts";
 import { isDiskFull } from "../../../../src/storage/wal/disk.ts";
@@ -23,11 +26,13 @@ export interface ClusterOptions {
   readonly open: (setup: CacheSetup) => Promise<Cache>;
 }
 
-/** The limit on messages sent at one instant. Without latency, a message loop would otherwise hang the run. */
+/**
+ * The limit on messages sent at one instant. Without latency, a message loop would otherwise hang the run.
+ */
 const AT_ONCE_MAX = 50_000;
 /**
- * Extra delays by message type. They make replicas slow to confirm a value that another node has cached locally, and even slower
- * to invalidate it.
+ * Extra delays by message type. They make replicas slow to confirm a value that another node has cached
+ * locally, and even slower to invalidate it.
  */
 const LATE_BACKING_MS: Readonly<Record<string, number>> = {
   "watch-reply": BACKING_MS,
@@ -40,7 +45,10 @@ export class Cluster {
   readonly shift: Shift = { wallMs: 0, monoMs: 0 };
   /** Delays, duplicates or drops messages. Null means normal delivery. */
   linkDelays: MessageDelays | null = null;
-  /** Describes a message loop that ran without time advancing, or null. Once it is set, all messages are dropped. */
+  /**
+   * Describes a message loop that ran without time advancing, or null. Once it is set, all messages are
+   * dropped.
+   */
   flood: string | null = null;
   private readonly world: World;
   private readonly options: ClusterOptions;
@@ -100,8 +108,9 @@ export class Cluster {
   }
 
   /**
-   * Crashes and restarts the node. Only its write-ahead log survives, unless the disk is "lost". A "cramped" disk has no space
-   * for a second log file. If the node cannot start on it, the restart is repeated with a normal disk.
+   * Crashes and restarts the node. Only its write-ahead log survives, unless the disk is "lost". A "cramped"
+   * disk has no space for a second log file. If the node cannot start on it, the restart is repeated with a
+   * normal disk.
    */
   restart(node: string, disk: "kept" | "cramped" | "lost"): Promise<void> {
     const journal = disk === "lost" ? undefined : this.running.diskOf(node)?.drawCrash(this.options.pick);
@@ -164,7 +173,8 @@ export class Cluster {
     const { world } = this;
     const { clock } = this.options;
     const node = transport.self;
-    // Stop the previous incarnation. The network has already disconnected it, so its shutdown messages are lost.
+    // Stop the previous incarnation. The network has already disconnected it, so its shutdown messages are
+    // lost.
     if (this.holdings.has(node)) void this.cacheOf(node).stop();
     return {
       ...transport,

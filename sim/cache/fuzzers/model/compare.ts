@@ -1,7 +1,7 @@
 /**
- * The model test: builds a random cluster, runs operations and faults on it, and compares every response with a model. Other
- * fuzzers test one feature each, while this one combines them. A single program makes all calls, so it knows exactly what each
- * must return.
+ * The model test: builds a random cluster, runs operations and faults on it, and compares every response with
+ * a model. Other fuzzers test one feature each, while this one combines them. A single program makes all
+ * calls, so it knows exactly what each must return.
  */
 import type { Clock } from "@phyxius/clock";
 import { type Cache, openCache } from "../../../../src/index.ts";
@@ -42,7 +42,10 @@ const KINDS = [
   "stale",
 ] as const;
 const WAITS_MS = [30, 200, 1300];
-/** Events that must not disturb the change feed. After any other event, it may report "everything changed" instead of the keys. */
+/**
+ * Events that must not disturb the change feed. After any other event, it may report "everything changed"
+ * instead of the keys.
+ */
 const HARMLESS: ReadonlySet<EventName> = new Set(["sleep", "setBack", "deleteTag"]);
 /** A change feed subscriber must be notified within this time. */
 const NOTIFICATION_MS = 30;
@@ -90,8 +93,8 @@ export async function compareWithModel({
 async function takeSteps(session: Session, draws: Draw, followers: Followers): Promise<void> {
   const { world, pass, happened } = session;
   const steps = world.valueLength === 0 ? STEPS : LONG_STEPS;
-  // Make calls while the cluster is still starting, to check that they wait for it. Subscribe to the change feed only afterwards,
-  // because startup makes it report, with a delay, that every key may have changed.
+  // Make calls while the cluster is still starting, to check that they wait for it. Subscribe to the change
+  // feed only afterwards, because startup makes it report, with a delay, that every key may have changed.
   if (!world.isStartGiven) {
     await useKeys(session, draws.at(0));
     await recover(session);
@@ -130,8 +133,8 @@ async function takeStep(session: Session, draw: Draw): Promise<readonly string[]
 async function changeMuch(session: Session, cache: Cache): Promise<readonly string[]> {
   const { changesTold = 0 } = session.world.sizes;
   const again = () => partOf(session, cache).set("often", 0, LAST_TTL_MS);
-  // Make one change first. The change feed delivers it immediately and then pauses briefly, so the following changes pile up in
-  // its log.
+  // Make one change first. The change feed delivers it immediately and then pauses briefly, so the following
+  // changes pile up in its log.
   await again();
   const changed = await setAll(session, cache, LAST_TTL_MS);
   for (let count = 0; count < 2 * changesTold; count++) await again();

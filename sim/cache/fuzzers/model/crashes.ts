@@ -17,8 +17,8 @@ export async function restart(session: Session, draw: Draw): Promise<string | nu
   const { world, cluster, pass } = session;
   const isKept = world.syncMs !== null && draw.uniform("kept") < 0.6;
   if (!mayRestart(session) || (!isKept && world.replication < 2)) return null;
-  // Sometimes leave an existing network partition in place, so that a node that restarts without its data has to wait for the
-  // unreachable member.
+  // Sometimes leave an existing network partition in place, so that a node that restarts without its data has
+  // to wait for the unreachable member.
   if (hasPrimary(session) || draw.uniform("silent") < 0.5) await recover(session);
   else await eventually(session, () => unready(session));
   const node = draw.pick("node", cluster.members().slice(isKept ? 0 : 1));
@@ -58,7 +58,10 @@ export async function powerLoss(session: Session): Promise<string | null> {
   return "all lose power";
 }
 
-/** All nodes restart on disks too full to rewrite their logs. Entries that they append to the old logs must survive a crash. */
+/**
+ * All nodes restart on disks too full to rewrite their logs. Entries that they append to the old logs must
+ * survive a crash.
+ */
 export async function crampedRestart(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, pass } = session;
   if (!mayRestart(session)) return null;
@@ -73,14 +76,18 @@ export async function crampedRestart(session: Session, draw: Draw): Promise<stri
   return "all lose power, and have room again";
 }
 
-/** All nodes restart on full disks. They must still serve reads of values that were written some time before. */
+/**
+ * All nodes restart on full disks. They must still serve reads of values that were written some time before.
+ */
 export async function fullRestart(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, pass } = session;
   if (hasPrimary(session) || !mayRestart(session) || world.capacity === "tight") return null;
-  // Skip `multi-paxos`, because its leader election has to write to disk, and so cannot succeed on full disks.
+  // Skip `multi-paxos`, because its leader election has to write to disk, and so cannot succeed on full
+  // disks.
   if (world.policy === "multi-paxos") return null;
-  // Under `paxos`, a read has to write if a replica holds a record that it did not vote for. This event avoids that by rewriting
-  // all keys, but it cannot rewrite the records of cleared namespaces and deleted tags.
+  // Under `paxos`, a read has to write if a replica holds a record that it did not vote for. This event
+  // avoids that by rewriting all keys, but it cannot rewrite the records of cleared namespaces and deleted
+  // tags.
   const hasGenerations = session.happened.has("clear") || session.happened.has("deleteTag");
   if (world.policy === "paxos" && hasGenerations) return null;
   await recover(session);
@@ -95,8 +102,8 @@ export async function fullRestart(session: Session, draw: Draw): Promise<string 
 }
 
 /**
- * Two of three nodes restart empty. The third cannot know that its values are the latest, so all values are eventually deleted.
- * If it crashes too, the others proceed without it.
+ * Two of three nodes restart empty. The third cannot know that its values are the latest, so all values are
+ * eventually deleted. If it crashes too, the others proceed without it.
  */
 export async function forget(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, pass, model } = session;
@@ -105,8 +112,8 @@ export async function forget(session: Session, draw: Draw): Promise<string | nul
   if (!isThree || world.syncMs !== null || hasPrimary(session) || !mayRestart(session)) return null;
   await recover(session);
   await Promise.all(others.map((node) => cluster.restart(node, "lost")));
-  // Also crash the first node only if the cluster has no spare nodes. Otherwise the membership may have changed, and that node is
-  // now the only one that knows it.
+  // Also crash the first node only if the cluster has no spare nodes. Otherwise the membership may have
+  // changed, and that node is now the only one that knows it.
   const isLast = world.nodes.length === 3 && draw.uniform("last") < 0.5;
   if (isLast) {
     await pass(draw.pick("after", [0, 30, 500]));

@@ -1,4 +1,7 @@
-/** A model-test event in which multi-step calls time out. Each call must end by its deadline, whichever step it has reached. */
+/**
+ * A model-test event in which multi-step calls time out. Each call must end by its deadline, whichever step
+ * it has reached.
+ */
 import type { Cache, KeyedOperations } from "../../../../src/index.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { failKnown } from "../../workload/api/api-call.ts";
@@ -15,7 +18,10 @@ const TAGS = ["slow"];
 
 type Call = (part: KeyedOperations, key: string, cache: Cache) => Promise<unknown>;
 
-/** The calls that are made to time out. Values are written with a tag, because tag handling adds a step to most of these calls. */
+/**
+ * The calls that are made to time out. Values are written with a tag, because tag handling adds a step to
+ * most of these calls.
+ */
 const CALLS: Readonly<Record<string, Call>> = {
   set: (part, key) => part.set(key, 1, KEPT_MS, { tags: TAGS, ...LIMIT }),
   get: (part, key) => part.get(key, LIMIT),

@@ -5,12 +5,17 @@ import * as events from "./events.ts";
 import { drawNode, type Session } from "./session.ts";
 import { type EventName, hasTrait, STALE_MS } from "./world.ts";
 
-/** Runs an event, and resolves with its description, or with null if it is not possible in the current state. */
+/**
+ * Runs an event, and resolves with its description, or with null if it is not possible in the current state.
+ */
 type Event = (session: Session, draw: Draw) => Promise<string | null>;
 
 const EVENT: Readonly<Record<EventName, Event>> = events;
 
-/** Runs a random one of the events that this test has enabled. Resolves with its name, or with null if none is possible. */
+/**
+ * Runs a random one of the events that this test has enabled. Resolves with its name, or with null if none is
+ * possible.
+ */
 async function happen(session: Session, draw: Draw): Promise<EventName | null> {
   for (const name of draw.shuffle("events", session.world.events)) {
     const happened = await EVENT[name](session, draw);

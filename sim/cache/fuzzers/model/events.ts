@@ -1,4 +1,7 @@
-/** The faults and other events that the model test injects between client calls. Each is exported under its `EventName`. */
+/**
+ * The faults and other events that the model test injects between client calls. Each is exported under its
+ * `EventName`.
+ */
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { drawNode, type Session, TAGS } from "./session.ts";
 import { SLEEP_MS_MAX } from "./world.ts";
@@ -17,7 +20,10 @@ export { lose, move, newcomerForgets, rivals } from "./members.ts";
 export { outage } from "./outage.ts";
 export { halfWrites } from "./partial-writes.ts";
 
-/** Suspends all machines. Some monotonic clocks do not count suspended time, but relative TTLs require one that does. */
+/**
+ * Suspends all machines. Some monotonic clocks do not count suspended time, but relative TTLs require one
+ * that does.
+ */
 export async function sleep(session: Session, draw: Draw): Promise<string> {
   const { world, cluster } = session;
   const sleptMs = draw.pick("for", [700, SLEEP_MS_MAX]);
@@ -32,8 +38,8 @@ const SET_BACK_MS_MAX = 2500;
 
 export async function setBack(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, model, happened } = session;
-  // Under the `quorum` policy, allow only one jump of the wall clock. A node that does not read its clock between two jumps would
-  // see only their sum.
+  // Under the `quorum` policy, allow only one jump of the wall clock. A node that does not read its clock
+  // between two jumps would see only their sum.
   const isUncounted = cluster.shift.wallMs !== cluster.shift.monoMs;
   if (world.policy === "quorum" && (isUncounted || happened.has("setBack"))) return null;
   const byMs = draw.pick("by", [100, 1200, 1200, SET_BACK_MS_MAX]);

@@ -1,6 +1,6 @@
 /**
- * A step that fills the cluster, for the fuzzer that compares a cluster with a reference model. Full nodes must reject new keys,
- * and nothing else, until space is freed.
+ * A step that fills the cluster, for the fuzzer that compares a cluster with a reference model. Full nodes
+ * must reject new keys, and nothing else, until space is freed.
  */
 import { IndeterminateError, type KeyedOperations, StoreFullError } from "../../../../src/index.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
@@ -42,8 +42,8 @@ const FILLERS: readonly Filler[] = [
 ];
 
 /**
- * Checks that one sequential client takes a node at most slightly over its record limit. Applies only if all members hold all
- * keys.
+ * Checks that one sequential client takes a node at most slightly over its record limit. Applies only if all
+ * members hold all keys.
  */
 function requireReserve({ world, cluster }: Session, countBefore: number): void {
   if (cluster.members().length > world.replication) return;
@@ -56,7 +56,9 @@ function mostRecords({ cluster }: Pick<Session, "cluster">): number {
   return Math.max(...cluster.members().map((node) => cluster.cacheOf(node).getStateSnapshot().records.size));
 }
 
-/** Writes new keys until one is rejected. Resolves with all the keys, of which the last is the rejected one. */
+/**
+ * Writes new keys until one is rejected. Resolves with all the keys, of which the last is the rejected one.
+ */
 async function fillUp(
   session: Session,
   part: KeyedOperations,
@@ -76,7 +78,10 @@ async function fillUp(
   }
 }
 
-/** Fills the byte limit with one value. Replacing it with a smaller value must succeed, and with a larger one must fail. */
+/**
+ * Fills the byte limit with one value. Replacing it with a smaller value must succeed, and with a larger one
+ * must fail.
+ */
 async function grow(session: Session, part: KeyedOperations): Promise<string> {
   const key = newName(session, "filler");
   const write = (length: number): Promise<void> => part.set(key, "x".repeat(length), LASTING_MS);

@@ -1,4 +1,7 @@
-/** A model-test event that fills one member. Writes to its keys must still succeed, since the other replicas have capacity. */
+/**
+ * A model-test event that fills one member. Writes to its keys must still succeed, since the other replicas
+ * have capacity.
+ */
 import { createPlacement } from "../../../../src/index.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -10,14 +13,20 @@ import { TIGHT_RECORDS } from "./world.ts";
 
 const WRITES_WHILE_FULL = 4;
 const CANDIDATES = 12;
-/** A replica with at most this many records can take another. The margin covers records that are still in flight. */
+/**
+ * A replica with at most this many records can take another. The margin covers records that are still in
+ * flight.
+ */
 const UNCROWDED_RECORDS = TIGHT_RECORDS - 3;
 
 function recordsAt({ cluster }: Session, node: string): number {
   return cluster.cacheOf(node).getStateSnapshot().records.size;
 }
 
-/** Returns a new key of the full node whose other replicas have the most free capacity, or null if they have too little. */
+/**
+ * Returns a new key of the full node whose other replicas have the most free capacity, or null if they have
+ * too little.
+ */
 function nextKey(session: Session, full: string): string | null {
   const { cluster, world } = session;
   const placement = createPlacement({ nodes: cluster.members(), replication: world.replication });

@@ -32,7 +32,10 @@ export function ask<Result>(
   return timed(session, () => call(limit), limit);
 }
 
-/** Writes a new value to bring the key back to a known state, when earlier responses leave its value uncertain. */
+/**
+ * Writes a new value to bring the key back to a known state, when earlier responses leave its value
+ * uncertain.
+ */
 export function overwrite(call: Call): Promise<boolean> {
   call.trouble?.doubt(call.key);
   return set(call);

@@ -1,4 +1,7 @@
-/** A step of the model-based test: a node that has missed some writes lists the keys, while its peers take turns being unreachable. */
+/**
+ * A step of the model-based test: a node that has missed some writes lists the keys, while its peers take
+ * turns being unreachable.
+ */
 import { type Cache, UnavailableError } from "../../../../src/index.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -15,7 +18,9 @@ function silence({ cluster }: Session, node: string | null): void {
   cluster.linkDelays = node === null ? null : (from, to) => (from === node || to === node ? [] : [0]);
 }
 
-/** Lists all keys with one key per page. Resolves with null if a page failed because too few nodes responded. */
+/**
+ * Lists all keys with one key per page. Resolves with null if a page failed because too few nodes responded.
+ */
 async function listInPages(
   session: Session,
   cache: Cache,
@@ -40,7 +45,10 @@ async function listInPages(
   }
 }
 
-/** Lists twice. The second listing must include new keys, although the nodes have cached their key lists from the first. */
+/**
+ * Lists twice. The second listing must include new keys, although the nodes have cached their key lists from
+ * the first.
+ */
 export async function listAgain(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, trail } = session;
   if (world.replication < 3 || hasPrimary(session) || world.capacity === "tight") return null;

@@ -12,7 +12,10 @@ const STALES_MS = [0, 0, 400, 60_000, 60_000];
 const BRIEF_TTLS_MS = [20, 20, 150];
 const NOTHING_SHARE = 0.25;
 
-/** Whether a load may skip storing its value, because its node suspects a peer or is catching up. Both require an earlier fault. */
+/**
+ * Whether a load may skip storing its value, because its node suspects a peer or is catching up. Both require
+ * an earlier fault.
+ */
 function mayGiveUp({ happened, cutOff }: Session, cache: Cache): boolean {
   if (cutOff === null && happened.size === 0) return false;
   const { nodes, catchUp } = cache.getStateSnapshot();
@@ -61,8 +64,8 @@ export async function getOrLoad(call: Call): Promise<boolean> {
   const span = { ...answered, untilMs: nowMs(session) };
   // If the old value had not expired on all replicas, either value may win.
   if (model.keptOf(key, span) === "either") return overwrite(call);
-  // The loaded value may also go unstored if a replica has meanwhile purged the key's old record, because the new value can then
-  // not be given a version above that record's.
+  // The loaded value may also go unstored if a replica has meanwhile purged the key's old record, because the
+  // new value can then not be given a version above that record's.
   const isExcused = wasImpatient || mayGiveUp(session, cache) || countRecords(session, key) < heldBefore;
   const isStored = loaded.status === "loaded" ? loaded.isStored : !isExcused;
   must(isStored || isExcused, `${what} was not stored`);

@@ -1,6 +1,6 @@
 /**
- * A model-test event in which two members lose their memory together. Keys for which they were the majority may be lost. No key
- * may revert to an older value, and all other keys must keep their values.
+ * A model-test event in which two members lose their memory together. Keys for which they were the majority
+ * may be lost. No key may revert to an older value, and all other keys must keep their values.
  */
 import { type Cache, createPlacement, type OperationOptions } from "../../../../src/index.ts";
 import { namedKeyOf } from "../../../../src/base/key-names.ts";
@@ -14,8 +14,8 @@ import { drawNode, eventually, partOf, type Session, sparesOf, valueText } from 
 import { STALE_MS, TIMING } from "./world.ts";
 
 /**
- * The time (30 repair rounds) after which the first of the two nodes that lost their memory deletes the keys that it cannot
- * recover.
+ * The time (30 repair rounds) after which the first of the two nodes that lost their memory deletes the keys
+ * that it cannot recover.
  */
 const DELETED_MS = 30 * TIMING.repairMs;
 const CHANGE_MS = 4 * DELETED_MS;
@@ -33,7 +33,8 @@ async function writeWithout(session: Session, draw: Draw, missing: string | null
 
 /** Returns the keys whose latest value may survive on too few replicas. */
 function keysAtRisk({ world, cluster, happened }: Session, forgetting: readonly string[]): readonly string[] {
-  // The records of namespace clears and tag deletions have their own replicas, so losing one of them can affect any key.
+  // The records of namespace clears and tag deletions have their own replicas, so losing one of them can
+  // affect any key.
   if (happened.has("clear") || happened.has("deleteTag")) return world.keys;
   const placement = createPlacement({ nodes: cluster.members(), replication: world.replication });
   const held = forgetting.flatMap((node) => [...cluster.cacheOf(node).getStateSnapshot().records.keys()]);

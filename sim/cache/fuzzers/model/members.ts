@@ -12,8 +12,8 @@ import { TIMING } from "./world.ts";
 type Change = Readonly<Partial<Record<"add" | "drain" | "remove", readonly string[]>>>;
 
 /**
- * Changes the membership while clients use the cache. The clients are left out if the policy has a primary, which could lose
- * their writes, or if capacity is so tight that the moved keys could fill a node.
+ * Changes the membership while clients use the cache. The clients are left out if the policy has a primary,
+ * which could lose their writes, or if capacity is so tight that the moved keys could fill a node.
  * @param fault runs at a random step of the change
  */
 async function changeMembers(
@@ -45,7 +45,8 @@ export async function move(session: Session, draw: Draw): Promise<string | null>
   async function fault(): Promise<void> {
     const kind = draw.pick("fault", ["none", "none", "cut", "restart"] as const);
     if (kind === "none" || world.replication < 3) return;
-    // Never inject the fault on the node that is being drained, because the membership change would wait for it.
+    // Never inject the fault on the node that is being drained, because the membership change would wait for
+    // it.
     const node = draw.pick("victim", without(members.slice(1), ...drain));
     const restarts = kind === "restart" && mayRestart(session) && !hasPrimary(session);
     trail.push(`${node} ${restarts ? "restarts" : "is cut off"}`);
@@ -58,7 +59,10 @@ export async function move(session: Session, draw: Draw): Promise<string | null>
   return `${add[0] ?? "nobody"} joins and ${drain[0] ?? "nobody"} leaves`;
 }
 
-/** Requests two different changes on two nodes at once. One may be rejected, but an acknowledged change must take effect. */
+/**
+ * Requests two different changes on two nodes at once. One may be rejected, but an acknowledged change must
+ * take effect.
+ */
 export async function rivals(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, trail } = session;
   await recover(session);
@@ -86,7 +90,10 @@ export async function rivals(session: Session, draw: Draw): Promise<string | nul
   return `the members are ${cluster.members().join(", ")}`;
 }
 
-/** A member fails permanently and is removed. A new machine then takes its name, and may become a member later. */
+/**
+ * A member fails permanently and is removed. A new machine then takes its name, and may become a member
+ * later.
+ */
 export async function lose(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster } = session;
   if (world.replication < 3 || !mayRestart(session)) return null;
@@ -104,8 +111,8 @@ export async function lose(session: Session, draw: Draw): Promise<string | null>
 }
 
 /**
- * A new member restarts empty, and reaches only a node that does not know it has joined. It must not finish catching up from that
- * node alone.
+ * A new member restarts empty, and reaches only a node that does not know it has joined. It must not finish
+ * catching up from that node alone.
  */
 export async function newcomerForgets(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, pass, trail } = session;

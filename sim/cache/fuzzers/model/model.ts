@@ -1,6 +1,6 @@
 /**
- * The expected contents of a cluster without concurrent writes to a key: a map of values and their expiry times. Each expiry is a
- * range, because writes take time and relative TTLs shrink with each message.
+ * The expected contents of a cluster without concurrent writes to a key: a map of values and their expiry
+ * times. Each expiry is a range, because writes take time and relative TTLs shrink with each message.
  */
 
 export interface Entry {
@@ -37,7 +37,10 @@ export interface Model {
   /** Records a successful touch. */
   extend(key: string, ttlMs: number, span: Span): void;
   delete(isMeant: (key: string, entry: Entry) => boolean): void;
-  /** Records a backward step of the wall clocks. A record that moves to another node may then live `byMs` longer. */
+  /**
+   * Records a backward step of the wall clocks. A record that moves to another node may then live `byMs`
+   * longer.
+   */
   delay(byMs: number): void;
 }
 

@@ -14,8 +14,8 @@ const READERS = 8;
 const STEPS = [1, -3, 0.5, -0.25, 1e12];
 
 /**
- * Takes and releases a lock. Whatever happened earlier in the test, the lock must be free, be exclusive, and have a higher
- * fencing token than before.
+ * Takes and releases a lock. Whatever happened earlier in the test, the lock must be free, be exclusive, and
+ * have a higher fencing token than before.
  */
 export async function passLock(session: Session, draw: Draw): Promise<void> {
   if (!hasConsensus(session.world.policy)) return;
@@ -29,7 +29,10 @@ export async function passLock(session: Session, draw: Draw): Promise<void> {
   await lock?.release();
 }
 
-/** Runs overlapping reads, which may share requests. Reads without a short deadline must succeed even if others time out. */
+/**
+ * Runs overlapping reads, which may share requests. Reads without a short deadline must succeed even if
+ * others time out.
+ */
 async function readTogether(session: Session, draw: Draw, part: KeyedOperations, key: string): Promise<void> {
   const { pass, world } = session;
   if (world.latencyMs === 0) return;
@@ -42,7 +45,10 @@ async function readTogether(session: Session, draw: Draw, part: KeyedOperations,
   await Promise.all(reads);
 }
 
-/** Runs many concurrent calls on one node. All must succeed and be counted, and exactly one compare-and-set must win. */
+/**
+ * Runs many concurrent calls on one node. All must succeed and be counted, and exactly one compare-and-set
+ * must win.
+ */
 export async function crowd(session: Session, draw: Draw): Promise<void> {
   const { policy } = session.world;
   const cache = drawNode(session, draw);

@@ -50,7 +50,8 @@ async function touch(call: Call): Promise<boolean> {
   const { session, cache, part, key, ttlMs } = call;
   const [isFound, span] = await ask(call, (limit) => part.touch(key, ttlMs, limit));
   const { model } = session;
-  // A touch also extends a stale value, so ask the model whether the value is still stored rather than whether it is fresh.
+  // A touch also extends a stale value, so ask the model whether the value is still stored rather than
+  // whether it is fresh.
   const presence = model.entryOf(key)?.value === undefined ? "absent" : model.keptOf(key, span);
   if (presence === "either") return overwrite(call);
   // A touch still finds a value whose tag was deleted.
@@ -113,8 +114,8 @@ const OPERATIONS: Readonly<Record<string, KeyOperation>> = {
 const NAMES = ["get", "set", "set", "loadAnew", ...Object.keys(OPERATIONS)];
 
 /**
- * Waits until the replicas have confirmed the values that nodes cached locally (near copies). The confirmation comes after the
- * read that cached them.
+ * Waits until the replicas have confirmed the values that nodes cached locally (near copies). The
+ * confirmation comes after the read that cached them.
  */
 export async function awaitCopies({ pass, world }: Session): Promise<void> {
   await pass(1 + 4 * world.latencyMs);
@@ -143,7 +144,8 @@ export async function useKey(
   const [value, ttlMs] = [newValue(session, key), draw.pick("ttl", TTLS_MS)];
   const call = { session, draw, cache, part: partOf(session, cache), key, value, ttlMs, trouble };
   session.trail.push(`${name} "${key}" at ${cache.self}`);
-  // Sometimes read before and after the operation: a node must see its own write at once, even if it had a near copy.
+  // Sometimes read before and after the operation: a node must see its own write at once, even if it had a
+  // near copy.
   const readsAround = draw.uniform("again") < 0.6;
   // Another node must see the write too, once it has read it from the replicas.
   const other = drawNode(session, draw.at("other"));
@@ -172,7 +174,10 @@ export async function useKey(
   }
 }
 
-/** Runs one or more operations on each of several keys, with the keys in parallel. Resolves with the keys that changed. */
+/**
+ * Runs one or more operations on each of several keys, with the keys in parallel. Resolves with the keys that
+ * changed.
+ */
 export async function useKeys(session: Session, draw: Draw): Promise<readonly string[]> {
   const keys = draw.shuffle("keys", session.world.keys).slice(0, draw.pick("count", [1, 3, 8]));
   // Near copies may be briefly stale, so with them each key gets only one call per step.

@@ -1,7 +1,7 @@
 /**
- * A step of the fuzzer that compares a cluster with a reference model. It injects brief faults while clients make calls with
- * short deadlines. Calls may fail, but each must meet its deadline, and a failed write may take effect only if its error is
- * indeterminate.
+ * A step of the fuzzer that compares a cluster with a reference model. It injects brief faults while clients
+ * make calls with short deadlines. Calls may fail, but each must meet its deadline, and a failed write may
+ * take effect only if its error is indeterminate.
  */
 import { hasConsensus } from "./consensus.ts";
 import { type CacheError, IndeterminateError } from "../../../../src/index.ts";
@@ -24,7 +24,10 @@ const DEADLINES_MS = [3, 10, 30, 70, 70, 400];
 const SPREAD_MS = 20;
 const DELAY_MS_MAX = 30;
 
-/** Injects a fault, and resolves with its description, or with null if this cluster's configuration does not allow the fault. */
+/**
+ * Injects a fault, and resolves with its description, or with null if this cluster's configuration does not
+ * allow the fault.
+ */
 type Outage = (session: Session, draw: Draw) => Promise<string | null>;
 
 async function badLinks(session: Session, draw: Draw): Promise<string> {

@@ -1,4 +1,7 @@
-/** A model-test event in which writes reach only some replicas. Clients must agree on whether each write happened. */
+/**
+ * A model-test event in which writes reach only some replicas. Clients must agree on whether each write
+ * happened.
+ */
 import { hasConsensus } from "./consensus.ts";
 import { IndeterminateError, type KeyedOperations } from "../../../../src/index.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
@@ -41,7 +44,10 @@ async function writeHalf(session: Session, draw: Draw, key: string, isDeleted: b
   return error;
 }
 
-/** Clients read the key, each time with one node unreachable. Once one has seen the write, all later clients must see it. */
+/**
+ * Clients read the key, each time with one node unreachable. Once one has seen the write, all later clients
+ * must see it.
+ */
 async function lookAtHalf(session: Session, draw: Draw): Promise<void> {
   const { cluster, trail } = session;
   const [key, isDeleted] = [newName(session, "half"), draw.uniform("deletes") < 0.6];

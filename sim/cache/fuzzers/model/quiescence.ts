@@ -1,4 +1,7 @@
-/** Conditions that an idle cluster must eventually meet. Each function describes an unmet condition, or returns null. */
+/**
+ * Conditions that an idle cluster must eventually meet. Each function describes an unmet condition, or
+ * returns null.
+ */
 import { type CacheRecord, createPlacement, formatVersion } from "../../../../src/index.ts";
 import { namedKeyOf } from "../../../../src/base/key-names.ts";
 import { nowMs, reachable, type Session, sparesOf, valueText } from "./session.ts";
@@ -38,8 +41,8 @@ export function unready({ cluster }: Session): string | null {
 }
 
 /**
- * Reports a spare node that has not yet learned that it is not a member. If it joined now, it would count as a member that lost
- * its memory.
+ * Reports a spare node that has not yet learned that it is not a member. If it joined now, it would count as
+ * a member that lost its memory.
  */
 export function unsettled(session: Session): string | null {
   return firstProblem(sparesOf(session), (node) => {
@@ -48,7 +51,10 @@ export function unsettled(session: Session): string | null {
   });
 }
 
-/** Reports a node that does not yet suspect the partitioned node. Non-members are included, since clients use them too. */
+/**
+ * Reports a node that does not yet suspect the partitioned node. Non-members are included, since clients use
+ * them too.
+ */
 export function unsuspected({ world, cluster, cutOff }: Session): string | null {
   return firstProblem(cutOff === null ? [] : world.nodes.filter((node) => node !== cutOff), (node) => {
     const { nodes } = cluster.cacheOf(node).getStateSnapshot();
@@ -56,7 +62,10 @@ export function unsuspected({ world, cluster, cutOff }: Session): string | null 
   });
 }
 
-/** Reports a key whose reachable replicas hold different records. Once they agree, a partial write can have no further effect. */
+/**
+ * Reports a key whose reachable replicas hold different records. Once they agree, a partial write can have no
+ * further effect.
+ */
 export function disagreeing(session: Session): string | null {
   const { world, cluster } = session;
   const placement = createPlacement({ nodes: cluster.members(), replication: world.replication });
@@ -95,7 +104,9 @@ export function loading({ cluster }: Session, node: string): string | null {
   return loads?.level === 0 ? null : `${node} still loads`;
 }
 
-/** Reports a replica that lacks a value. Background repair must copy every value without the help of reads. */
+/**
+ * Reports a replica that lacks a value. Background repair must copy every value without the help of reads.
+ */
 export function unrepaired(session: Session): string | null {
   const { world, cluster, model } = session;
   const members = cluster.members();
@@ -116,8 +127,8 @@ export function unrepaired(session: Session): string | null {
 /** Reports a record that remains after all values have expired. */
 export function leftOver(session: Session): string | null {
   const { world, happened } = session;
-  // Skip runs that keep records longer. Cleared values stay until they expire, and runs with tight capacity have a long grace
-  // period.
+  // Skip runs that keep records longer. Cleared values stay until they expire, and runs with tight capacity
+  // have a long grace period.
   if (happened.has("clear") || world.capacity === "tight") return null;
   return firstProblem(world.nodes, (node) => {
     const [record] = recordsOf(session, node);
@@ -129,7 +140,10 @@ export function leftOver(session: Session): string | null {
 /** The frame rejection reasons that mean a node sent a malformed message. */
 const UNREADABLE = ["truncated", "too-large", "version", "type", "checksum", "malformed"] as const;
 
-/** Reports a node that has rejected a malformed message. Unlike the other conditions, this one must hold at all times. */
+/**
+ * Reports a node that has rejected a malformed message. Unlike the other conditions, this one must hold at
+ * all times.
+ */
 export function unread({ world, cluster }: Session): string | null {
   return firstProblem(world.nodes, (node) => {
     const { rejectedFrames } = cluster.cacheOf(node).getStats();

@@ -1,4 +1,7 @@
-/** A model-test step in which callers load one key from a slow source while others write and delete it, at random times and nodes. */
+/**
+ * A model-test step in which callers load one key from a slow source while others write and delete it, at
+ * random times and nodes.
+ */
 import { AbortedError, type Cache, type LoadOptions, UnavailableError } from "../../../../src/index.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
@@ -23,7 +26,9 @@ export interface Race {
   readonly ttlMs: number;
   /** How early a value may expire because of clock skew. */
   readonly earlyMs?: number;
-  /** Whether only one node may run the loader, because the others wait for its load and then find the value. */
+  /**
+   * Whether only one node may run the loader, because the others wait for its load and then find the value.
+   */
   readonly isOnce: boolean;
   readonly hasNear: boolean;
   /** Whether no node is suspected. If false, a load may skip storing its value. */
@@ -51,7 +56,10 @@ const SPREAD_MS = 90;
 const HURRY_MS = 25;
 /** A value for the `waitForOthersMs` option that is longer than all loads of one test round combined. */
 const WAIT_MS = 450;
-/** A load long enough that, under memory pressure, replicas would purge a tombstone unless they waited for the load. */
+/**
+ * A load long enough that, under memory pressure, replicas would purge a tombstone unless they waited for the
+ * load.
+ */
 const LONG_LOAD_MS = 500;
 /** A loaded value's TTL may start this long before its loader is called. */
 const BEFORE_LOADER_MS = 15;
@@ -92,8 +100,8 @@ export function judgeRace({
       return (isOnce || node === second.node) && second.fromMs < fromMs + ttlMs - earlyMs - BEFORE_LOADER_MS;
     });
     if (first === undefined) continue;
-    // The second loader call is not redundant if a third load finished between the two, because that load may have changed the
-    // key's record.
+    // The second loader call is not redundant if a third load finished between the two, because that load may
+    // have changed the key's record.
     const isNewer = loads.some((other) => {
       return (
         other !== first && other.untilMs >= first.fromMs - BEFORE_LOADER_MS && other.untilMs <= second.fromMs

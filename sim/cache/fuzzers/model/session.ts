@@ -16,7 +16,10 @@ export class Session {
   /** The machine's clock, without the shifts applied to the nodes' clocks. */
   readonly clock: Clock;
   readonly pass = (durationMs: number): Promise<void> => this.clock.sleep(ms(durationMs));
-  /** Each node's `Namespace` object. It is reused, as in a real application, because it remembers the namespace's last clear. */
+  /**
+   * Each node's `Namespace` object. It is reused, as in a real application, because it remembers the
+   * namespace's last clear.
+   */
   readonly namespaces = new Map<Cache, KeyedOperations>();
   readonly happened = new Set<EventName>();
   /** The value read for each key and version, to check that a version identifies a single write. */
@@ -37,8 +40,8 @@ export class Session {
 }
 
 /**
- * Returns how early a value may expire. Each transfer shortens a relative TTL by the latency plus 0.4% of the time since the last
- * message, and a record may be transferred many times.
+ * Returns how early a value may expire. Each transfer shortens a relative TTL by the latency plus 0.4% of the
+ * time since the last message, and a record may be transferred many times.
  */
 function earlyMs({ world, sleptMs }: Session, ttlMs: number): number {
   const { isRelative, latencyMs } = world;
@@ -57,7 +60,10 @@ export function nowMs({ clock, sleptMs }: Session): number {
   return clock.now().monoMs + sleptMs;
 }
 
-/** Runs a call, and returns its result and time span. Whether it succeeds or fails, the call must meet its deadline. */
+/**
+ * Runs a call, and returns its result and time span. Whether it succeeds or fails, the call must meet its
+ * deadline.
+ */
 export async function timed<Result>(
   session: Session,
   call: () => Promise<Result>,
@@ -91,7 +97,10 @@ export function drawNode(session: Session, draw: Draw): Cache {
   return session.cluster.cacheOf(isFavoured ? favourite : draw.pick("node", nodes));
 }
 
-/** Returns the node's view of the keys under test: the test's namespace if it has one, or else the cache itself. */
+/**
+ * Returns the node's view of the keys under test: the test's namespace if it has one, or else the cache
+ * itself.
+ */
 export function partOf({ world: { namespace }, namespaces }: Session, cache: Cache): KeyedOperations {
   if (namespace === undefined) return cache;
   return memoized(namespaces, cache, () => cache.namespace(namespace));

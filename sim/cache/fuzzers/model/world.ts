@@ -1,9 +1,15 @@
-/** Defines the "world" of a model test: its random cluster options, and the events that may happen to the cluster. */
+/**
+ * Defines the "world" of a model test: its random cluster options, and the events that may happen to the
+ * cluster.
+ */
 import type { CacheSetup } from "../../../../src/node/setup.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { SMALL_SIZES } from "../../adapter/cache-settings.ts";
 
-/** A property of an event: it needs a spare (non-member) node, needs write-ahead logs, clears the namespace, or writes keys. */
+/**
+ * A property of an event: it needs a spare (non-member) node, needs write-ahead logs, clears the namespace,
+ * or writes keys.
+ */
 type Trait = "spare" | "journal" | "clears" | "writes";
 
 /** The events and their traits. Random choices depend on this order. */
@@ -51,8 +57,8 @@ export const BACKING_MS = 25;
 const SKEW_MS = 10;
 export const STALE_MS = 120;
 /**
- * In tests that use small limits, replicas stop tracking the copies that a node keeps locally (near copies) after that node has
- * been silent for this long.
+ * In tests that use small limits, replicas stop tracking the copies that a node keeps locally (near copies)
+ * after that node has been silent for this long.
  */
 export const SILENCE_MS = 300;
 export const TIMING = {
@@ -68,8 +74,8 @@ export const SLEEP_MS_MAX = 2 * TIMING.graceMs;
 const LONG_GRACE_MS = 100_000;
 const ALWAYS_SHORT_PERCENT = 400;
 /**
- * The record limit of a node when `capacity` is "tight". Nodes purge tombstones when half full, so only the test events that
- * deliberately fill a node reach the limit.
+ * The record limit of a node when `capacity` is "tight". Nodes purge tombstones when half full, so only the
+ * test events that deliberately fill a node reach the limit.
  */
 export const TIGHT_RECORDS = 32;
 export const TIGHT_BYTES = 4000;
@@ -80,7 +86,10 @@ export const CALLS_PER_KEY = 3;
 /** The change log entries needed per key. One call can delete and reload a value, which makes two changes. */
 const CHANGES_PER_KEY = 2 * CALLS_PER_KEY;
 
-/** The nodes' capacity. With `short`, they always act as if under memory pressure. With `tight`, a client can really fill them. */
+/**
+ * The nodes' capacity. With `short`, they always act as if under memory pressure. With `tight`, a client can
+ * really fill them.
+ */
 export type Capacity = "ample" | "short" | "tight";
 
 export interface World {
@@ -101,11 +110,14 @@ export interface World {
   /** Whether invalidation messages are dropped, so that nodes must detect outdated near copies themselves. */
   readonly losesInvalidations: boolean;
   /**
-   * Whether replicas are slow to confirm the copies that other nodes keep locally (near copies), so that a write can race with
-   * the confirmation.
+   * Whether replicas are slow to confirm the copies that other nodes keep locally (near copies), so that a
+   * write can race with the confirmation.
    */
   readonly backsLate: boolean;
-  /** Whether nodes are told that they are new or rejoining. If false, they must find that out from their peers. */
+  /**
+   * Whether nodes are told that they are new or rejoining. If false, they must find that out from their
+   * peers.
+   */
   readonly isStartGiven: boolean;
   /** The node that gets most calls, so that its cached state about a key affects the next call. */
   readonly favourite: string | null;
@@ -115,7 +127,9 @@ export interface World {
   readonly keys: readonly string[];
   readonly namespace: string | undefined;
   readonly valueLength: number;
-  /** The events enabled in this test. Most are disabled, so that one event does not mask another's effects. */
+  /**
+   * The events enabled in this test. Most are disabled, so that one event does not mask another's effects.
+   */
   readonly events: readonly EventName[];
   readonly eventShare: number;
 }
@@ -126,25 +140,26 @@ export function drawWorld(policy: string, draw: Draw): World {
   const isLong = isSo("long", 0.07);
   const keyCount = isLong ? 8 : draw.pick("keys", [1, 3, 8]);
   const hasJournal = !isLong && isSo("journal", 0.4);
-  // Runs with long values get ample capacity, because a node purges nothing while it waits for a long value that was lost in
-  // transit.
+  // Runs with long values get ample capacity, because a node purges nothing while it waits for a long value
+  // that was lost in transit.
   const capacity = isLong
     ? "ample"
     : draw.pick<Capacity>("room", ["ample", "ample", "short", "short", "tight"]);
   const share = draw.pick("events", [0.25, 0.5]);
   const events = (Object.keys(EVENTS) as EventName[]).filter((name) => {
-    // Sometimes skip events that need a spare node, or a one-member cluster would rarely be tested on its own.
+    // Sometimes skip events that need a spare node, or a one-member cluster would rarely be tested on its
+    // own.
     if (memberCount === 1 && hasTrait(name, "spare") && isSo("alone")) return false;
     if (name === "fill" || name === "oneFull") return capacity === "tight";
-    // The `loseClearing` event applies only to `async-primary`. Events that clear a namespace are skipped when capacity is
-    // "tight", because cleared values occupy space until their original expiry.
+    // The `loseClearing` event applies only to `async-primary`. Events that clear a namespace are skipped
+    // when capacity is "tight", because cleared values occupy space until their original expiry.
     if (name === "loseClearing" && policy !== "async-primary") return false;
     if (hasTrait(name, "clears") && capacity === "tight") return false;
     if (hasTrait(name, "journal")) return hasJournal && isSo(name);
     return isSo(`event ${name}`, name === "outage" ? 0.6 : share);
   });
-  // Randomize the key names, because a name determines which nodes replicate the key. The same holds for the internal key that
-  // records when the namespace was cleared.
+  // Randomize the key names, because a name determines which nodes replicate the key. The same holds for the
+  // internal key that records when the namespace was cleared.
   const firstKey = draw.int("first key", 10, 90);
   const hasSpare = events.some((name) => hasTrait(name, "spare"));
   const nodes = NODES.slice(0, memberCount + (hasSpare ? 1 : 0));

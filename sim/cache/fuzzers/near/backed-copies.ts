@@ -1,4 +1,7 @@
-/** Tests which near copies a full node evicts, and how long it serves a copy when it reaches only some replicas. */
+/**
+ * Tests which near copies a full node evicts, and how long it serves a copy when it reaches only some
+ * replicas.
+ */
 import type { Cache } from "../../../../src/index.ts";
 import type { Policy } from "../../../../src/policies/policy.ts";
 import type { PolicyKit } from "../../../../src/replication/policy-kit.ts";
@@ -43,7 +46,9 @@ export function checkDroppedCopies(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** A node misses an invalidation. It must detect the sequence gap at the next one, however many copies it has. */
+/**
+ * A node misses an invalidation. It must detect the sequence gap at the next one, however many copies it has.
+ */
 export function checkMissedInvalidation(pick: RandomInt): Promise<string | null> {
   const options = {
     policy: oneOf(pick, POLICIES),
@@ -71,7 +76,10 @@ export function checkMissedInvalidation(pick: RandomInt): Promise<string | null>
   });
 }
 
-/** Returns random cluster options, and the documented number of replicas that must confirm a near copy before it may be served. */
+/**
+ * Returns random cluster options, and the documented number of replicas that must confirm a near copy before
+ * it may be served.
+ */
 function drawBacking(
   pick: RandomInt,
   policy: Policy,
@@ -94,8 +102,8 @@ function drawBacking(
 }
 
 /**
- * Partitions the network. A reader with enough replicas on its side must keep its near copy. With one fewer, the other side can
- * replace the value, so the copy must expire in time, even if the partition heals.
+ * Partitions the network. A reader with enough replicas on its side must keep its near copy. With one fewer,
+ * the other side can replace the value, so the copy must expire in time, even if the partition heals.
  */
 export function checkSplitReplicas(pick: RandomInt): Promise<string | null> {
   const staleMsMax = 90 + pick(200);
@@ -113,7 +121,8 @@ export function checkSplitReplicas(pick: RandomInt): Promise<string | null> {
 
     const replicas = (kits[0] as PolicyKit).placement.ownersOf(key);
     const others = replicas.filter((replica) => replica !== reader.self);
-    // Choose the replicas to cut off, starting with the first one, since it may be the only one that can write.
+    // Choose the replicas to cut off, starting with the first one, since it may be the only one that can
+    // write.
     const away = others.slice(0, replicas.length - needed + pick(2));
     const heard = replicas.length - away.length;
     network.cut(away, without(namesOf(caches), ...away));

@@ -1,6 +1,7 @@
 /**
- * A node must send each subscriber exactly the changes that it has not seen, in order and without delay. It may report
- * "everything changed" only to a subscriber that is new, far behind, or was silent for long. Each response must fit in a message.
+ * A node must send each subscriber exactly the changes that it has not seen, in order and without delay. It
+ * may report "everything changed" only to a subscriber that is new, far behind, or was silent for long. Each
+ * response must fit in a message.
  */
 import { isDeepStrictEqual } from "node:util";
 import { type ControlledClock, createControlledClock } from "@phyxius/clock";
@@ -129,8 +130,8 @@ function change({ pick, log, changes, sizes }: Story): string {
     ] as const);
     changes.push([key, `${counter}.a@1`, `a@1#${counter}`, typeof now?.value === "string"]);
     if (log.isFollowed) log.note(before, now);
-    // Rewriting a record with the same content and removing a stub are invisible to applications, so the change feed must not
-    // report them.
+    // Rewriting a record with the same content and removing a stub are invisible to applications, so the
+    // change feed must not report them.
     if (log.isFollowed) log.note(record, again);
     if (log.isFollowed) log.note(stub, undefined);
   }

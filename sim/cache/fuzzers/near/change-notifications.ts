@@ -1,6 +1,7 @@
 /**
- * Each replica of a key must notify a subscriber once per change, with the key, namespace, version and operation, and of nothing
- * else. This must continue when a listener throws, another unsubscribes, and members leave and return.
+ * Each replica of a key must notify a subscriber once per change, with the key, namespace, version and
+ * operation, and of nothing else. This must continue when a listener throws, another unsubscribes, and
+ * members leave and return.
  */
 import type { Cache, KeyChange } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -19,7 +20,10 @@ const LEFT_MS = 1100;
 interface Story {
   readonly cluster: TimedCluster;
   readonly replication: number;
-  /** Whether notifications name the operation. Under `async-primary`, a replica does not know other nodes' operations. */
+  /**
+   * Whether notifications name the operation. Under `async-primary`, a replica does not know other nodes'
+   * operations.
+   */
   readonly namesOperations: boolean;
   /** The notifications that each subscriber has received since the last check. */
   readonly heard: (KeyChange | null)[][];

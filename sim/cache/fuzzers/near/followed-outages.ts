@@ -1,4 +1,7 @@
-/** A change feed subscriber goes through several disruptions in a row. Each must cause an "everything changed" notification. */
+/**
+ * A change feed subscriber goes through several disruptions in a row. Each must cause an "everything changed"
+ * notification.
+ */
 import type { Cache } from "../../../../src/index.ts";
 import { FOREVER_MS, must } from "../../workload/api/api-call.ts";
 import { QUIET } from "../harness/settings.ts";
@@ -50,7 +53,8 @@ export function checkChangeFeedOutages(pick: RandomInt): Promise<string | null> 
       if (number === EVENTS) return;
       await end();
       await cluster.pass(BACK_MS);
-      // Usually repeat the same event, which exposes state that the subscriber wrongly kept from the first time.
+      // Usually repeat the same event, which exposes state that the subscriber wrongly kept from the first
+      // time.
       if (pick(4) === 0) [name, begin] = oneOf(pick, events);
     }
   });

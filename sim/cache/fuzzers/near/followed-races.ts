@@ -1,4 +1,7 @@
-/** A value is replaced by one with a nearly identical version, from a concurrent write or from a load after its expiry. */
+/**
+ * A value is replaced by one with a nearly identical version, from a concurrent write or from a load after
+ * its expiry.
+ */
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { carries } from "../harness/held-frames.ts";
 import { holds } from "../harness/node-states.ts";
@@ -10,8 +13,8 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 const NOTIFICATION_MS = 500;
 
 /**
- * Two nodes write competing values to one key. A change feed subscriber must also be notified when the second value replaces the
- * first.
+ * Two nodes write competing values to one key. A change feed subscriber must also be notified when the second
+ * value replaces the first.
  */
 export function checkChangeFeedConflicts(pick: RandomInt): Promise<string | null> {
   const options = { policy: oneOf(pick, [...POLICIES, "abd"]) };

@@ -1,4 +1,7 @@
-/** A node crashes and restarts during a change feed subscription. Writes made right after the restart must be reported. */
+/**
+ * A node crashes and restarts during a change feed subscription. Writes made right after the restart must be
+ * reported.
+ */
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { named } from "../harness/node-states.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";

@@ -1,9 +1,10 @@
 /**
- * A node must serve a near copy exactly as long as enough replicas have recently confirmed it, and none has reported it expired.
- * Both times count from when the node sent its request.
+ * A node must serve a near copy exactly as long as enough replicas have recently confirmed it, and none has
+ * reported it expired. Both times count from when the node sent its request.
  *
- * The fuzzer's replicas respond at different speeds, hold other versions, disagree on the expiry, catch up and go silent.
- * Anything that ends a copy must also cancel a copy that awaits confirmation, and leave no state behind.
+ * The fuzzer's replicas respond at different speeds, hold other versions, disagree on the expiry, catch up
+ * and go silent. Anything that ends a copy must also cancel a copy that awaits confirmation, and leave no
+ * state behind.
  */
 import { type CacheRecord, isNewer } from "../../../../src/base/record.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -141,8 +142,8 @@ function carry(story: Story): void {
 }
 
 /**
- * Returns the time until which the reader may serve its local copy of the value, given leases from only those replicas that pass
- * the filter `counts`.
+ * Returns the time until which the reader may serve its local copy of the value, given leases from only those
+ * replicas that pass the filter `counts`.
  */
 function allowedMs({ world, replicas, staleMs }: Story, counts: (replica: Replica) => boolean): number {
   const heard = replicas.filter(({ askedMs }) => askedMs !== null);

@@ -20,8 +20,8 @@ export class NearClient {
   /** The highest version counter that the reader has seen, by key. */
   readonly seen = new Map<string, number>();
   /**
-   * The keys whose read results were passed to the reading node's store of near copies (local copies of remote values), and not
-   * dropped since.
+   * The keys whose read results were passed to the reading node's store of near copies (local copies of
+   * remote values), and not dropped since.
    */
   readonly offered = new Set<string>();
   private readonly world: NearWorld;
@@ -49,7 +49,9 @@ export class NearClient {
     return holders;
   }
 
-  /** Simulates a read that found this write. The value is offered as a near copy only if `isOffered` is true. */
+  /**
+   * Simulates a read that found this write. The value is offered as a near copy only if `isOffered` is true.
+   */
   found({ record: { key, value, version }, staleMs }: Written, isOffered: boolean): void {
     const { near } = this.world;
     this.seen.set(key, Math.max(version.counter, this.seen.get(key) ?? 0));

@@ -20,7 +20,10 @@ export class NearLink {
     this.calls = pending;
   }
 
-  /** Dispatches a reply, or returns a request for the node to handle. Drops messages from or to an earlier incarnation. */
+  /**
+   * Dispatches a reply, or returns a request for the node to handle. Drops messages from or to an earlier
+   * incarnation.
+   */
   receive({ from, message }: Letter): RequestMessage | null {
     if (message.incarnation < (this.incarnations.get(from) ?? 0)) return null;
     this.incarnations.set(from, message.incarnation);

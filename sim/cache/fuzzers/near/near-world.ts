@@ -1,6 +1,6 @@
 /**
- * A reader with near copies and the replicas that confirm them, without the rest of the cache, so that thousands of steps are
- * cheap.
+ * A reader with near copies and the replicas that confirm them, without the rest of the cache, so that
+ * thousands of steps are cheap.
  */
 import { createControlledClock } from "@phyxius/clock";
 import { DEFAULT_LIMITS } from "../../../../src/index.ts";

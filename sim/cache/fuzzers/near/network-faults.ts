@@ -1,7 +1,7 @@
 /**
- * Near copy messages are lost, duplicated and reordered while nodes restart, suspend and change replicas. A copy must never be
- * too stale, expired, or older than a version that its node has seen. After the faults, copies must be created, kept and
- * invalidated normally.
+ * Near copy messages are lost, duplicated and reordered while nodes restart, suspend and change replicas. A
+ * copy must never be too stale, expired, or older than a version that its node has seen. After the faults,
+ * copies must be created, kept and invalidated normally.
  */
 import { must } from "../../workload/api/api-call.ts";
 import { runStories } from "../harness/stories.ts";

@@ -1,7 +1,7 @@
 /**
- * A subscriber must get "everything changed" 3 s after a node goes silent and then every 10 s, but only once per outage for a
- * node known to be down. A subscription becomes active, and gets its first notification, only after each node has responded or
- * timed out. After unsubscribing, the node must stop polling.
+ * A subscriber must get "everything changed" 3 s after a node goes silent and then every 10 s, but only once
+ * per outage for a node known to be down. A subscription becomes active, and gets its first notification,
+ * only after each node has responded or timed out. After unsubscribing, the node must stop polling.
  */
 import { must, SPARE_MS } from "../../workload/api/api-call.ts";
 import { QUIET } from "../harness/settings.ts";

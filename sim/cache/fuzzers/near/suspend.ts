@@ -1,6 +1,6 @@
 /**
- * A value expires while the machines are suspended and their monotonic clocks stop. No near copy may outlive it, even after a
- * short suspend.
+ * A value expires while the machines are suspended and their monotonic clocks stop. No near copy may outlive
+ * it, even after a short suspend.
  */
 import { KEY } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";

@@ -1,7 +1,7 @@
 /**
- * A replica must confirm a peer's near copy unless it holds a newer version. It must send one invalidation when the value is
- * replaced or the peer has too many copies. Invalidations are numbered consecutively within a channel, and a replica that has
- * forgotten a peer must open a new channel to it.
+ * A replica must confirm a peer's near copy unless it holds a newer version. It must send one invalidation
+ * when the value is replaced or the peer has too many copies. Invalidations are numbered consecutively within
+ * a channel, and a replica that has forgotten a peer must open a new channel to it.
  */
 import { isDeepStrictEqual } from "node:util";
 import { type CacheRecord, isNewer } from "../../../../src/base/record.ts";
@@ -29,7 +29,10 @@ interface Peer {
   readonly channels: Set<number>;
   sequence: number;
   askedMs: number;
-  /** Whether the peer has sent no request for so long that the replica may have stopped tracking its near copies. */
+  /**
+   * Whether the peer has sent no request for so long that the replica may have stopped tracking its near
+   * copies.
+   */
   wasSilent: boolean;
   /** The peer's near copies that the replica has confirmed, from least to most recently confirmed. */
   readonly copies: Map<string, CacheRecord>;
@@ -136,8 +139,8 @@ function noteChannel(world: NearWorld, peer: Peer, { channel }: WatchReply | Ren
 }
 
 /**
- * Checks the invalidations sent to each peer. A peer that has stopped polling may miss some, but must then be given a new channel
- * number, which tells it of the gap.
+ * Checks the invalidations sent to each peer. A peer that has stopped polling may miss some, but must then be
+ * given a new channel number, which tells it of the gap.
  */
 function requireReported({ world, peers }: Story, dueOf: (peer: Peer) => readonly string[]): void {
   const letters = world.letters.splice(0);

@@ -1,4 +1,7 @@
-/** Records an acceptor's responses for one key, and checks each new response against them. See `docs/decisions/0023-paxos.md`. */
+/**
+ * Records an acceptor's responses for one key, and checks each new response against them. See
+ * `docs/decisions/0023-paxos.md`.
+ */
 import type { Store } from "../../../../src/storage/store/store.ts";
 import {
   compareMaybeVersions,
@@ -40,7 +43,10 @@ export class AcceptorModel {
     return this.store.get(this.key)?.version ?? null;
   }
 
-  /** Whether the acceptor is bound to reject a new request with this ballot. Accepting a ballot implicitly promises the next one. */
+  /**
+   * Whether the acceptor is bound to reject a new request with this ballot. Accepting a ballot implicitly
+   * promises the next one.
+   */
   rulesOut(ballot: Version): boolean {
     const { vote, held, open } = this;
     if (compareMaybeVersions(ballot, held) === 0) return false;
@@ -49,7 +55,9 @@ export class AcceptorModel {
     );
   }
 
-  /** Records a membership change. A ballot may be accepted only in the configuration in which it was prepared. */
+  /**
+   * Records a membership change. A ballot may be accepted only in the configuration in which it was prepared.
+   */
   noteMove(): void {
     this.barred = Math.max(this.barred, this.open?.counter ?? 0);
   }
@@ -87,8 +95,8 @@ export class AcceptorModel {
   }
 
   /**
-   * Checks that the acceptor may accept a record with this version. Every promise that it made to a higher ballot must have
-   * reported this record or a newer one. Otherwise both proposals could be chosen.
+   * Checks that the acceptor may accept a record with this version. Every promise that it made to a higher
+   * ballot must have reported this record or a newer one. Otherwise both proposals could be chosen.
    */
   private requireFreeVote(version: Version, what: string): void {
     for (const { ballot, reported } of this.promises) {

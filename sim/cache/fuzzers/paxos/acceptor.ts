@@ -1,6 +1,6 @@
 /**
- * An acceptor must keep its promises under any interleaving of ballots, repairs, disk writes and membership changes. It must not
- * reject a request without a reason.
+ * An acceptor must keep its promises under any interleaving of ballots, repairs, disk writes and membership
+ * changes. It must not reject a request without a reason.
  */
 import { formatVersion, type Version } from "../../../../src/base/version.ts";
 import type { PaxosRequestKind } from "../../../../src/policies/paxos/messages.ts";
@@ -65,7 +65,10 @@ function drop({ replica, words, key }: Turn): void {
   words.noteDrop();
 }
 
-/** Checks that the ballot counter that this acceptor gives a restarted peer is at least as high as all its promises. */
+/**
+ * Checks that the ballot counter that this acceptor gives a restarted peer is at least as high as all its
+ * promises.
+ */
 function handOn({ replica: { node, kit }, words }: Turn): void {
   const reported = Math.max(node.promised?.() ?? 0, kit.store.promisedUpTo(), kit.store.forgotten());
   const promised = words.open?.counter ?? 0;
@@ -73,8 +76,8 @@ function handOn({ replica: { node, kit }, words }: Turn): void {
 }
 
 /**
- * Plays a proposer without rivals, which retries a rejected ballot with a higher counter. The acceptor must then vote for each of
- * its proposals, and report those votes.
+ * Plays a proposer without rivals, which retries a rejected ballot with a higher counter. The acceptor must
+ * then vote for each of its proposals, and report those votes.
  */
 function proposeAlone({ pick, replica, key, ballot: first }: Turn): void {
   const { store } = replica.kit;
@@ -92,8 +95,8 @@ function proposeAlone({ pick, replica, key, ballot: first }: Turn): void {
     answer = ask("prepare", ballot);
   }
   must(answer?.outcome === "holds", "an owner refused a ballot above the counters that it had named");
-  // Stop if the acceptor may reject the next ballot: it is full, or has replaced its evicted promises by a lower bound on
-  // counters.
+  // Stop if the acceptor may reject the next ballot: it is full, or has replaced its evicted promises by a
+  // lower bound on counters.
   if (store.isFull() || ballot.counter <= store.promisedUpTo()) return;
   const votes = [ask("accept", ballot), ask("accept", ballot)];
   if (pick(3) === 0) {

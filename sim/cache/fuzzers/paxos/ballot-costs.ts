@@ -1,4 +1,6 @@
-/** Nodes take turns on one key. No call may take more round trips than `docs/decisions/0023-paxos.md` states. */
+/**
+ * Nodes take turns on one key. No call may take more round trips than `docs/decisions/0023-paxos.md` states.
+ */
 import type { Clock } from "@phyxius/clock";
 import type { Cache } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -44,8 +46,9 @@ async function takeTurns(pick: RandomInt, cluster: TimedCluster, users: readonly
       cluster.shift.wallMs -= SKEW_MS;
       last = null;
     }
-    // The round trips that a change may take: one if this node made the previous change, and two at another replica, which has
-    // seen every ballot. A non-replica may need a third, because its first ballot may be rejected.
+    // The round trips that a change may take: one if this node made the previous change, and two at another
+    // replica, which has seen every ballot. A non-replica may need a third, because its first ballot may be
+    // rejected.
     const trips = (): number => (cache === last ? 1 : replicas.includes(self) ? 2 : 3);
     if (pick(4) === 0) {
       await within(trips(), `a conflict at ${self}`, cache.compareAndSet(KEY, null, 0));
@@ -56,7 +59,9 @@ async function takeTurns(pick: RandomInt, cluster: TimedCluster, users: readonly
   }
 }
 
-/** Clocks are skewed and step backwards, and one replica may be unreachable for long enough to be suspected. */
+/**
+ * Clocks are skewed and step backwards, and one replica may be unreachable for long enough to be suspected.
+ */
 export function checkBallotCosts(pick: RandomInt): Promise<string | null> {
   const away = oneOf(pick, [undefined, oneOf(pick, replicasAmong(FIVE))]);
   const clockOf = (_node: string, clock: Clock): Clock =>

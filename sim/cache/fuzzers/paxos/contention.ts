@@ -1,6 +1,6 @@
 /**
- * Calls on one key queue at their node while some time out and faults occur. They must be linearizable, a definitely failed write
- * must never be visible, and a call with a long deadline must not starve.
+ * Calls on one key queue at their node while some time out and faults occur. They must be linearizable, a
+ * definitely failed write must never be visible, and a call with a long deadline must not starve.
  */
 import { type Cache, IndeterminateError, StoreFullError } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -16,7 +16,10 @@ const SPAN_MS = 12;
 const CALLS = 9;
 const ROUNDS = 4;
 const KEY_BYTES = "key 0".length;
-/** Added to make a value too large to store. All other inputs have three digits, and their sums have at most four. */
+/**
+ * Added to make a value too large to store. All other inputs have three digits, and their sums have at most
+ * four.
+ */
 const LARGE = 100_000;
 const MIXES: readonly (readonly KindName[])[] = [
   ["set", "set", "set", "delete", "get"],
@@ -24,7 +27,10 @@ const MIXES: readonly (readonly KindName[])[] = [
   ["increment", "increment", "take", "touch", "delete", "set", "get"],
 ];
 
-/** Runs concurrent calls. Only timeouts and oversized values may fail, but writes batched with those may end indeterminately. */
+/**
+ * Runs concurrent calls. Only timeouts and oversized values may fail, but writes batched with those may end
+ * indeterminately.
+ */
 async function gather(
   { pick, caches, clock, pass }: TimedCluster,
   crowd: Crowd,
@@ -74,7 +80,10 @@ async function finish({ pick, caches, pass }: TimedCluster, crowd: Crowd): Promi
   crowd.requireOrder();
 }
 
-/** Checks concurrent Paxos operations on one key while messages are lost. The nodes may also be full or have write-ahead logs. */
+/**
+ * Checks concurrent Paxos operations on one key while messages are lost. The nodes may also be full or have
+ * write-ahead logs.
+ */
 export function checkContendedKeys(pick: RandomInt): Promise<string | null> {
   const isFull = pick(3) === 0;
   const limits = isFull ? { bytesMax: KEY_BYTES + 3 } : {};
@@ -93,8 +102,8 @@ export function checkContendedKeys(pick: RandomInt): Promise<string | null> {
 }
 
 /**
- * Checks concurrent calls while the cluster's only member, which uses the single-node fast path, hands its keys over to another
- * node.
+ * Checks concurrent calls while the cluster's only member, which uses the single-node fast path, hands its
+ * keys over to another node.
  */
 export function checkContendedHandover(pick: RandomInt): Promise<string | null> {
   const options = { policy: "paxos", members: ["a"], timing: TIMING, delayMs: () => 1 + pick(3) };

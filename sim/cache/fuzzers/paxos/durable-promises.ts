@@ -1,14 +1,23 @@
-/** Under `paxos`, a replica with a write-ahead log restarts between the prepare and accept phases. It must keep its promise. */
+/**
+ * Under `paxos`, a replica with a write-ahead log restarts between the prepare and accept phases. It must
+ * keep its promise.
+ */
 import type { Cache } from "../../../../src/index.ts";
 import { FOREVER_MS, must } from "../../workload/api/api-call.ts";
 import { KEY, NO_REPAIR, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
-/** The write-ahead log records Paxos promises one second in advance, so test pauses both shorter and longer than one second. */
+/**
+ * The write-ahead log records Paxos promises one second in advance, so test pauses both shorter and longer
+ * than one second.
+ */
 const PAUSES_MS = [10, 500, 1500];
 
-/** Two nodes increment a key, and each reaches only the restarting replica. The lower ballot's accept request arrives first. */
+/**
+ * Two nodes increment a key, and each reaches only the restarting replica. The lower ballot's accept request
+ * arrives first.
+ */
 export function checkKeptPromises(pick: RandomInt): Promise<string | null> {
   const options = { policy: "paxos", syncMs: 1 + pick(3), timing: NO_REPAIR };
   return inTimedCluster(pick, options, async ({ caches, network, pass, restart, gate }) => {

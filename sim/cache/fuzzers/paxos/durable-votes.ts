@@ -1,4 +1,6 @@
-/** Under `paxos`, a node must recover its votes from the write-ahead log, even after the log was rewritten. */
+/**
+ * Under `paxos`, a node must recover its votes from the write-ahead log, even after the log was rewritten.
+ */
 import { must } from "../../workload/api/api-call.ts";
 import { carries } from "../harness/held-frames.ts";
 import { votes } from "../harness/node-states.ts";
@@ -9,7 +11,9 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 /** Enough time for nodes to log their votes, which they do in batches about once a second. */
 const NOTED_MS = 2500;
 
-/** Checks that Paxos votes survive a restart of all nodes, so that the first read afterwards needs no write. */
+/**
+ * Checks that Paxos votes survive a restart of all nodes, so that the first read afterwards needs no write.
+ */
 export function checkKeptVotes(pick: RandomInt): Promise<string | null> {
   const options = { policy: "paxos", syncMs: 1, limits: { logSlackBytes: 200 }, timing: NO_REPAIR };
   return inTimedCluster(pick, options, async ({ caches, pass, within, restart, gate }) => {

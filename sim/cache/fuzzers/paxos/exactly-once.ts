@@ -1,6 +1,6 @@
 /**
- * Checks that a Paxos record correctly lists the changes that led to it, which keeps a retried change from being applied twice.
- * See "A change is made once" in `docs/decisions/0023-paxos.md`.
+ * Checks that a Paxos record correctly lists the changes that led to it, which keeps a retried change from
+ * being applied twice. See "A change is made once" in `docs/decisions/0023-paxos.md`.
  */
 import type { CacheRecord } from "../../../../src/base/record.ts";
 import { compareVersions, formatVersion, type Version } from "../../../../src/base/version.ts";
@@ -29,7 +29,10 @@ interface Effort {
   readonly attempts: readonly { readonly version: Version }[];
   /** The version of the attempt that succeeded, if any. */
   readonly made: Version | null;
-  /** The other nodes that have changed the key since the successful attempt, or since the first attempt if none succeeded. */
+  /**
+   * The other nodes that have changed the key since the successful attempt, or since the first attempt if
+   * none succeeded.
+   */
   readonly overtakers: Set<string>;
 }
 
@@ -54,7 +57,8 @@ class History {
       this.efforts.set(node, { attempts, made: null, overtakers: goesOn ? before.overtakers : new Set() });
       return;
     }
-    // Sometimes add a later attempt that fails, to model an earlier attempt that succeeds after its retry has been sent.
+    // Sometimes add a later attempt that fails, to model an earlier attempt that succeeds after its retry has
+    // been sent.
     if (pick(4) === 0) attempts.push({ version: this.ballotOf(pick, node) });
     for (const [other, { overtakers }] of this.efforts) if (other !== node) overtakers.add(node);
     this.efforts.set(node, { attempts, made: version, overtakers: new Set() });

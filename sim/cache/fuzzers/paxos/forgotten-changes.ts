@@ -1,4 +1,7 @@
-/** Under `paxos`, a node caches its last change of a key. It must not build on that change after replicas have lost a later one. */
+/**
+ * Under `paxos`, a node caches its last change of a key. It must not build on that change after replicas have
+ * lost a later one.
+ */
 import type { Cache } from "../../../../src/index.ts";
 import { FOREVER_MS, must } from "../../workload/api/api-call.ts";
 import { named } from "../harness/node-states.ts";

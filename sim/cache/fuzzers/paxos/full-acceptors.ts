@@ -1,6 +1,6 @@
 /**
- * With full replicas, a write that needs no extra space must succeed, and one that does must be rejected before it is proposed.
- * The audit log must name the full replicas.
+ * With full replicas, a write that needs no extra space must succeed, and one that does must be rejected
+ * before it is proposed. The audit log must name the full replicas.
  */
 import { type Cache, IndeterminateError, StoreFullError } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";

@@ -1,4 +1,7 @@
-/** A lock passes to a holder with a different TTL. Leftover actions of the first holder must not take it from the second. */
+/**
+ * A lock passes to a holder with a different TTL. Leftover actions of the first holder must not take it from
+ * the second.
+ */
 import type { Cache } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { KEY } from "../harness/settings.ts";

@@ -1,4 +1,7 @@
-/** A single `paxos` acceptor. The fuzzer sends it requests, and controls its disk, its right to vote, and membership changes. */
+/**
+ * A single `paxos` acceptor. The fuzzer sends it requests, and controls its disk, its right to vote, and
+ * membership changes.
+ */
 import type { WriteEnd } from "../../../../src/storage/wal/record-log.ts";
 import type { CacheRecord } from "../../../../src/base/record.ts";
 import type { Version } from "../../../../src/base/version.ts";

@@ -12,7 +12,10 @@ const CLUSTER = { policy: "paxos", nodes: FIVE, members: REPLICAS, timing: NO_RE
 /** An increment larger than all other increments combined. */
 const MUCH = 1000;
 
-/** A replica restarts empty between the prepare and accept phases. It must recover its promise while catching up. */
+/**
+ * A replica restarts empty between the prepare and accept phases. It must recover its promise while catching
+ * up.
+ */
 export function checkInheritedPromises(pick: RandomInt): Promise<string | null> {
   const [unasked = "", emptied = "", witness = ""] = shuffled(pick, REPLICAS);
   const [early = "", late = ""] = shuffled(pick, OUTSIDERS);
@@ -41,8 +44,8 @@ export function checkInheritedPromises(pick: RandomInt): Promise<string | null> 
 }
 
 /**
- * A slow read sees a write that only one replica accepted, and then a higher ballot overtakes the read. The read may return that
- * write only if Paxos chooses it.
+ * A slow read sees a write that only one replica accepted, and then a higher ballot overtakes the read. The
+ * read may return that write only if Paxos chooses it.
  */
 export function checkOutbidRead(pick: RandomInt): Promise<string | null> {
   const [lone = "", ...others] = shuffled(pick, REPLICAS);

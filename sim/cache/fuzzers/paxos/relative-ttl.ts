@@ -1,6 +1,6 @@
 /**
- * With relative TTLs, a write that keeps the key's TTL must get the latest expiry time that the replica knows for the value it
- * replaces, and never the expiry time of another value.
+ * With relative TTLs, a write that keeps the key's TTL must get the latest expiry time that the replica knows
+ * for the value it replaces, and never the expiry time of another value.
  */
 import type { CacheRecord } from "../../../../src/base/record.ts";
 import type { Version } from "../../../../src/base/version.ts";
@@ -16,7 +16,10 @@ const TRANSFER_MS = 50;
 /** One write, together with the later changes that keep its TTL. */
 interface Value {
   readonly trueEndMs: number;
-  /** Recent proposals, newest first. Each has its own version, and the version whose expiry it inherits (`endOf`). */
+  /**
+   * Recent proposals, newest first. Each has its own version, and the version whose expiry it inherits
+   * (`endOf`).
+   */
   proposals: readonly (readonly [version: Version, endOf: Version])[];
   /** The expiry time that the replica most recently assigned to this value. */
   bestMs: number;
@@ -45,8 +48,8 @@ export function checkKnownExpiry(pick: RandomInt): string | null {
   }
 
   /**
-   * Draws a proposal that builds on a recent version. Sometimes it instead delivers an older version late, after later proposals
-   * have already inherited that version's expiry.
+   * Draws a proposal that builds on a recent version. Sometimes it instead delivers an older version late,
+   * after later proposals have already inherited that version's expiry.
    */
   function propose(value: Value): readonly [Value, Version, Version] {
     const [version, endOf] = oneOf(pick, value.proposals);

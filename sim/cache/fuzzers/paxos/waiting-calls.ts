@@ -1,4 +1,7 @@
-/** Under `paxos`, calls on one key queue at their node. They must share round trips, and one call's failure must not fail another. */
+/**
+ * Under `paxos`, calls on one key queue at their node. They must share round trips, and one call's failure
+ * must not fail another.
+ */
 import { type Cache, StoreFullError } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { FIVE, KEY, NO_REPAIR } from "../harness/settings.ts";
@@ -25,7 +28,10 @@ const CALLS = {
 type Call = keyof typeof CALLS;
 const OTHERS: readonly Call[] = ["increment", "touch", "get", "hurriedGet", "hurriedTouch"];
 
-/** On full nodes, an oversized write or a timed-out call must fail alone. All other calls must complete promptly. */
+/**
+ * On full nodes, an oversized write or a timed-out call must fail alone. All other calls must complete
+ * promptly.
+ */
 export function checkQueuedCalls(pick: RandomInt): Promise<string | null> {
   const options = { policy: "paxos", limits: { bytesMax: BYTES_MAX }, delayMs: TRIP_MS / 2 };
   const some = (from: readonly Call[]): Call[] => Array.from({ length: pick(4) }, () => oneOf(pick, from));
@@ -47,7 +53,10 @@ export function checkQueuedCalls(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Any number of reads or writes within one round trip must cost two operations: the first call, and one batch of the rest. */
+/**
+ * Any number of reads or writes within one round trip must cost two operations: the first call, and one batch
+ * of the rest.
+ */
 export function checkCoalescedCalls(pick: RandomInt): Promise<string | null> {
   const options = { policy: "paxos", nodes: FIVE, timing: NO_REPAIR, delayMs: TRIP_MS / 2 };
   return inTimedCluster(pick, options, async ({ caches, clock, pass, links }) => {

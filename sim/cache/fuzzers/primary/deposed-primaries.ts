@@ -1,7 +1,7 @@
 /**
- * A primary that learns of a later epoch in any way must step down and reject earlier epochs. It must count its lost writes once,
- * when its successor reports the version that it started from. It must not acknowledge a write that was being synced when it
- * stepped down.
+ * A primary that learns of a later epoch in any way must step down and reject earlier epochs. It must count
+ * its lost writes once, when its successor reports the version that it started from. It must not acknowledge
+ * a write that was being synced when it stepped down.
  */
 import type { CacheRecord } from "../../../../src/base/record.ts";
 import type { Version } from "../../../../src/base/version.ts";
@@ -31,7 +31,9 @@ function lead(pick: RandomInt, hasDisk: boolean): FakePrimary {
   return node;
 }
 
-/** Checks that the node runs a takeover before it serves the key again. Returns the epoch of that takeover. */
+/**
+ * Checks that the node runs a takeover before it serves the key again. Returns the epoch of that takeover.
+ */
 function leadAgain(node: FakePrimary, heard: number): number {
   node.sent.length = 0;
   const { answers } = node.ask({ kind: "get" });

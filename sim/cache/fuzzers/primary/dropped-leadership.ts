@@ -1,6 +1,6 @@
 /**
- * A primary evicts its leadership state for keys that it no longer stores. Versions of such a key must still increase, and after
- * a rival's claim the primary must run a takeover again.
+ * A primary evicts its leadership state for keys that it no longer stores. Versions of such a key must still
+ * increase, and after a rival's claim the primary must run a takeover again.
  */
 import type { CacheRecord } from "../../../../src/base/record.ts";
 import { counterAt, epochOf } from "../../../../src/policies/primary/epochs.ts";

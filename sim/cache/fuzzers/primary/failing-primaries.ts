@@ -1,4 +1,7 @@
-/** With `async-primary`, a key's replicas fail in turn. The next replica must take over each time, even if it is the last. */
+/**
+ * With `async-primary`, a key's replicas fail in turn. The next replica must take over each time, even if it
+ * is the last.
+ */
 import type { Cache } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { named, votes } from "../harness/node-states.ts";
@@ -13,8 +16,8 @@ const HEALTH_MS = 400;
 const SENT_MS = 10;
 
 /**
- * Fails a key's primaries one after another. In half of the runs, the key's last replica first restarts with empty memory and
- * catches up.
+ * Fails a key's primaries one after another. In half of the runs, the key's last replica first restarts with
+ * empty memory and catches up.
  */
 export function checkFailingPrimaries(pick: RandomInt): Promise<string | null> {
   const hasRejoined = pick(2) === 0;

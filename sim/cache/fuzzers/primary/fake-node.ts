@@ -1,4 +1,7 @@
-/** The components of one `async-primary` node. The fuzzer controls its clock and disk, and observes all its output. */
+/**
+ * The components of one `async-primary` node. The fuzzer controls its clock and disk, and observes all its
+ * output.
+ */
 import { createControlledClock } from "@phyxius/clock";
 import { createInFlight } from "../../../../src/base/in-flight.ts";
 import type { WriteEnd } from "../../../../src/storage/wal/record-log.ts";
@@ -26,7 +29,9 @@ export const SIZES = { requestsWaiting: 3, ledKeys: 2, writesUnderWay: 3, writes
 export interface FakeNodeOptions {
   readonly self: string;
   readonly replication: number;
-  /** How the node started. Only a "first" incarnation may lead without a takeover. Defaults to "caught up". */
+  /**
+   * How the node started. Only a "first" incarnation may lead without a takeover. Defaults to "caught up".
+   */
   readonly start?: "first" | "caught up" | "empty";
   /** If true, each write stays pending until the fuzzer calls `sync`. */
   readonly hasDisk?: boolean;

@@ -85,7 +85,10 @@ export class FakePrimary extends FakeNode {
     return replies[0];
   }
 
-  /** Delivers a write from another primary, whose takeover started from version `base`. Returns a list that collects the replies. */
+  /**
+   * Delivers a write from another primary, whose takeover started from version `base`. Returns a list that
+   * collects the replies.
+   */
   hearWrite(record: CacheRecord, base: Version | null): Json[] {
     const answers: Json[] = [];
     this.note(`a leader sent ${JSON.stringify(record.version)} after it had found ${JSON.stringify(base)}`);

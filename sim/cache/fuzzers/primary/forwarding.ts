@@ -1,7 +1,7 @@
 /**
- * A node must forward a request to the first unsuspected replica, and follow redirects. The request must keep its number, and
- * stay addressed to the incarnation of each replica that it first targeted. A write with an unknown outcome must end
- * indeterminately.
+ * A node must forward a request to the first unsuspected replica, and follow redirects. The request must keep
+ * its number, and stay addressed to the incarnation of each replica that it first targeted. A write with an
+ * unknown outcome must end indeterminately.
  */
 import { IndeterminateError, UnavailableError } from "../../../../src/base/errors.ts";
 import type { Operation } from "../../../../src/replication/operation.ts";

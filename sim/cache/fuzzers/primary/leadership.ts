@@ -1,7 +1,7 @@
 /**
- * Checks when a node may become a key's primary without first fetching the key from other replicas. That is safe only if it
- * cannot have missed an acknowledged write: it must be the key's first replica, must never have restarted, and must be a founding
- * member or have copied the records of every previous member.
+ * Checks when a node may become a key's primary without first fetching the key from other replicas. That is
+ * safe only if it cannot have missed an acknowledged write: it must be the key's first replica, must never
+ * have restarted, and must be a founding member or have copied the records of every previous member.
  */
 import type { Configuration } from "../../../../src/base/configuration.ts";
 import { createRights } from "../../../../src/policies/primary/rights.ts";
@@ -16,8 +16,8 @@ const KEYS = keysOf(6);
 const STORIES = 10;
 
 /**
- * Advances the node to a later configuration, possibly skipping some. Returns whether it has all writes that earlier members
- * acknowledged.
+ * Advances the node to a later configuration, possibly skipping some. Returns whether it has all writes that
+ * earlier members acknowledged.
  */
 function moveOn(
   pick: RandomInt,

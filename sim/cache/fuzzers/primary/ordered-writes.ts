@@ -1,6 +1,6 @@
 /**
- * A primary must execute a key's requests once each in arrival order, and acknowledge a write only after it is synced. A swap,
- * fill or touch must succeed or fail according to what a read would find at that moment.
+ * A primary must execute a key's requests once each in arrival order, and acknowledge a write only after it
+ * is synced. A swap, fill or touch must succeed or fail according to what a read would find at that moment.
  */
 import { encodeStored } from "../../../../src/storage/store/stored-value.ts";
 import { FIVE } from "../harness/settings.ts";

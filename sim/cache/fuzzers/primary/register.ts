@@ -47,8 +47,8 @@ export class Register {
   }
 
   /**
-   * Whether the fuzzer may fail the pending write. It may not once the value's TTL has been extended, unless the write is another
-   * extension, because the outcome of later loads would then be unspecified.
+   * Whether the fuzzer may fail the pending write. It may not once the value's TTL has been extended, unless
+   * the write is another extension, because the outcome of later loads would then be unspecified.
    */
   mayFail(): boolean {
     return this.sameValue.length === 1 || this.writing?.request.kind === "touch";
@@ -64,8 +64,8 @@ export class Register {
   }
 
   /**
-   * Whether a request must wait for the pending disk write. Writes always wait. A read waits only if the value has expired, and
-   * the pending write is a touch or swap of that value.
+   * Whether a request must wait for the pending disk write. Writes always wait. A read waits only if the
+   * value has expired, and the pending write is a touch or swap of that value.
    */
   private mustWait({ kind }: Request): boolean {
     if (this.writing === null) return false;

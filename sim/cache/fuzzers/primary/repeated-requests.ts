@@ -1,4 +1,7 @@
-/** A primary receives delayed, duplicated and reordered requests from a node's incarnations. It may execute each at most once. */
+/**
+ * A primary receives delayed, duplicated and reordered requests from a node's incarnations. It may execute
+ * each at most once.
+ */
 import { createRequestLedger } from "../../../../src/policies/primary/request-ledger.ts";
 import type { RandomInt } from "../harness/random.ts";
 
@@ -24,7 +27,8 @@ export function checkRepeatedRequests(pick: RandomInt): string | null {
     const known = ledger.look(from, incarnation, { number, oldestOpen, attempt: 1 });
     const found = typeof known === "string" ? known : known.name;
     if (found !== expected) return `a primary took ${name} for "${found}", and not for "${expected}"`;
-    // Record the outcome even if the request's sender has restarted since, because a real primary may do so too.
+    // Record the outcome even if the request's sender has restarted since, because a real primary may do so
+    // too.
     ledger.note(from, incarnation, number, { name });
     done.add(name);
   }

@@ -1,6 +1,7 @@
 /**
- * A primary must replicate each write immediately, and resend it to silent replicas with backoff. It may send only the newest
- * write of a key, for a bounded number of keys, and only while it leads the key. It must emit one event per reply.
+ * A primary must replicate each write immediately, and resend it to silent replicas with backoff. It may send
+ * only the newest write of a key, for a bounded number of keys, and only while it leads the key. It must emit
+ * one event per reply.
  */
 import { type CacheRecord, operationId } from "../../../../src/base/record.ts";
 import { firstConfiguration } from "../../../../src/base/configuration.ts";
@@ -32,7 +33,10 @@ interface Scene {
   readonly keys: Set<string>;
   /** The unacknowledged writes by key, oldest first. */
   readonly writes: Map<string, Write>;
-  /** Every message that the primary has sent, including those of completed writes, but without retransmissions. */
+  /**
+   * Every message that the primary has sent, including those of completed writes, but without
+   * retransmissions.
+   */
   readonly history: Sent[];
 }
 
@@ -123,7 +127,10 @@ const hearRival: Step = ({ pick, node, keys, writes }, key) => {
   writes.delete(key);
 };
 
-/** Starts a membership change. Pending writes of keys that the node still leads must go to both the old and new replicas. */
+/**
+ * Starts a membership change. Pending writes of keys that the node still leads must go to both the old and
+ * new replicas.
+ */
 const move: Step = (scene) => {
   const { pick, node, keys, writes } = scene;
   const { membership, self } = node.parts;

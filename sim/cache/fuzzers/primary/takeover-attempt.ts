@@ -1,4 +1,7 @@
-/** Plays one takeover attempt. The other replicas accept, reject or stay silent, and rivals or membership changes may interfere. */
+/**
+ * Plays one takeover attempt. The other replicas accept, reject or stay silent, and rivals or membership
+ * changes may interfere.
+ */
 import type { CacheRecord } from "../../../../src/base/record.ts";
 import { compareVersions } from "../../../../src/base/version.ts";
 import { KEY } from "../harness/settings.ts";
@@ -6,7 +9,10 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import type { Sent } from "./fake-node.ts";
 import { type Asked, epochIn, FOLLOWS, type FakePrimary, recordOf } from "./fake-primary.ts";
 
-/** Limits in rounds: `answers` for a replica to reply if it ever does, and `silence` for the node to stop waiting for the others. */
+/**
+ * Limits in rounds: `answers` for a replica to reply if it ever does, and `silence` for the node to stop
+ * waiting for the others.
+ */
 const ROUNDS = { answers: 4, silence: 12 };
 
 export interface TakeoverScene {
@@ -70,7 +76,10 @@ function answerAll(scene: TakeoverScene, request: number): Answers {
   return answers;
 }
 
-/** With probability 1/`share`, injects a rival or a membership change, either of which must abort the takeover. Returns which. */
+/**
+ * With probability 1/`share`, injects a rival or a membership change, either of which must abort the
+ * takeover. Returns which.
+ */
 function disturb(scene: TakeoverScene, epoch: number, share: number): "rival" | "move" | null {
   const { pick, node } = scene;
   if (pick(share) > 0) return null;
@@ -83,7 +92,10 @@ function disturb(scene: TakeoverScene, epoch: number, share: number): "rival" | 
   return "rival";
 }
 
-/** Plays the takeover attempt that starts with the `lead` message. Returns whether the node now leads and has served the read. */
+/**
+ * Plays the takeover attempt that starts with the `lead` message. Returns whether the node now leads and has
+ * served the read.
+ */
 export function attempt(scene: TakeoverScene, lead: Sent, read: Asked): boolean {
   const { pick, node, replicas } = scene;
   const [epoch, held] = [epochIn(lead), node.store.get(KEY)];

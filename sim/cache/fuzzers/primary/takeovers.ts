@@ -1,7 +1,7 @@
 /**
- * A replica may take over a key only if it suspects all replicas ranked before it. It must propose its own epoch, wait for
- * unsuspected replicas, and continue from the newest record. After a rejection, a rival, a membership change or a disk failure,
- * it must not lead, and must retry at the next request.
+ * A replica may take over a key only if it suspects all replicas ranked before it. It must propose its own
+ * epoch, wait for unsuspected replicas, and continue from the newest record. After a rejection, a rival, a
+ * membership change or a disk failure, it must not lead, and must retry at the next request.
  */
 import type { CacheRecord } from "../../../../src/base/record.ts";
 import { formatVersion } from "../../../../src/base/version.ts";
@@ -19,8 +19,8 @@ const STORIES = 25;
 const ATTEMPTS = SIZES.requestsWaiting;
 
 /**
- * Checks the new primary's first write. It must use the new epoch, exceed all earlier versions, and name the version that it
- * replaces.
+ * Checks the new primary's first write. It must use the new epoch, exceed all earlier versions, and name the
+ * version that it replaces.
  */
 function mustLead({ node, heard, forgotten }: TakeoverScene): void {
   const base = node.store.get(KEY)?.version ?? null;
@@ -46,8 +46,8 @@ function mustLead({ node, heard, forgotten }: TakeoverScene): void {
 }
 
 /**
- * Sends the node a write, and checks that it redirects the write to the first replica that it does not suspect of being down.
- * Returns that write, which the node must never execute.
+ * Sends the node a write, and checks that it redirects the write to the first replica that it does not
+ * suspect of being down. Returns that write, which the node must never execute.
  */
 function sendElsewhere({ pick, node, replicas }: TakeoverScene): Asked | null {
   const rank = replicas.indexOf(node.parts.self);
@@ -63,7 +63,10 @@ function sendElsewhere({ pick, node, replicas }: TakeoverScene): Asked | null {
   return write;
 }
 
-/** Gives the node a random history: it may hold a record or have purged one, and it may have heard from a competing primary. */
+/**
+ * Gives the node a random history: it may hold a record or have purged one, and it may have heard from a
+ * competing primary.
+ */
 function drawPast(scene: TakeoverScene): void {
   const { pick, node } = scene;
   const [epoch, past] = [pick(7), oneOf(pick, ["held", "forgotten", null])];

@@ -1,6 +1,7 @@
 /**
- * One Merkle comparison or pull must transfer every newer record from the peer, however many pages that takes. Comparisons must
- * finish even on a full node. Between identical replicas, each must cost a single request.
+ * One Merkle comparison or pull must transfer every newer record from the peer, however many pages that
+ * takes. Comparisons must finish even on a full node. Between identical replicas, each must cost a single
+ * request.
  */
 import type { CacheRecord } from "../../../../src/index.ts";
 import type { PolicyKit } from "../../../../src/replication/policy-kit.ts";
@@ -64,8 +65,8 @@ export function checkEqualReplicas(pick: RandomInt): Promise<string | null> {
 }
 
 /**
- * Gives each key's newest record to its first replica by name. The others get that record, an older one, or none. Returns the
- * newest records.
+ * Gives each key's newest record to its first replica by name. The others get that record, an older one, or
+ * none. Returns the newest records.
  */
 function scatter(pick: RandomInt, kits: readonly PolicyKit[]): readonly CacheRecord[] {
   const byName = kits.toSorted((one, other) => (one.self < other.self ? -1 : 1));

@@ -1,7 +1,7 @@
 /**
- * Tests how a node replies to barriers, the rounds that wait for all in-flight work before tombstones are purged early. The node
- * must report when its oldest in-flight work began. It must then ignore exactly the requests that the barrier declares finished,
- * and must not acknowledge a malformed list.
+ * Tests how a node replies to barriers, the rounds that wait for all in-flight work before tombstones are
+ * purged early. The node must report when its oldest in-flight work began. It must then ignore exactly the
+ * requests that the barrier declares finished, and must not acknowledge a malformed list.
  */
 import type { Json, Message } from "../../../../src/base/messages.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -15,7 +15,10 @@ import { recordOf } from "./fake-messages.ts";
 const ROUNDS = 20;
 const NO_ENTRIES: readonly Json[] = [["c", 1], ["c", 1, -1], [1, 1, 1], ["c", "1", 1], ["c", 1.5, 1], "c"];
 
-/** Sends the node a request about its in-flight work, and returns the body of its reply, or undefined if it does not reply. */
+/**
+ * Sends the node a request about its in-flight work, and returns the body of its reply, or undefined if it
+ * does not reply.
+ */
 type Ask = (body: Json) => Json | undefined;
 
 interface Work {
@@ -63,7 +66,10 @@ function createAsk({ onSend, deliver }: FakePeerStage): Ask {
   };
 }
 
-/** Starts in-flight work on the node, with a start time in the past: an operation, or a write queued for a replica that missed it. */
+/**
+ * Starts in-flight work on the node, with a start time in the past: an operation, or a write queued for a
+ * replica that missed it.
+ */
 function begin(pick: RandomInt, { kit, nowMs }: FakePeerStage, key: string): Work {
   const sinceMs = nowMs() - pick(100);
   kit.rpc.nextRequest();

@@ -1,4 +1,6 @@
-/** Tombstones must be purged even while nodes always have work in flight, and without disturbing that work. */
+/**
+ * Tombstones must be purged even while nodes always have work in flight, and without disturbing that work.
+ */
 import type { PolicyKit } from "../../../../src/replication/policy-kit.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { delayIncoming } from "../harness/skew.ts";
@@ -16,8 +18,8 @@ interface Work {
 }
 
 /**
- * Checks that no node ignores a request from work that is still in progress. Once a tombstone is purged, however, all nodes must
- * ignore requests from work that started before the deletion.
+ * Checks that no node ignores a request from work that is still in progress. Once a tombstone is purged,
+ * however, all nodes must ignore requests from work that started before the deletion.
  */
 export function checkBusyBarriers(pick: RandomInt): Promise<string | null> {
   const [policy, kits] = withKits(oneOf(pick, POLICIES));

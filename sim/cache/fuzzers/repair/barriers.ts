@@ -1,7 +1,8 @@
 /**
- * Under memory pressure, a node purges tombstones and expired records within seconds, but only after a barrier. The barrier waits
- * for all work that was in flight when the replicas confirmed the records, and makes all nodes ignore that work's late requests.
- * It must cover non-members too, and nodes that restart or are silent.
+ * Under memory pressure, a node purges tombstones and expired records within seconds, but only after a
+ * barrier. The barrier waits for all work that was in flight when the replicas confirmed the records, and
+ * makes all nodes ignore that work's late requests. It must cover non-members too, and nodes that restart or
+ * are silent.
  */
 import type { CacheRecord } from "../../../../src/index.ts";
 import { generationKeyOf, tagKeyOf } from "../../../../src/base/key-names.ts";
@@ -21,7 +22,10 @@ const GUEST = "d";
 const NODES = [SELF, ...REPLICAS, GUEST];
 const RETRIES = { retryMs: 20, retryMsMax: 40 };
 const GRACE_MS = 128_000;
-/** The records of cleared namespaces and deleted tags. They are not purged early, and so keep the node under memory pressure. */
+/**
+ * The records of cleared namespaces and deleted tags. They are not purged early, and so keep the node under
+ * memory pressure.
+ */
 const LASTING = [generationKeyOf("names"), tagKeyOf("tag"), ...keysOf(8).map(tagKeyOf)];
 const EVENTS = 24;
 const ASKED_MAX = 5;
@@ -75,8 +79,8 @@ export function checkPassedBarriers(pick: RandomInt): Promise<string | null> {
 }
 
 /**
- * Deletes or expires records and starts operations, while peers restart, go silent and lose their connections. At the end, every
- * node is up except possibly `GUEST`, which is not a cluster member.
+ * Deletes or expires records and starts operations, while peers restart, go silent and lose their
+ * connections. At the end, every node is up except possibly `GUEST`, which is not a cluster member.
  */
 async function disturb(
   stage: FakePeerStage,
@@ -87,7 +91,8 @@ async function disturb(
   for (let event = 0; event <= EVENTS; event++) {
     if (event === guestLeaves) {
       silent.add(GUEST);
-      // Reset the connection only after in-flight messages have arrived, since a broken connection delivers nothing.
+      // Reset the connection only after in-flight messages have arrived, since a broken connection delivers
+      // nothing.
       after(LATE_MS_MAX, () => reset(GUEST));
     }
     const [peer, way] = [oneOf(pick, event < guestLeaves ? [...REPLICAS, GUEST] : REPLICAS), pick(12)];
@@ -109,7 +114,10 @@ async function disturb(
   }
 }
 
-/** Checks that the node purges its records in time while all peers are busy. It may wait for their in-flight work at most twice. */
+/**
+ * Checks that the node purges its records in time while all peers are busy. It may wait for their in-flight
+ * work at most twice.
+ */
 async function mustFreeCapacity(
   { pick, cache, kit, pass }: FakePeerStage,
   { replicas, work, linkDelays }: Cast,

@@ -1,4 +1,7 @@
-/** Generates awkward records for repair: their keys sort differently by locale and by code unit, and their versions share counters. */
+/**
+ * Generates awkward records for repair: their keys sort differently by locale and by code unit, and their
+ * versions share counters.
+ */
 import type { CacheRecord } from "../../../../src/index.ts";
 import type { Sizes } from "../../../../src/base/sizes.ts";
 import { TTL_MS } from "../harness/settings.ts";
@@ -20,7 +23,10 @@ export function drawRecord(pick: RandomInt, key: string, rank: number, nowMs: nu
   return { key, version, value, expireAtMs, operation: rank };
 }
 
-/** Draws repair size limits. Each is either left at its default, or made so small that a few records exceed it. */
+/**
+ * Draws repair size limits. Each is either left at its default, or made so small that a few records exceed
+ * it.
+ */
 export function drawSizes(pick: RandomInt): Partial<Sizes> {
   const counts = ["versionsPerPull", "rangesPerComparison", "keysPerRange", "keysPerFetch", "recordsPerLeaf"];
   return {

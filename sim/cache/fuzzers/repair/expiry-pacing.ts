@@ -1,6 +1,6 @@
 /**
- * Many records expire together on a slow CPU. The node must purge them in short, closely spaced steps, and rest only briefly
- * between rounds.
+ * Many records expire together on a slow CPU. The node must purge them in short, closely spaced steps, and
+ * rest only briefly between rounds.
  */
 import { createShortSteps } from "../../../../src/replication/repair/short-steps.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -13,7 +13,10 @@ import { recordOf } from "./fake-messages.ts";
 
 const KEYS = keysOf(120);
 const TIMING = { expiryMs: 4000, graceMs: 6000 };
-/** The longest time for which one purge step may block the event loop in this test. The documentation promises about 2 ms. */
+/**
+ * The longest time for which one purge step may block the event loop in this test. The documentation promises
+ * about 2 ms.
+ */
 const TURN_MS_MAX = 6;
 const LOOK_MS = 0.1;
 /** An upper bound on the total duration of all steps and the pauses between them. */
@@ -33,15 +36,18 @@ export function checkPurgePacing(pick: RandomInt): Promise<string | null> {
     const { put, held } = new FakeReplicas(stage, { treat, incarnationOf: () => 1, onDrop() {} });
     for (const key of KEYS) put(recordOf(key, 1, null, kit.ttl.nowMs() - 3 * TIMING.graceMs));
     slowDown(() => LOOK_MS);
-    // Wait for three rounds of expiry. The first gets the replicas' confirmation that they have the records, and one of the next
-    // two purges them.
+    // Wait for three rounds of expiry. The first gets the replicas' confirmation that they have the records,
+    // and one of the next two purges them.
     await pass(3 * TIMING.expiryMs + STEPS_MS);
     must(held.size === 0, `${KEYS.length} records had ended, and ${held.size} were left after three rounds`);
     mustBeAtMost(longestTurnMs(), TURN_MS_MAX, "a node dropped ended records, and its longest turn was");
   });
 }
 
-/** Checks that the rest after each round is proportional to that round's duration, and is capped at `restMsMax`. */
+/**
+ * Checks that the rest after each round is proportional to that round's duration, and is capped at
+ * `restMsMax`.
+ */
 function mustRest(pick: RandomInt, { clock, shift }: FakePeerStage): void {
   const restMsMax = oneOf(pick, [50, 60_000]);
   const steps = createShortSteps(clock, restMsMax);

@@ -1,4 +1,7 @@
-/** Fake replicas that receive a node's hints. They check each hint, and acknowledge it late, reject it as full, or never reply. */
+/**
+ * Fake replicas that receive a node's hints. They check each hint, and acknowledge it late, reject it as
+ * full, or never reply.
+ */
 import type { CacheRecord } from "../../../../src/index.ts";
 import type { StoreRequest } from "../../../../src/base/messages.ts";
 import { must } from "../../workload/api/api-call.ts";

@@ -1,4 +1,7 @@
-/** A fake peer from which the node pulls records in pages. It can restart, and records which pages have reached the node. */
+/**
+ * A fake peer from which the node pulls records in pages. It can restart, and records which pages have
+ * reached the node.
+ */
 import type { CacheRecord } from "../../../../src/index.ts";
 import type { PullReply, PullRequest } from "../../../../src/base/messages.ts";
 import { TTL_MS } from "../harness/settings.ts";

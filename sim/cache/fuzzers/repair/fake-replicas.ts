@@ -1,4 +1,7 @@
-/** Fake replicas that a node asks to confirm tombstones before purging them. They record their confirmations, and check each purge. */
+/**
+ * Fake replicas that a node asks to confirm tombstones before purging them. They record their confirmations,
+ * and check each purge.
+ */
 import { sizeOf } from "../../../../src/base/hooks.ts";
 import type { CacheRecord } from "../../../../src/index.ts";
 import type { SettleRequest } from "../../../../src/base/messages.ts";
@@ -20,8 +23,8 @@ export interface ReplicasOptions {
   /**
    * Called when the node has purged a record.
    *
-   * @param settledMs when the node first had confirmations from the latest known incarnations of all other replicas, in the
-   * current configuration
+   * @param settledMs when the node first had confirmations from the latest known incarnations of all other
+   * replicas, in the current configuration
    */
   readonly onDrop: (record: CacheRecord, settledMs: number) => void;
 }
@@ -43,8 +46,8 @@ export class FakeReplicas {
   private readonly options: ReplicasOptions;
   private confirmations: Confirmation[] = [];
   /**
-   * The purges that the node has announced to replicas but not yet carried out. Each entry joins the replica's name, the version
-   * counter and the key with spaces.
+   * The purges that the node has announced to replicas but not yet carried out. Each entry joins the
+   * replica's name, the version counter and the key with spaces.
    */
   private readonly reported = new Set<string>();
 

@@ -1,6 +1,6 @@
 /**
- * Fake peers that have operations in progress. When the real node prepares to purge tombstones, they report those operations.
- * Afterwards they ignore the requests that the real node declares finished.
+ * Fake peers that have operations in progress. When the real node prepares to purge tombstones, they report
+ * those operations. Afterwards they ignore the requests that the real node declares finished.
  */
 import { isBarrier, readOver } from "../../../../src/replication/repair/barrier.ts";
 import type { Json, PolicyRequest } from "../../../../src/base/messages.ts";
@@ -68,7 +68,10 @@ export class FakeWork {
     after(1 + this.stage.pick(WORK_MS_MAX), () => ((work.last = incarnation.nextRequest()), end?.()));
   }
 
-  /** Restarts a peer. The real node learns of it immediately if `isReported`, and otherwise from the peer's next reply. */
+  /**
+   * Restarts a peer. The real node learns of it immediately if `isReported`, and otherwise from the peer's
+   * next reply.
+   */
   restart(peer: string, isReported: boolean): void {
     const incarnation = this.incarnationOf(peer) + 1;
     this.incarnations.push(drawIncarnation(this.stage.pick, peer, incarnation));
@@ -76,8 +79,8 @@ export class FakeWork {
   }
 
   /**
-   * Checks that all work that these nodes started by `untilMs` has finished, and that each of the nodes would ignore a late
-   * request from that work.
+   * Checks that all work that these nodes started by `untilMs` has finished, and that each of the nodes would
+   * ignore a late request from that work.
    */
   mustBeOver(nodes: readonly string[], untilMs: number): void {
     const { kit } = this.stage;

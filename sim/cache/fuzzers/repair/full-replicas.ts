@@ -1,4 +1,7 @@
-/** A node fetches a peer's records, but lacks capacity for some. It must store the rest, and must not claim to have them all. */
+/**
+ * A node fetches a peer's records, but lacks capacity for some. It must store the rest, and must not claim to
+ * have them all.
+ */
 import { createControlledClock } from "@phyxius/clock";
 import { answerPull } from "../../../../src/replication/repair/pull.ts";
 import { createPulls } from "../../../../src/replication/repair/pulls.ts";
@@ -31,8 +34,8 @@ const counterOf = (records: Records, key: string): number => records.get(key)?.v
 
 /**
  * Draws the records of the node and its peer.
- * @param isCut whether pages are too small to list all keys. A comparison can then finish only if the node has enough capacity
- * and no newer records.
+ * @param isCut whether pages are too small to list all keys. A comparison can then finish only if the node
+ * has enough capacity and no newer records.
  */
 function drawPair(pick: RandomInt, isCut: boolean) {
   const [own, given]: [Records, Records] = [new Map(), new Map()];
@@ -123,7 +126,9 @@ function drawPair(pick: RandomInt, isCut: boolean) {
   return [hostOf(own), pair] as const;
 }
 
-/** Checks that a single repair comparison with a peer fetches every newer record for which the node has space. */
+/**
+ * Checks that a single repair comparison with a peer fetches every newer record for which the node has space.
+ */
 export function checkComparisonOnFullNode(pick: RandomInt): string | null {
   const [host, { tooLarge, lacking, run }] = drawPair(pick, pick(3) === 0);
   const session = new TreeSession(host, PEER);
@@ -134,7 +139,9 @@ export function checkComparisonOnFullNode(pick: RandomInt): string | null {
   return missed === undefined ? null : `${which} left out "${missed}", which had room`;
 }
 
-/** Checks that a node tells a departing peer that it may leave only after storing all of that peer's records. */
+/**
+ * Checks that a node tells a departing peer that it may leave only after storing all of that peer's records.
+ */
 export function checkHandoverToFullNode(pick: RandomInt): string | null {
   const [host, pair] = drawPair(pick, pick(4) === 0);
   const { clock, tooLarge, lacking, run } = pair;

@@ -1,6 +1,6 @@
 /**
- * A node must ping every peer in every round, and count only the first outcome per peer and round. Its events and state must
- * reflect exactly that, even while peers come and go and the wall clock steps.
+ * A node must ping every peer in every round, and count only the first outcome per peer and round. Its events
+ * and state must reflect exactly that, even while peers come and go and the wall clock steps.
  */
 import type { CacheEvent } from "../../../../src/index.ts";
 import { createNodeHealth } from "../../../../src/base/observe/node-health.ts";
@@ -69,7 +69,10 @@ export function checkPingRounds(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Plays peers that reply promptly, late, twice or never, and whose connections reset. Returns the rounds, with a `reset` function. */
+/**
+ * Plays peers that reply promptly, late, twice or never, and whose connections reset. Returns the rounds,
+ * with a `reset` function.
+ */
 function playPings(pick: RandomInt, stage: FakePeerStage, nodes: ReadonlyMap<string, NodeInfo>) {
   const { after, nowMs, deliver } = stage;
   const rounds: Round[] = [];

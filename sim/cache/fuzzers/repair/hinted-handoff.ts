@@ -1,6 +1,7 @@
 /**
- * A node must resend each hint until its replica replies, for at most three eighths of the grace period. It must throttle hints
- * to a silent replica, not resend a long value that may be in transit, and send nothing to a former replica.
+ * A node must resend each hint until its replica replies, for at most three eighths of the grace period. It
+ * must throttle hints to a silent replica, not resend a long value that may be in transit, and send nothing
+ * to a former replica.
  */
 import { must } from "../../workload/api/api-call.ts";
 import { keysOf, TTL_MS } from "../harness/settings.ts";
@@ -53,7 +54,10 @@ export function checkHintedHandoff(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Makes replicas miss writes, go silent and lose connections, and steps the wall clock. In the last round, they miss most keys. */
+/**
+ * Makes replicas miss writes, go silent and lose connections, and steps the wall clock. In the last round,
+ * they miss most keys.
+ */
 async function disturb(stage: FakePeerStage, { add, reset, silent }: FakeHintTargets): Promise<void> {
   const { pick, kit, nowMs, pass, shift } = stage;
   let counter = 0;

@@ -1,6 +1,6 @@
 /**
- * A peer asks the node to confirm tombstones before purging them. The node must store those that it owns. It may confirm only
- * records that it holds and may vote on, and only in the configuration of the request.
+ * A peer asks the node to confirm tombstones before purging them. The node must store those that it owns. It
+ * may confirm only records that it holds and may vote on, and only in the configuration of the request.
  */
 import type { CacheRecord } from "../../../../src/index.ts";
 import type { SettleReply } from "../../../../src/base/messages.ts";

@@ -1,4 +1,7 @@
-/** After any faults and calls, a node without calls in progress must have no timer that keeps the process alive. */
+/**
+ * After any faults and calls, a node without calls in progress must have no timer that keeps the process
+ * alive.
+ */
 import type { Clock } from "@phyxius/clock";
 import type { Cache } from "../../../../src/index.ts";
 import { endOf, API_NAMESPACE, must } from "../../workload/api/api-call.ts";

@@ -1,4 +1,7 @@
-/** Repair must count as in-flight work. Otherwise a tombstone could be purged while a page with the old value is in transit. */
+/**
+ * Repair must count as in-flight work. Otherwise a tombstone could be purged while a page with the old value
+ * is in transit.
+ */
 import type { Clock } from "@phyxius/clock";
 import type { Transport } from "../../../../src/wire/transport/transport.ts";
 import { messageTypeOf } from "../../../../src/wire/message-kind.ts";
@@ -13,8 +16,8 @@ const REPAIRS: ReadonlySet<string | null> = new Set(["tree", "fetch", "pull"]);
 const REPAIRED_MS = 2500;
 
 /**
- * Checks that repair counts as in-flight work. A node misses writes and later loses its memory, which triggers both a comparison
- * of records and a full copy.
+ * Checks that repair counts as in-flight work. A node misses writes and later loses its memory, which
+ * triggers both a comparison of records and a full copy.
  */
 export function checkCountedRepairs(pick: RandomInt): Promise<string | null> {
   const [policy, kits] = withKits(oneOf(pick, SAFE_POLICIES));

@@ -1,6 +1,6 @@
 /**
- * Under a policy without fixed replicas, a node purges expired records on its own. It must do so in the first round after the
- * grace period, and report it.
+ * Under a policy without fixed replicas, a node purges expired records on its own. It must do so in the first
+ * round after the grace period, and report it.
  */
 import { must } from "../../workload/api/api-call.ts";
 import { hasRecord } from "../harness/node-states.ts";

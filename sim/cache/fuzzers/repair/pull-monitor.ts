@@ -20,7 +20,10 @@ export function mustHold({ kit }: FakePeerStage, records: readonly CacheRecord[]
   mustBe(lacking, undefined, "the node said that it had all that the giver held, and lacked");
 }
 
-/** Builds the fake environment in which the node copies a peer's records. Its simulated disk is slow and sometimes fails. */
+/**
+ * Builds the fake environment in which the node copies a peer's records. Its simulated disk is slow and
+ * sometimes fails.
+ */
 export function hostOf(stage: FakePeerStage, giver: FakePullSource): PullHost {
   const { pick, kit, after, judged } = stage;
   const { store, membership } = kit;

@@ -1,6 +1,6 @@
 /**
- * When a peer asks a node for records, the node must respond with exactly those that the peer lacks, in pages that respect the
- * size limit. The reply must also say what the node itself has missed or purged.
+ * When a peer asks a node for records, the node must respond with exactly those that the peer lacks, in pages
+ * that respect the size limit. The reply must also say what the node itself has missed or purged.
  */
 import { sizeOf } from "../../../../src/base/hooks.ts";
 import type { CacheRecord } from "../../../../src/index.ts";
@@ -108,7 +108,10 @@ function mustGive(scene: Scene, page: PullReply, wanted: readonly CacheRecord[],
   mustFit(scene, texts, what);
 }
 
-/** Checks that a page is below the size limit without its last item. Only that item may take it over the limit. */
+/**
+ * Checks that a page is below the size limit without its last item. Only that item may take it over the
+ * limit.
+ */
 function mustFit({ kit }: Scene, parts: readonly string[], what: string): void {
   const { length } = parts.slice(0, -1).join("");
   const isShort = length < sizeOf(kit.hooks, "charactersPerPage");

@@ -1,7 +1,7 @@
 /**
- * Tests "pulls", in which a node copies all of a peer's records page by page. A pull is complete only if all its pages came from
- * one incarnation of the peer, in one configuration, and are stored. Each waiter must be notified once, unless it has cancelled.
- * Every pull must end, and counts as in-flight work until then.
+ * Tests "pulls", in which a node copies all of a peer's records page by page. A pull is complete only if all
+ * its pages came from one incarnation of the peer, in one configuration, and are stored. Each waiter must be
+ * notified once, unless it has cancelled. Every pull must end, and counts as in-flight work until then.
  */
 import { createPulls, type Pulls } from "../../../../src/replication/repair/pulls.ts";
 import { takeAll } from "../../../../src/replication/repair/take-all.ts";
@@ -83,8 +83,8 @@ export function checkPullCompleteness(pick: RandomInt): Promise<string | null> {
 }
 
 /**
- * Checks that `pulls.oldestMs()`, the start of the oldest running copy of a peer's records, is never later than that copy's first
- * page request.
+ * Checks that `pulls.oldestMs()`, the start of the oldest running copy of a peer's records, is never later
+ * than that copy's first page request.
  */
 function watchBeginnings({ nowMs, onSend }: FakePeerStage, pulls: Pulls): void {
   let first = { request: 0, sentMs: 0 };
@@ -96,7 +96,10 @@ function watchBeginnings({ nowMs, onSend }: FakePeerStage, pulls: Pulls): void {
   });
 }
 
-/** Checks that periodic maintenance (`tend`) ends every record transfer, once the peer either replies to everything or is down. */
+/**
+ * Checks that periodic maintenance (`tend`) ends every record transfer, once the peer either replies to
+ * everything or is down.
+ */
 async function mustEnd(
   { cache, pass }: FakePeerStage,
   pulls: Pulls,

@@ -1,6 +1,6 @@
 /**
- * Under memory pressure, tombstones must be purged within seconds, even on slow machines, after backward clock steps, and after a
- * replica has rejected records.
+ * Under memory pressure, tombstones must be purged within seconds, even on slow machines, after backward
+ * clock steps, and after a replica has rejected records.
  */
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { hasRecord } from "../harness/node-states.ts";
@@ -57,7 +57,8 @@ export function checkRefusedRecords(pick: RandomInt): Promise<string | null> {
     await pass(pick(400));
     network.heal();
     await pass(pick(1000));
-    // Pick a key that the replica with less capacity holds, and the last key, for whose tombstone that replica has no space.
+    // Pick a key that the replica with less capacity holds, and the last key, for whose tombstone that
+    // replica has no space.
     const [held, last] = [keys.find((key) => hasRecord(small, key)), keys.at(-1) as string];
     if (held === undefined || keys.filter((key) => hasRecord(writer, key)).length <= keys.length / 2 + 1)
       return;

@@ -1,7 +1,7 @@
 /**
- * A node must compare its records with each other member in turn, even if some are silent or down. While it lacks a peer's
- * records, it must request them again quickly at first, and then at least twice per repair round. It must stop requesting records
- * from nodes that are down.
+ * A node must compare its records with each other member in turn, even if some are silent or down. While it
+ * lacks a peer's records, it must request them again quickly at first, and then at least twice per repair
+ * round. It must stop requesting records from nodes that are down.
  */
 import { isRollCall } from "../../../../src/replication/membership/roll-call.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -89,8 +89,8 @@ async function mustHurry(
 }
 
 /**
- * Checks that a node that has caught up keeps copying the records of its remaining live peers, and gives up on those that are
- * down.
+ * Checks that a node that has caught up keeps copying the records of its remaining live peers, and gives up
+ * on those that are down.
  */
 async function mustTend({ pick, kit, nowMs, reset }: FakePeerStage, listen: Listen): Promise<void> {
   const { others } = kit.membership;

@@ -39,8 +39,8 @@ export function checkLongSearches(pick: RandomInt): Promise<string | null> {
 }
 
 /**
- * Checks a scan for due records in which each record takes time to examine. Each scan must find all due records in short steps,
- * and the pauses between scans must stay short.
+ * Checks a scan for due records in which each record takes time to examine. Each scan must find all due
+ * records in short steps, and the pauses between scans must stay short.
  */
 export function checkShortSteps(pick: RandomInt): Promise<string | null> {
   const [policy, kits] = withKits("quorum");

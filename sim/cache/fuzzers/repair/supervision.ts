@@ -1,6 +1,6 @@
 /**
- * Each kind of background work must run at its own configured period. Whenever one fails, the node must report the failure,
- * restart it and report the restart, while the other kinds keep running.
+ * Each kind of background work must run at its own configured period. Whenever one fails, the node must
+ * report the failure, restart it and report the restart, while the other kinds keep running.
  */
 import type { BackgroundWork } from "../../../../src/replication/repair/background.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -13,8 +13,8 @@ import { recordOf } from "./fake-messages.ts";
 const WORKS = ["expiry", "health", "statistics", "repair", "hints"] as const;
 const PERIODS_MS = [250, 400, 650, 1100];
 /**
- * Maps a message type to the background task that sends it. While no peer replies, each such message marks a new round of that
- * task.
+ * Maps a message type to the background task that sends it. While no peer replies, each such message marks a
+ * new round of that task.
  */
 const SIGNS: Readonly<Record<string, BackgroundWork>> = {
   settle: "expiry",
@@ -56,7 +56,10 @@ export function checkSupervisedWork(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** Checks the interval between rounds. Returns the failures and restarts that the node reported, and each task's last round time. */
+/**
+ * Checks the interval between rounds. Returns the failures and restarts that the node reported, and each
+ * task's last round time.
+ */
 function watchRounds(
   { cache, judged, nowMs, onSend }: FakePeerStage,
   periods: Readonly<Record<BackgroundWork, number>>,

@@ -1,7 +1,7 @@
 /**
- * Without memory pressure, a node purges a tombstone or expired record after the grace period, and half a grace period after all
- * other replicas confirmed it. It must not purge earlier or much later, despite lost messages, rejections, restarts and
- * membership changes.
+ * Without memory pressure, a node purges a tombstone or expired record after the grace period, and half a
+ * grace period after all other replicas confirmed it. It must not purge earlier or much later, despite lost
+ * messages, rejections, restarts and membership changes.
  */
 import type { CacheRecord } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -39,8 +39,8 @@ function drawOptions(pick: RandomInt): FakeOptions & { readonly members: readonl
     works: ["expiry"],
     sizes,
     timing: { graceMs: GRACE_MS, expiryMs: EXPIRY_MS, retryMs: 20 },
-    // Sometimes give the store barely enough capacity. Use a policy that never purges tombstones early in that case, because this
-    // fuzzer tests the grace period.
+    // Sometimes give the store barely enough capacity. Use a policy that never purges tombstones early in
+    // that case, because this fuzzer tests the grace period.
     ...(pick(4) === 0
       ? { limits: { recordsMax: KEYS.length }, policy: { endsWithOperations: false } }
       : { limits: { recordsMax: 2 * KEYS.length } }),
@@ -132,7 +132,10 @@ async function disturb(
   for (const key of KEYS) if (pick(2) === 0) write(key);
 }
 
-/** Checks that records are purged in time. Each replica starts a purge one grace period later than the replica ranked before it. */
+/**
+ * Checks that records are purged in time. Each replica starts a purge one grace period later than the replica
+ * ranked before it.
+ */
 async function mustDropInTime(
   { kit, pass }: FakePeerStage,
   { held }: FakeReplicas,
@@ -141,7 +144,8 @@ async function mustDropInTime(
   const calmMs = kit.ttl.nowMs();
   const steps = Object.keys(kit.hooks.sizes ?? {}).length === 0 ? 2 : 4 * KEYS.length;
   const roundsMs = 5 * EXPIRY_MS + steps * STEP_MS;
-  // The margin also selects records that had already expired, but have some time left again because the wall clock was set back.
+  // The margin also selects records that had already expired, but have some time left again because the wall
+  // clock was set back.
   const ended = [...held.values()].filter(
     ({ key, expireAtMs }) => expireAtMs < calmMs + TTL_MS / 4 && !isBlocked(key),
   );

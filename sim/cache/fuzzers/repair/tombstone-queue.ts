@@ -1,4 +1,7 @@
-/** Tests the queue of records that all replicas have confirmed for purging. Removing any entry must keep the others in order. */
+/**
+ * Tests the queue of records that all replicas have confirmed for purging. Removing any entry must keep the
+ * others in order.
+ */
 import { type Settled, SettledRecords } from "../../../../src/replication/repair/settled-records.ts";
 import type { RandomInt } from "../harness/random.ts";
 

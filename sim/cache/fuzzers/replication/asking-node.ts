@@ -1,4 +1,7 @@
-/** A fake host for quorum calls, without a network. The fuzzer sees which replicas are contacted, and replies on their behalf. */
+/**
+ * A fake host for quorum calls, without a network. The fuzzer sees which replicas are contacted, and replies
+ * on their behalf.
+ */
 import { createFailStop } from "../../../../src/base/fail-stop.ts";
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import type { Owners } from "../../../../src/base/configuration.ts";
@@ -16,7 +19,9 @@ export class AskingNode {
   replicas: Owners = { nodes: [], groups: [] };
   /** The node's reply to its own request, or null while it may not vote. */
   ownAnswer: ReplyMessage | null = null;
-  /** The timer callback that would send a hedged read to more replicas, or null if no such timer is pending. */
+  /**
+   * The timer callback that would send a hedged read to more replicas, or null if no such timer is pending.
+   */
   widen: (() => void) | null = null;
   readonly incarnations = new Map<string, number>();
   private readonly calls = playCalls({ onSent: (to, { request }) => this.sent.push({ to, request }) });

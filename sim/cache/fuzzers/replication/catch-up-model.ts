@@ -1,6 +1,6 @@
 /**
- * Models which peers a restarted node has copied records from, and what it may then do under the rules at the top of
- * `catch-up.ts`.
+ * Models which peers a restarted node has copied records from, and what it may then do under the rules at the
+ * top of `catch-up.ts`.
  */
 import { mergeVotes } from "../../../../src/replication/membership/agreement.ts";
 import { NO_VOTES, type Votes } from "../../../../src/base/votes.ts";
@@ -12,8 +12,8 @@ export const SELF = "a";
 type Group = readonly string[];
 
 /**
- * Returns how many of a group's other nodes this node must contact to be sure of reaching one from every majority that included
- * this node.
+ * Returns how many of a group's other nodes this node must contact to be sure of reaching one from every
+ * majority that included this node.
  */
 const meetingMajorities = (size: number): number => size - Math.floor(size / 2);
 
@@ -37,8 +37,8 @@ export class CatchUpModel {
   }
 
   /**
-   * Records a transfer of a peer's records. The transfer counts only if it comes from the peer's current incarnation, and is more
-   * complete than the previous one from that peer.
+   * Records a transfer of a peer's records. The transfer counts only if it comes from the peer's current
+   * incarnation, and is more complete than the previous one from that peer.
    */
   note(peer: string, gift: Pulled, votes: Votes, isPresentIncarnation: boolean): void {
     this.last.set(peer, gift);
@@ -86,8 +86,8 @@ export class CatchUpModel {
   }
 
   /**
-   * Returns the record transfers that still count, because their source is not known to have restarted since. If every peer is
-   * needed and the membership is stable, all transfers count.
+   * Returns the record transfers that still count, because their source is not known to have restarted since.
+   * If every peer is needed and the membership is stable, all transfers count.
    */
   private inTime(
     group: Group = this.membership.others,
@@ -123,8 +123,8 @@ export class CatchUpModel {
   }
 
   /**
-   * Whether the node has caught up. A member must have copied every key from enough replicas. A non-member only needs a majority
-   * to confirm that it is not a member.
+   * Whether the node has caught up. A member must have copied every key from enough replicas. A non-member
+   * only needs a majority to confirm that it is not a member.
    */
   private hasAll(): boolean {
     const { configuration, replication } = this.membership;

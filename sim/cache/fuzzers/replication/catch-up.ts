@@ -1,6 +1,6 @@
 /**
- * A node that restarted empty may vote exactly when it has copied the records of enough peers. Each of those must have been able
- * to vote, and their incarnations must have been alive at the same time.
+ * A node that restarted empty may vote exactly when it has copied the records of enough peers. Each of those
+ * must have been able to vote, and their incarnations must have been alive at the same time.
  */
 import type { Clock } from "@phyxius/clock";
 import { NO_VOTES, type Votes } from "../../../../src/base/votes.ts";

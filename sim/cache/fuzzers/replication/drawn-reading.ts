@@ -33,8 +33,8 @@ export function drawReading(scene: ReplicationScene): Reading {
   for (const replica of replicas) {
     const record = oneOf(pick, choices);
     if (record !== undefined) give(scene, replica, record);
-    // A replica without the record may have purged other keys. The highest purged counter must not be taken for a version of this
-    // key.
+    // A replica without the record may have purged other keys. The highest purged counter must not be taken
+    // for a version of this key.
     else if (pick(2) === 0) replica.kit.store.noteForgotten(counter + 1);
   }
   const heard = voters.slice(0, read);

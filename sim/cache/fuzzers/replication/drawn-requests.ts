@@ -1,4 +1,7 @@
-/** The requests that a quorum call can send, their possible replies, and how each reply appears in an error's details. */
+/**
+ * The requests that a quorum call can send, their possible replies, and how each reply appears in an error's
+ * details.
+ */
 import type { ReplicaAnswer } from "../../../../src/base/errors.ts";
 import { firstConfiguration } from "../../../../src/base/configuration.ts";
 import type { QuorumCallOptions, QuorumRequest } from "../../../../src/replication/quorum/quorum-call.ts";
@@ -28,7 +31,10 @@ const headOf = (incarnation: number) => ({ incarnation, request: 1, requester: 1
 /** A replica's reply to a request from an outdated configuration. */
 export const MOVED_ON: ReplyMessage = { type: "configuration", ...headOf(1), configuration };
 
-/** Describes a read request. A replica without a record returns the highest version that it has purged, which only writers use. */
+/**
+ * Describes a read request. A replica without a record returns the highest version that it has purged, which
+ * only writers use.
+ */
 function readOf(wants: "record" | "version"): Question {
   return {
     request: { type: "read", ...ASKED, key: KEY, wants },

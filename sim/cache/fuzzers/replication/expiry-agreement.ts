@@ -1,6 +1,6 @@
 /**
- * Under `paxos`, all ways of reading a value must agree on its version and expiry. The value expires `clockSkewMs` before its TTL
- * ends.
+ * Under `paxos`, all ways of reading a value must agree on its version and expiry. The value expires
+ * `clockSkewMs` before its TTL ends.
  */
 import type { Cache } from "../../../../src/index.ts";
 import { keysOf, QUIET } from "../harness/settings.ts";

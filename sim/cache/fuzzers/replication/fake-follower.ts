@@ -1,4 +1,7 @@
-/** An `async-primary` replica whose disk the fuzzer controls. The fuzzer sends it requests as the primary's successor. */
+/**
+ * An `async-primary` replica whose disk the fuzzer controls. The fuzzer sends it requests as the primary's
+ * successor.
+ */
 import type { WriteEnd } from "../../../../src/storage/wal/record-log.ts";
 import type { CacheRecord } from "../../../../src/index.ts";
 import { asyncPrimary } from "../../../../src/policies/async-primary.ts";

@@ -1,6 +1,7 @@
 /**
- * Under `async-primary`, a replica must follow the highest epoch that it has seen, and acknowledge a write only after storing it.
- * A deposed primary must stop replicating, and count exactly the writes that its successor did not find.
+ * Under `async-primary`, a replica must follow the highest epoch that it has seen, and acknowledge a write
+ * only after storing it. A deposed primary must stop replicating, and count exactly the writes that its
+ * successor did not find.
  */
 import type { Cache, CacheRecord } from "../../../../src/index.ts";
 import type { Version } from "../../../../src/base/version.ts";
@@ -66,7 +67,9 @@ interface Scene extends TimedCluster {
   readonly follower: Replica;
 }
 
-/** Lets the primary resend its last write, and checks that it adopts the epoch from the follower's rejection. */
+/**
+ * Lets the primary resend its last write, and checks that it adopts the epoch from the follower's rejection.
+ */
 async function hearRefusal({ primary, links, pass }: Scene, epoch: number): Promise<void> {
   links.delayOf = (...ends) => (ends.includes(SUCCESSOR) ? Infinity : 1);
   await pass(8 * RETRY_MS);
@@ -89,8 +92,8 @@ async function tryPrimary(pick: RandomInt, scene: Scene, cache: Cache): Promise<
   const [epoch, writesLost] = [1 + pick(4), pick(written.length)];
   const base = written.at(-1 - writesLost) as Json;
   const write = (): void => replica.ask("append", recordAt(counterAt(epoch) + 1), { base });
-  // Choose how the primary learns of its successor: from the takeover request or, if it misses that request, from a rejection or
-  // a write.
+  // Choose how the primary learns of its successor: from the takeover request or, if it misses that request,
+  // from a rejection or a write.
   const news = oneOf(pick, ["asked", "refused", "written"]);
   if (news === "written") write();
   else (news === "asked" ? replica : follower).ask("lead", null, { epoch });

@@ -11,7 +11,10 @@ import { mustMatch } from "../harness/checks.ts";
 const [SELF, ...PEERS] = FIVE as [string, ...string[]];
 const FIRST = { incarnation: 1, mustCatchUp: false, replication: 3, configuration: firstConfiguration([]) };
 
-/** Replica states from best to worst. A replica without a measured latency ranks first, so that it gets measured. */
+/**
+ * Replica states from best to worst. A replica without a measured latency ranks first, so that it gets
+ * measured.
+ */
 const STANDINGS = (["healthy", "degraded", "unhealthy"] as const).flatMap((status) =>
   [undefined, 2, 11].map((avgLatencyMs) => ({ status, avgLatencyMs })),
 );

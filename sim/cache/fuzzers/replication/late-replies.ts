@@ -1,6 +1,6 @@
 /**
- * After a quorum call completes, each outstanding replica must be reported exactly once: with its late reply, or as silent after
- * a timeout.
+ * After a quorum call completes, each outstanding replica must be reported exactly once: with its late reply,
+ * or as silent after a timeout.
  */
 import { createControlledClock } from "@phyxius/clock";
 import { createLateAnswers } from "../../../../src/replication/quorum/late-answers.ts";

@@ -1,4 +1,7 @@
-/** Under every policy, a loaded value must replace whatever the load found. It must lose to a concurrent write, but not to a touch. */
+/**
+ * Under every policy, a loaded value must replace whatever the load found. It must lose to a concurrent
+ * write, but not to a touch.
+ */
 import type { Cache } from "../../../../src/index.ts";
 import type { PolicyKit } from "../../../../src/replication/policy-kit.ts";
 import { named } from "../harness/node-states.ts";
@@ -76,7 +79,8 @@ async function tryLoad(scene: Scene): Promise<void> {
   const value = await oneOf(pick, caches).get(key);
   const done = `a load met ${met}, and these calls came meanwhile: [${calls.join()}]`;
   mustMatch(done, { value }, expected);
-  // `abd` does not learn whether a replica holds a newer record, so its `isStored` may be true after a concurrent write.
+  // `abd` does not learn whether a replica holds a newer record, so its `isStored` may be true after a
+  // concurrent write.
   if (last === undefined || policy !== "abd") mustMatch(done, { isStored }, { isStored: last === undefined });
 }
 

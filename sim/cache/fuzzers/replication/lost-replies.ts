@@ -9,7 +9,10 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 /** More nodes than a `paxos` record can list as recent authors. */
 const MANY = [...FIVE, "f", "g", "h", "i", "j"];
 
-/** A change whose acknowledgement is lost must apply at most once, however many nodes change the key before its node retries. */
+/**
+ * A change whose acknowledgement is lost must apply at most once, however many nodes change the key before
+ * its node retries.
+ */
 export function checkLostConfirmation(pick: RandomInt): Promise<string | null> {
   const options = { policy: "paxos", nodes: MANY, timing: NO_REPAIR, delayMs: 1 };
   return inTimedCluster(pick, options, async ({ caches, pass, links }) => {
@@ -33,7 +36,10 @@ export function checkLostConfirmation(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** A value expires on its way to a reader, but was renewed in time. The reader must not miss, since the key always had a value. */
+/**
+ * A value expires on its way to a reader, but was renewed in time. The reader must not miss, since the key
+ * always had a value.
+ */
 export function checkRenewedMeanwhile(pick: RandomInt): Promise<string | null> {
   const options = { policy: oneOf(pick, POLICIES), nodes: FIVE, delayMs: 1 };
   return inTimedCluster(pick, options, async ({ caches, pass, links }) => {

@@ -1,4 +1,6 @@
-/** Nodes with skewed clocks write in turn, and each write misses a different replica. The last write must win. */
+/**
+ * Nodes with skewed clocks write in turn, and each write misses a different replica. The last write must win.
+ */
 import type { Clock } from "@phyxius/clock";
 import { FOREVER_MS, must } from "../../workload/api/api-call.ts";
 import { aheadOf } from "../harness/skew.ts";

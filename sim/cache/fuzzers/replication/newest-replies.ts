@@ -1,4 +1,7 @@
-/** A read must select the newest record among its replies. At equal versions, a value wins over a record whose value was evicted. */
+/**
+ * A read must select the newest record among its replies. At equal versions, a value wins over a record whose
+ * value was evicted.
+ */
 import type { CacheRecord } from "../../../../src/index.ts";
 import { newestRecord } from "../../../../src/replication/quorum/newest-answer.ts";
 import type { ReplyMessage } from "../../../../src/base/messages.ts";

@@ -1,4 +1,7 @@
-/** Each policy's declared quorums and guarantees must match `docs/cache/policies.md`, for every replica count and parameter. */
+/**
+ * Each policy's declared quorums and guarantees must match `docs/cache/policies.md`, for every replica count
+ * and parameter.
+ */
 import { InvalidArgumentError } from "../../../../src/index.ts";
 import { policyNamed } from "../../../../src/policies/index.ts";
 import { resolveParameters } from "../../../../src/base/policy-parameters.ts";
@@ -77,7 +80,10 @@ function tryQuorums(replicas: number, read: number, write: number): void {
   );
 }
 
-/** A policy must accept integers in a parameter's range, and reject anything else with an error that names the parameter. */
+/**
+ * A policy must accept integers in a parameter's range, and reject anything else with an error that names the
+ * parameter.
+ */
 function tryParameter(pick: RandomInt, replicas: number): void {
   const name = oneOf(pick, ["read", "write", "hedge"]);
   const policy = oneOf(pick, ["quorum", "quorum", "abd", "paxos"]);

@@ -1,6 +1,6 @@
 /**
- * A quorum call must complete exactly when enough replicas of each group have replied in their current incarnation and
- * configuration. Until then, it must contact exactly the replicas whose replies it lacks.
+ * A quorum call must complete exactly when enough replicas of each group have replied in their current
+ * incarnation and configuration. Until then, it must contact exactly the replicas whose replies it lacks.
  */
 import { type Granted, QuorumCall } from "../../../../src/replication/quorum/quorum-call.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -55,7 +55,8 @@ function start(scene: Calling, done: readonly string[], lingers: boolean): void 
   call.start();
   model.settle(node);
   const toAsk = model.silent().slice(model.isTimed ? model.counted.size - model.needed : 0);
-  // A write that waits for late replies must go to all replicas, even if the local replica alone has completed it.
+  // A write that waits for late replies must go to all replicas, even if the local replica alone has
+  // completed it.
   const isSpread = lingers && model.end === "complete" && call.request.type === "store";
   compare(scene, done, model.end === null || isSpread ? toAsk : []);
   if (model.end !== null) return;
@@ -92,8 +93,8 @@ function compare(
 }
 
 /**
- * Checks which replies a quorum call still awaits if the local replica's reply alone completed it. A read must await none, and a
- * write must await all other replicas.
+ * Checks which replies a quorum call still awaits if the local replica's reply alone completed it. A read
+ * must await none, and a write must await all other replicas.
  */
 function compareUnasked(done: string, model: QuorumModel, call: QuorumCall): void {
   const { type } = call.request;

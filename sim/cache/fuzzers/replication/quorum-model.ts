@@ -32,8 +32,8 @@ export class QuorumModel {
   }
 
   /**
-   * Discards the replies of nodes that have restarted since, and ends the quorum call if the remaining replies decide its
-   * outcome. Returns the nodes that must reply again.
+   * Discards the replies of nodes that have restarted since, and ends the quorum call if the remaining
+   * replies decide its outcome. Returns the nodes that must reply again.
    */
   settle(node: AskingNode): string[] {
     const outdated = [...this.counted].filter(

@@ -1,4 +1,6 @@
-/** The events that can happen to a quorum call. Each step applies one event to both the call and its model. */
+/**
+ * The events that can happen to a quorum call. Each step applies one event to both the call and its model.
+ */
 import type { Owners } from "../../../../src/base/configuration.ts";
 import type { QuorumCall } from "../../../../src/replication/quorum/quorum-call.ts";
 import { must } from "../../workload/api/api-call.ts";
@@ -9,7 +11,10 @@ import { MOVED_ON, type Question } from "./drawn-requests.ts";
 import type { QuorumModel } from "./quorum-model.ts";
 
 const NODES = [SELF, "b", "c", "d", "e", "f"];
-/** How many replies in a row come from an outdated incarnation. The call must stop retrying before it has received them all. */
+/**
+ * How many replies in a row come from an outdated incarnation. The call must stop retrying before it has
+ * received them all.
+ */
 const OUTDATED = 30;
 
 export interface Calling {
@@ -126,8 +131,8 @@ const waitLong: Step = ({ node, model }) => (node.widen?.(), model.spared());
 const STEPS = Object.entries({ answer, answerInVain, repeat, repeatToFormerLife, move, reset, waitLong });
 
 /**
- * Draws the next event, favouring replies. While a hedged read has not yet contacted every replica, it also favours connection
- * resets, because that state rarely lasts long enough to meet one.
+ * Draws the next event, favouring replies. While a hedged read has not yet contacted every replica, it also
+ * favours connection resets, because that state rarely lasts long enough to meet one.
  */
 export function drawStep({ pick, model }: Calling): readonly [name: string, step: Step] {
   if (model.spared().length > 0 && pick(4) === 0) return ["reset", reset];

@@ -1,4 +1,7 @@
-/** A value is renewed repeatedly, each time just before it expires. No call may miss it, however late the responses are. */
+/**
+ * A value is renewed repeatedly, each time just before it expires. No call may miss it, however late the
+ * responses are.
+ */
 import type { Cache } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { named } from "../harness/node-states.ts";

@@ -25,7 +25,10 @@ const TRIPS: Readonly<Record<string, Partial<Record<Call, number>>>> = {
   paxos: { set: 1, get: 1, touch: 1, delete: 1, compareAndSet: 1, increment: 1 },
 };
 
-/** No operation may cost more than `TRIPS` allows. A slow or unreachable replica must not add delay, unless it is the primary. */
+/**
+ * No operation may cost more than `TRIPS` allows. A slow or unreachable replica must not add delay, unless it
+ * is the primary.
+ */
 export function checkCosts(pick: RandomInt): Promise<string | null> {
   const policy = oneOf(pick, [...POLICIES, "paxos"]);
   const trips = TRIPS[policy] ?? {};
@@ -64,7 +67,10 @@ export function checkCosts(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** With `paxos`, a node caches the keys that it changed most recently. Changing one of those again must take one round trip. */
+/**
+ * With `paxos`, a node caches the keys that it changed most recently. Changing one of those again must take
+ * one round trip.
+ */
 export function checkRecentKeyCache(pick: RandomInt): Promise<string | null> {
   const count = 2 + pick(4);
   const sizes = { ownRecords: count, ownVersions: count };
@@ -83,7 +89,10 @@ export function checkRecentKeyCache(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** A hedged read must first contact only a quorum, and contact the other replicas after the usual response time has passed. */
+/**
+ * A hedged read must first contact only a quorum, and contact the other replicas after the usual response
+ * time has passed.
+ */
 export function checkHedgedReads(pick: RandomInt): Promise<string | null> {
   const [policy, replication] = [oneOf(pick, ["abd", "quorum"]), oneOf(pick, [3, 5])];
   const read = policy === "abd" ? (replication + 1) / 2 : 1 + pick(replication - 1);
@@ -112,8 +121,8 @@ export function checkHedgedReads(pick: RandomInt): Promise<string | null> {
       const startMs = clock.now().monoMs;
       links.sent.length = 0;
       const asked = () => links.sent.filter(({ from }) => from === cache.self);
-      // Use a shorter delay than the one that the node has learned to expect. If `isLost`, the first replica that it contacts
-      // never responds.
+      // Use a shorter delay than the one that the node has learned to expect. If `isLost`, the first replica
+      // that it contacts never responds.
       links.delayOf = (from) => (isLost && from === asked()[0]?.to ? Infinity : ONE_WAY_MS);
       await cache.get(KEY);
       const tookMs = clock.now().monoMs - startMs;

@@ -1,4 +1,7 @@
-/** The setup of one scripted scenario: a new key, the node that makes the call, and the replicas in response order. */
+/**
+ * The setup of one scripted scenario: a new key, the node that makes the call, and the replicas in response
+ * order.
+ */
 import type { CacheRecord } from "../../../../src/index.ts";
 import { compareMaybeVersions, formatVersion, type Version } from "../../../../src/base/version.ts";
 import type { CacheEvent } from "../../../../src/base/observe/events.ts";
@@ -19,8 +22,8 @@ export interface ReplicationScene extends ScriptedCluster {
   /** The replicas that respond. They always form both a read quorum and a write quorum. */
   readonly voters: readonly ScriptedNode[];
   /**
-   * A version counter that is higher than any used by earlier tests on this cluster. It may be ahead of the nodes' clocks, but
-   * only by the allowed amount.
+   * A version counter that is higher than any used by earlier tests on this cluster. It may be ahead of the
+   * nodes' clocks, but only by the allowed amount.
    */
   readonly counter: number;
   readonly notes: string[];
@@ -101,7 +104,10 @@ export function give({ notes }: ReplicationScene, replica: ScriptedNode, record:
   notes.push(`${replica.name} holds ${value} as ${formatVersion(version)} for ${leftMs} ms`);
 }
 
-/** Fills a node with other keys until it reaches the limit. Unless `hasReserve` is true, also fills its reserve capacity. */
+/**
+ * Fills a node with other keys until it reaches the limit. Unless `hasReserve` is true, also fills its
+ * reserve capacity.
+ */
 export function fillToCapacity(
   scene: ReplicationScene,
   node: ScriptedNode,

@@ -1,4 +1,7 @@
-/** A call must succeed if enough replicas have capacity. Otherwise, its error and events must report what each replica did. */
+/**
+ * A call must succeed if enough replicas have capacity. Otherwise, its error and events must report what each
+ * replica did.
+ */
 import { IndeterminateError, StoreFullError, UnavailableError } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { TTL_MS } from "../harness/settings.ts";
@@ -56,8 +59,8 @@ const REFUSALS = {
 };
 
 /**
- * Checks that only the replicas in `mayRefuse` rejected the write. If too many did, the error and audit log must name them and
- * the reason.
+ * Checks that only the replicas in `mayRefuse` rejected the write. If too many did, the error and audit log
+ * must name them and the reason.
  */
 export function requireRefusals(
   { asker, replicas, write }: ReplicationScene,
@@ -97,7 +100,10 @@ export async function tryCrampedDelete(scene: ReplicationScene): Promise<void> {
   must(tookMs <= mostMs, `a delete took ${tookMs} ms, and not ${mostMs}`);
 }
 
-/** Under `abd`, a read must fail if it cannot write its value back to a majority. Otherwise the next read could miss that value. */
+/**
+ * Under `abd`, a read must fail if it cannot write its value back to a majority. Otherwise the next read
+ * could miss that value.
+ */
 export async function tryCrampedRead(scene: ReplicationScene): Promise<void> {
   const { pick, key, asker, replicas, voters, write, clock } = scene;
   const [holder, version] = [oneOf(pick, voters.slice(0, write)), oneOf(pick, closeVersions(scene))];

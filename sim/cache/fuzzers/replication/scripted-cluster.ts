@@ -11,7 +11,10 @@ import { inTimedCluster, type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 export const DEADLINE_MS = 200;
-/** A node ignores replies that arrive more than this long after their call ended. The limit is an eighth of the grace period. */
+/**
+ * A node ignores replies that arrive more than this long after their call ended. The limit is an eighth of
+ * the grace period.
+ */
 export const LATE_MS = 150;
 export const LIMITS = { recordsMax: 4, bytesMax: 4000 };
 /** The retry delay exceeds the deadline, so that no call retries. */
@@ -77,7 +80,9 @@ export interface ScriptedCluster extends TimedCluster {
   readonly clockSkewMs: number;
 }
 
-/** Builds the policy without background work, so that everything that happens is caused by a scenario's calls. */
+/**
+ * Builds the policy without background work, so that everything that happens is caused by a scenario's calls.
+ */
 function scripted(name: string, nodeOf: (name: string) => ScriptedNode): Policy {
   const usual = policyNamed(name) as Policy;
   const create: Policy["create"] = (kit) => usual.create(nodeOf(kit.self).adopt(kit));

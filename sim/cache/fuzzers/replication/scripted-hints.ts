@@ -15,12 +15,15 @@ import {
 } from "./scene.ts";
 import { DEADLINE_MS, LATE_MS, type ScriptedNode } from "./scripted-cluster.ts";
 
-/** The tolerance around the time limit for late replies. That limit is an eighth of the grace period, which includes `clockSkewMs`. */
+/**
+ * The tolerance around the time limit for late replies. That limit is an eighth of the grace period, which
+ * includes `clockSkewMs`.
+ */
 const MARGIN_MS = 3;
 
 /**
- * Checks that a write is queued as a hint for each replica that missed it. Until the hints are delivered, the write must count as
- * in flight, so that newer tombstones are not purged.
+ * Checks that a write is queued as a hint for each replica that missed it. Until the hints are delivered, the
+ * write must count as in flight, so that newer tombstones are not purged.
  */
 export async function requireHints(
   scene: ReplicationScene,
@@ -48,8 +51,8 @@ export async function requireHints(
 }
 
 /**
- * Checks that a read counts as in flight until its last reply arrives. It must then repair the late replica, unless the reply is
- * so late that a tombstone may have been purged.
+ * Checks that a read counts as in flight until its last reply arrives. It must then repair the late replica,
+ * unless the reply is so late that a tombstone may have been purged.
  */
 export async function tryLateReplica(scene: ReplicationScene): Promise<void> {
   const { pick, key, asker, voters, read, clock } = scene;

@@ -1,4 +1,7 @@
-/** A loaded value must be ordered after all expired and purged records, and before any later write. It must not overfill a replica. */
+/**
+ * A loaded value must be ordered after all expired and purged records, and before any later write. It must
+ * not overfill a replica.
+ */
 import type { CacheRecord } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { TTL_MS } from "../harness/settings.ts";
@@ -17,7 +20,10 @@ import {
 
 const LOADED = 7;
 
-/** Gives all replicas an expired or deleted record. Some have since purged it, along with newer records of other keys. */
+/**
+ * Gives all replicas an expired or deleted record. Some have since purged it, along with newer records of
+ * other keys.
+ */
 function drawEnded(scene: ReplicationScene): void {
   const { pick, key, replicas, voters, read, clock } = scene;
   const [version, value] = [oneOf(pick, closeVersions(scene)), oneOf(pick, [null, "1"])];
@@ -53,12 +59,16 @@ export async function tryLoad(scene: ReplicationScene): Promise<void> {
   mustMatch(done, { held }, { held: reached.map(() => value) });
   const leftMs = (recordsOf(scene, reached)[0]?.expireAtMs ?? 0) - startMs;
   must(leftMs >= TTL_MS && leftMs <= TTL_MS + SETTLED_MS, `${done} has left a value for ${leftMs} ms`);
-  // `abd` does not learn whether a replica holds a newer record, so its `isStored` may be true after a concurrent write.
+  // `abd` does not learn whether a replica holds a newer record, so its `isStored` may be true after a
+  // concurrent write.
   if (scene.isAbd && writer !== null) return;
   mustMatch(done, eventsOf(asker, "cache.load.completed")[0] ?? {}, { isStored: writer === null });
 }
 
-/** A full replica must not store a loaded value. Once there is capacity again, loads must soon return to their usual cost. */
+/**
+ * A full replica must not store a loaded value. Once there is capacity again, loads must soon return to their
+ * usual cost.
+ */
 export async function tryCrampedLoad(scene: ReplicationScene): Promise<void> {
   const { pick, key, asker, replicas, nodes, read, write, clock } = scene;
   const readsMeanwhile = pick(2) === 0;

@@ -1,4 +1,7 @@
-/** `abd` and `quorum` must follow `docs/cache/policies.md`, whatever their replicas hold and whichever respond first. */
+/**
+ * `abd` and `quorum` must follow `docs/cache/policies.md`, whatever their replicas hold and whichever respond
+ * first.
+ */
 import { shuffled, type RandomInt } from "../harness/random.ts";
 import { play, type Story } from "./scene.ts";
 import { inScriptedCluster } from "./scripted-cluster.ts";

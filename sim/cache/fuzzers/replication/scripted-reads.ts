@@ -1,6 +1,6 @@
 /**
- * A read or touch must use the newest record among the first replies, and leave it on enough replicas. If that value expires
- * during the call, the call must find a value that replaced it in time.
+ * A read or touch must use the newest record among the first replies, and leave it on enough replicas. If
+ * that value expires during the call, the call must find a value that replaced it in time.
  */
 import type { CacheRecord } from "../../../../src/index.ts";
 import { formatVersion } from "../../../../src/base/version.ts";
@@ -42,7 +42,10 @@ export async function tryRead(scene: ReplicationScene): Promise<void> {
   must(sent <= sentMax || !isUsual, `a get sent ${sent} requests, where ${sentMax} are enough`);
 }
 
-/** Returns the most requests that a get may send: one read per replica, and each record at most once to replicas that lack it. */
+/**
+ * Returns the most requests that a get may send: one read per replica, and each record at most once to
+ * replicas that lack it.
+ */
 function requestsMax(scene: ReplicationScene, { newest, isAgreed }: Reading): number {
   const { key, asker, replicas, voters, read, isAbd } = scene;
   const reported = [...new Set(recordsOf(scene, voters))];
@@ -85,8 +88,8 @@ function newRecords(scene: ReplicationScene, { made }: Reading): CacheRecord[] {
 }
 
 /**
- * Checks read repair. `abd` must store the newest record on a majority before returning. `quorum` must send it to every
- * responder, even late ones.
+ * Checks read repair. `abd` must store the newest record on a majority before returning. `quorum` must send
+ * it to every responder, even late ones.
  */
 async function requireRepair(
   scene: ReplicationScene,

@@ -1,6 +1,6 @@
 /**
- * Tests the `quorum` policy while some clocks are far ahead. Each node must report and count the writes that it rejects because
- * of their timestamps. These scenarios leave the clocks skewed, so they run last.
+ * Tests the `quorum` policy while some clocks are far ahead. Each node must report and count the writes that
+ * it rejects because of their timestamps. These scenarios leave the clocks skewed, so they run last.
  */
 import { IndeterminateError } from "../../../../src/index.ts";
 import { endOf, FOREVER_MS, must } from "../../workload/api/api-call.ts";
@@ -36,8 +36,8 @@ export async function tryWriteAhead(scene: ReplicationScene): Promise<void> {
 }
 
 /**
- * An existing record with a timestamp far in the future must block a write. Once that record is purged, writes must work again,
- * or a wrong clock could never be corrected.
+ * An existing record with a timestamp far in the future must block a write. Once that record is purged,
+ * writes must work again, or a wrong clock could never be corrected.
  */
 export async function tryWriteBehind(scene: ReplicationScene): Promise<void> {
   const { pick, key, asker, replicas, write, clock } = scene;

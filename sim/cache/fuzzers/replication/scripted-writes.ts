@@ -1,6 +1,6 @@
 /**
- * An acknowledged write must be ordered after whatever the replicas hold or have purged, and its events must name the
- * acknowledging replicas. A failed write must report whether it may have happened.
+ * An acknowledged write must be ordered after whatever the replicas hold or have purged, and its events must
+ * name the acknowledging replicas. A failed write must report whether it may have happened.
  */
 import { type CacheRecord, IndeterminateError, UnavailableError } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
@@ -28,8 +28,8 @@ const KINDS_OF_PAST = [true, false].flatMap((holds) =>
 );
 
 /**
- * Gives each replica a random history of the key. Returns the record that each replica holds or has purged, newest first. A later
- * write must get a higher version than these.
+ * Gives each replica a random history of the key. Returns the record that each replica holds or has purged,
+ * newest first. A later write must get a higher version than these.
  */
 export function drawPast(scene: ReplicationScene): CacheRecord[] {
   const { pick, key, replicas, clock } = scene;
@@ -69,15 +69,18 @@ export async function tryWrite(scene: ReplicationScene): Promise<void> {
   await requireHints(scene, written, monoMs);
   await scene.pass(SETTLED_MS);
   if (tripMs(scene, write) === 0) return;
-  // Every reachable replica must have stored the write, even one that is still catching up and does not count towards a quorum
-  // yet.
+  // Every reachable replica must have stored the write, even one that is still catching up and does not count
+  // towards a quorum yet.
   const without = replicas.find(
     (replica) => replica.distanceMs < Infinity && !holdersOf(scene, written).includes(replica),
   );
   must(without === undefined, `${without?.name} got a write, and has not kept it`);
 }
 
-/** The node stops receiving responses during a write. It may report a definite failure only if no replica stored the write. */
+/**
+ * The node stops receiving responses during a write. It may report a definite failure only if no replica
+ * stored the write.
+ */
 export async function tryUnheardWrite(scene: ReplicationScene): Promise<void> {
   const { pick, key, asker, replicas, links, clock } = scene;
   drawPast(scene);

@@ -1,6 +1,6 @@
 /**
- * The records and Merkle tree that a node shows a peer must cover exactly the keys that both own, after any change, in every
- * range, and with every version field.
+ * The records and Merkle tree that a node shows a peer must cover exactly the keys that both own, after any
+ * change, in every range, and with every version field.
  */
 import { createAtom } from "@phyxius/atom";
 import { type Clock, createControlledClock } from "@phyxius/clock";
@@ -101,7 +101,10 @@ export function tryShrinkingTree(pick: RandomInt): void {
   }
 }
 
-/** Pins the digest of known records. It must never change, because nodes of different releases compare their trees. */
+/**
+ * Pins the digest of known records. It must never change, because nodes of different releases compare their
+ * trees.
+ */
 export function tryKnownDigest(): void {
   const maker = { node: "node", incarnation: 3 };
   const write = { counter: power(2, 50) + 7, ...maker };
@@ -138,7 +141,10 @@ function tryRange(pick: RandomInt, tree: merkle.MerkleTree, records: readonly Ca
   });
 }
 
-/** Replicas must have different digests if they differ in one field of one version, or in which key has which version. */
+/**
+ * Replicas must have different digests if they differ in one field of one version, or in which key has which
+ * version.
+ */
 export function tryDigests(pick: RandomInt): void {
   const maker = { node: oneOf(pick, NODES), incarnation: 1 + pick(3) };
   const makers = [maker, { ...maker, node: "other" }, { ...maker, incarnation: maker.incarnation + 1 }];

@@ -1,6 +1,6 @@
 /**
- * Tests the `quorum` policy, which orders writes by wall-clock timestamps, when clocks disagree. It must reject a timestamp only
- * as documented, and must lose no acknowledged write.
+ * Tests the `quorum` policy, which orders writes by wall-clock timestamps, when clocks disagree. It must
+ * reject a timestamp only as documented, and must lose no acknowledged write.
  */
 import type { Cache } from "../../../../src/index.ts";
 import { endOf, FOREVER_MS, must } from "../../workload/api/api-call.ts";
@@ -59,18 +59,23 @@ async function writeAtLimit(scene: Scene): Promise<void> {
   if (isTaken) must(await write(scene, caches[1], "next"), "a write through a right clock failed");
 }
 
-/** A node whose clock is far behind may fail to write, but must not acknowledge a write that is ordered before an earlier one. */
+/**
+ * A node whose clock is far behind may fail to write, but must not acknowledge a write that is ordered before
+ * an earlier one.
+ */
 async function writeBehind(scene: Scene): Promise<void> {
   const [behind, other] = scene.caches;
   scene.firstShift.wallMs = -FAR_MS;
-  // Advance the other clocks instead of setting this one back, because a node still accepts timestamps from before its own clock
-  // step.
+  // Advance the other clocks instead of setting this one back, because a node still accepts timestamps from
+  // before its own clock step.
   scene.shift.wallMs = FAR_MS;
   must(await write(scene, other, "first"), "one wrong clock made a write through a right one fail");
   await write(scene, behind, "second");
 }
 
-/** Replicas must reject a write from far in the future, and keep their own time even after they have read it. */
+/**
+ * Replicas must reject a write from far in the future, and keep their own time even after they have read it.
+ */
 async function keepOwnTime(scene: Scene): Promise<void> {
   const [ahead, ...others] = scene.caches;
   scene.firstShift.wallMs = FAR_MS;
@@ -89,7 +94,8 @@ async function setAllBack(scene: Scene): Promise<void> {
   const { pick, caches, shift } = scene;
   await scene.pass(1);
   const first = oneOf(pick, caches).set(KEY, "before", FOREVER_MS);
-  // Set all clocks back while the write is in flight, so that the other replicas receive it with a timestamp from their future.
+  // Set all clocks back while the write is in flight, so that the other replicas receive it with a timestamp
+  // from their future.
   shift.wallMs -= FAR_MS;
   await first;
   for (const cache of shuffled(pick, caches))

@@ -1,4 +1,7 @@
-/** Timestamps, and the versions of touches and loads, must be ordered among writes so that old values cannot come back. */
+/**
+ * Timestamps, and the versions of touches and loads, must be ordered among writes so that old values cannot
+ * come back.
+ */
 import { compareVersions, formatVersion, type Version } from "../../../../src/base/version.ts";
 import { HybridClock } from "../../../../src/replication/quorum/hybrid-clock.ts";
 import { createRevisions } from "../../../../src/replication/quorum/revisions.ts";
@@ -10,8 +13,8 @@ import { mustBe } from "../harness/checks.ts";
 const STEPS = 30;
 const COUNTER = 7;
 /**
- * The step between the revision numbers of two loads. TTL extensions use the numbers in between, and can nearly use them up in
- * weeks.
+ * The step between the revision numbers of two loads. TTL extensions use the numbers in between, and can
+ * nearly use them up in weeks.
  */
 const LOAD_STEP = 0x1_0000_0000;
 const LOADS_MAX = Math.floor(Number.MAX_SAFE_INTEGER / LOAD_STEP) - 1;
@@ -33,8 +36,8 @@ export function tryRevisions(pick: RandomInt): void {
   const made: Made[] = [{ version: first, origin: number < LOAD_STEP ? write : first }];
   if (first !== write && number < LOAD_STEP) made.unshift({ version: write, origin: write });
   const laterWrites = [{ ...write, counter: COUNTER + 1, node: "a", incarnation: 1 }];
-  // Add later writes that have the same counter. Skip them if revision numbers are nearly exhausted, because a load then takes
-  // the next counter.
+  // Add later writes that have the same counter. Skip them if revision numbers are nearly exhausted, because
+  // a load then takes the next counter.
   if (number < LOAD_STEP) laterWrites.push({ ...write, node: "n" }, { ...write, incarnation: 3 });
   for (let step = 0; step < STEPS; step++) {
     const met = oneOf(pick, pick(2) === 0 ? made : made.slice(-2));
@@ -62,7 +65,10 @@ export function tryRevisions(pick: RandomInt): void {
 
 const STAMPS_PER_MS = 1024;
 
-/** A new timestamp must exceed all that its clock issued or observed. The clock must reject exactly those too far in the future. */
+/**
+ * A new timestamp must exceed all that its clock issued or observed. The clock must reject exactly those too
+ * far in the future.
+ */
 export function tryStamps(pick: RandomInt): void {
   const aheadMsMax = oneOf(pick, [0, 1, 500]);
   let [nowMs, backMs, highest] = [START_MS, 0, 0];

@@ -1,4 +1,7 @@
-/** With relative TTLs, a clock may run slow. Whichever call sets a TTL, nodes must shorten it by the allowed drift. */
+/**
+ * With relative TTLs, a clock may run slow. Whichever call sets a TTL, nodes must shorten it by the allowed
+ * drift.
+ */
 import type { Cache } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";

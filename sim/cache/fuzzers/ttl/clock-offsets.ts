@@ -1,4 +1,7 @@
-/** With relative TTLs, wall clocks may be arbitrarily wrong. Each node must still write, and read the other nodes' writes. */
+/**
+ * With relative TTLs, wall clocks may be arbitrarily wrong. Each node must still write, and read the other
+ * nodes' writes.
+ */
 import type { Clock } from "@phyxius/clock";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { aheadOf } from "../harness/skew.ts";

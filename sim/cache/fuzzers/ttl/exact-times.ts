@@ -1,4 +1,7 @@
-/** Checks documented times from both sides: when a value expires, when a load is too slow to store, and when a pause ends. */
+/**
+ * Checks documented times from both sides: when a value expires, when a load is too slow to store, and when a
+ * pause ends.
+ */
 import { type Cache, type KeyedOperations, LoadError } from "../../../../src/index.ts";
 import { endOf, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
@@ -56,7 +59,10 @@ export function checkWaitingWrites(pick: RandomInt): Promise<string | null> {
   });
 }
 
-/** A load must store its result with a TTL counted from its start, unless it takes a quarter of the grace period or more. */
+/**
+ * A load must store its result with a TTL counted from its start, unless it takes a quarter of the grace
+ * period or more.
+ */
 export function checkLongLoads(pick: RandomInt): Promise<string | null> {
   const quarterMs = 300 + pick(300);
   const timing = { graceMs: 4 * quarterMs };
@@ -99,7 +105,10 @@ export function checkLoaderBackoff(pick: RandomInt): Promise<string | null> {
     const pauseMs = isStale && pick(2) === 0 ? undefined : 10 + pick(1.5 * STALE_PAUSE_MS);
     const options = { ttlMs: 1, staleMs: LONG_MS, pauseMs };
     const what = `a loader failed with pauseMs ${pauseMs} and ${isStale ? "a" : "no"} stale value`;
-    /** Runs a load with a failing loader, and returns whether the loader was called. Advances the time by 1 ms. */
+    /**
+     * Runs a load with a failing loader, and returns whether the loader was called. Advances the time by 1
+     * ms.
+     */
     const callsLoader = async (part: KeyedOperations, key = KEY): Promise<boolean> => {
       let isCalled = false;
       const fail = (): never => {

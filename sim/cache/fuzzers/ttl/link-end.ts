@@ -1,4 +1,7 @@
-/** One end of a link that uses relative TTLs. The fuzzer feeds it frames, inspects what it sends, and sets its clock. */
+/**
+ * One end of a link that uses relative TTLs. The fuzzer feeds it frames, inspects what it sends, and sets its
+ * clock.
+ */
 import { type Instant, ms } from "@phyxius/clock";
 import type { Transport } from "../../../../src/wire/transport/transport.ts";
 import { createRelativeLink } from "../../../../src/storage/ttl/relative-link.ts";
@@ -14,7 +17,10 @@ import { WireError } from "../../../../src/wire/wire-error.ts";
 import type { RandomInt } from "../harness/random.ts";
 
 export const PEERS = ["b", "c"];
-/** The incarnation of the node at this end. It is large because nodes without a start counter derive it from the wall clock. */
+/**
+ * The incarnation of the node at this end. It is large because nodes without a start counter derive it from
+ * the wall clock.
+ */
 export const INCARNATION = 1_800_000_000_003;
 export const MILLION = 1_000_000;
 /** The wire formats plus an invented later one, so that the node has to choose a version. */
@@ -26,7 +32,10 @@ export interface LinkEnd {
   readonly codec: Codec;
   /** A codec that neither adds nor expects clock stamps. */
   readonly plain: Codec;
-  /** Delivers a frame, sometimes from the middle of a larger buffer. Returns the decoded message, or the kind of `WireError`. */
+  /**
+   * Delivers a frame, sometimes from the middle of a larger buffer. Returns the decoded message, or the kind
+   * of `WireError`.
+   */
   readonly hear: (from: string, frame: Uint8Array) => Message | string | null;
   /** Sends a frame, and returns the bytes that reach the transport. */
   readonly say: (to: string, frame: Uint8Array) => Uint8Array;

@@ -1,4 +1,7 @@
-/** All wall clocks step back one or more times while the cache holds values with different TTLs. Each must still expire on time. */
+/**
+ * All wall clocks step back one or more times while the cache holds values with different TTLs. Each must
+ * still expire on time.
+ */
 import { must } from "../../workload/api/api-call.ts";
 import { keysOf } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";

@@ -1,7 +1,7 @@
 /**
- * With relative TTLs, each frame is prefixed with a clock stamp. A node must reject a frame whose stamp is damaged or missing,
- * and learn nothing from it. It must accept a valid frame at any buffer offset, and send each peer the best known offset of that
- * peer's clock.
+ * With relative TTLs, each frame is prefixed with a clock stamp. A node must reject a frame whose stamp is
+ * damaged or missing, and learn nothing from it. It must accept a valid frame at any buffer offset, and send
+ * each peer the best known offset of that peer's clock.
  */
 import { readStamp, type Stamp, STAMP_BYTES, stamped, withoutStamp } from "../../../../src/wire/stamp.ts";
 import { TICK_MS } from "../../../../src/storage/ttl/ttl-clock.ts";
@@ -56,7 +56,10 @@ export function checkStampedFrames(pick: RandomInt): string | null {
   });
 }
 
-/** Checks that damaged frames are rejected. They claim a clock far ahead, which later checks would notice if the node believed it. */
+/**
+ * Checks that damaged frames are rejected. They claim a clock far ahead, which later checks would notice if
+ * the node believed it.
+ */
 function mustRefuse(pick: RandomInt, { plain, hear }: LinkEnd, peer: string, incarnation: number): void {
   const frame = plain.encode({ type: "ping", incarnation, request: 1 });
   const whole = stamped(frame, {
@@ -78,8 +81,8 @@ function mustRefuse(pick: RandomInt, { plain, hear }: LinkEnd, peer: string, inc
 }
 
 /**
- * Checks that a valid frame is accepted. Even if the sender misjudges the node's clock, the value must expire no later than its
- * remaining TTL after the frame arrives.
+ * Checks that a valid frame is accepted. Even if the sender misjudges the node's clock, the value must expire
+ * no later than its remaining TTL after the frame arrives.
  */
 function mustTake(
   pick: RandomInt,

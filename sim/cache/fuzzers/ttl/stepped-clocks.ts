@@ -1,4 +1,7 @@
-/** Wall clocks step back repeatedly between changes of values. Each value must expire exactly when it would have without the steps. */
+/**
+ * Wall clocks step back repeatedly between changes of values. Each value must expire exactly when it would
+ * have without the steps.
+ */
 import type { Cache } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
@@ -10,7 +13,10 @@ const TTLS_MS = [100, 300, 2000];
 const STEPS_MS = [20, 150, 1000];
 const PAUSES_MS = [1, 40, 120];
 
-/** Applies a random change to the key, or none. Returns the value's expected remaining TTL, or 0 if it has no value. */
+/**
+ * Applies a random change to the key, or none. Returns the value's expected remaining TTL, or 0 if it has no
+ * value.
+ */
 async function change(
   pick: RandomInt,
   cache: Cache,
@@ -29,15 +35,16 @@ async function change(
 export function checkSteppedClocks(pick: RandomInt): Promise<string | null> {
   const policy = oneOf(pick, ["abd", "paxos", "paxos", "async-primary"]);
   const replication = oneOf(pick, [1, 3]);
-  // Let every replica receive every write at once. Otherwise repair would copy an old record with its expiry from before a clock
-  // step.
+  // Let every replica receive every write at once. Otherwise repair would copy an old record with its expiry
+  // from before a clock step.
   return inTimedCluster(pick, { policy, replication }, async ({ caches, clock, shift, pass }) => {
     const ends = new Map<string, number>();
     const nowMs = (): number => clock.now().monoMs;
     const leftMs = (key: string): number => Math.max(0, (ends.get(key) ?? 0) - nowMs());
     for (let round = 1; round <= ROUNDS; round++) {
       for (const key of KEYS) {
-        // Take the time now: a TTL counts from the start of the call, even if the call then has to wait for a later ballot.
+        // Take the time now: a TTL counts from the start of the call, even if the call then has to wait for a
+        // later ballot.
         const calledMs = nowMs();
         const ttlMs = await change(pick, oneOf(pick, caches), key, leftMs(key), policy === "paxos");
         ends.set(key, calledMs + ttlMs);

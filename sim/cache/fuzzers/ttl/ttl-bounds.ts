@@ -1,6 +1,7 @@
 /**
- * A TTL counts from the start of its operation. It must never exceed the requested TTL, and may be shorter only as documented. A
- * value is permanent only if it was written that way, however old it is and however often it was transferred.
+ * A TTL counts from the start of its operation. It must never exceed the requested TTL, and may be shorter
+ * only as documented. A value is permanent only if it was written that way, however old it is and however
+ * often it was transferred.
  */
 import { createControlledClock, ms } from "@phyxius/clock";
 import { isEndless, recordedTtlMs, publicRemainingMs } from "../../../../src/storage/ttl/forever.ts";
@@ -37,8 +38,8 @@ function createTime() {
 }
 
 /**
- * Checks TTLs when the wall clock is set back during an operation. A step within the configured clock skew is already allowed
- * for, and needs no correction.
+ * Checks TTLs when the wall clock is set back during an operation. A step within the configured clock skew is
+ * already allowed for, and needs no correction.
  */
 function tryWall(pick: RandomInt): string | null {
   const { clock, shift, pass } = createTime();

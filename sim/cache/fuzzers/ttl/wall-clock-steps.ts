@@ -1,6 +1,6 @@
 /**
- * The wall clock steps in both directions, and the process pauses between reading its two clocks. A backward step must not extend
- * existing values or shorten new ones, and a pause must not be mistaken for a step.
+ * The wall clock steps in both directions, and the process pauses between reading its two clocks. A backward
+ * step must not extend existing values or shorten new ones, and a pause must not be mistaken for a step.
  */
 import { type Instant, ms } from "@phyxius/clock";
 import type { CacheRecord } from "../../../../src/index.ts";
@@ -22,7 +22,9 @@ function createWall() {
   const wall = {
     monoMs: 0,
     aheadMs: START_MS,
-    /** How long the process pauses between the wall and monotonic readings, for each upcoming call of `now`. */
+    /**
+     * How long the process pauses between the wall and monotonic readings, for each upcoming call of `now`.
+     */
     delaysMs: [] as number[],
     now(): Instant {
       const wallMs = ms(wall.monoMs + wall.aheadMs);

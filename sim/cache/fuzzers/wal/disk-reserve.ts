@@ -1,6 +1,7 @@
 /**
- * Next to its write-ahead log, a node keeps a 64 KiB reserve for starting on a full disk, and a file with the replication factor.
- * Lack of space for either must not cause a failure, and each log rewrite must restore a used reserve.
+ * Next to its write-ahead log, a node keeps a 64 KiB reserve for starting on a full disk, and a file with the
+ * replication factor. Lack of space for either must not cause a failure, and each log rewrite must restore a
+ * used reserve.
  */
 import { noteCopies, readCopies } from "../../../../src/storage/wal/copies-file.ts";
 import { isDiskFull } from "../../../../src/storage/wal/disk.ts";
@@ -15,7 +16,10 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 const FOLDER = "/journal";
 const ROUNDS = 3;
 const RESERVE_BYTES = 65_536;
-/** A write size that always needs a new disk block, because it exceeds the space that can be free in a file's last block. */
+/**
+ * A write size that always needs a new disk block, because it exceeds the space that can be free in a file's
+ * last block.
+ */
 const START_BYTES = 2000;
 
 export async function checkReserves(pick: RandomInt): Promise<string | null> {
@@ -46,8 +50,8 @@ async function useReserve(pick: RandomInt, trail: string[]): Promise<void> {
     [freeBytes, nowUs] = [0, nowUs + 1];
     const { error } = await endOf(disk.append(new Uint8Array(START_BYTES)));
     must(isDiskFull(error), `the write ended with ${String(error)}`);
-    // Rolling back the failed write freed some bytes. Advance the time, so that other programs take them and only the reserve is
-    // left.
+    // Rolling back the failed write freed some bytes. Advance the time, so that other programs take them and
+    // only the reserve is left.
     nowUs++;
     must((await start(RESERVE_BYTES - pick(START_BYTES))) === null, "the start found no room");
     const again = await start(2 * START_BYTES);

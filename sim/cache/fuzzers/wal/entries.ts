@@ -27,7 +27,9 @@ export const firstIncarnationState = (): IncarnationState =>
     1,
   );
 
-/** Whether the node owns the key in this epoch. In each even epoch, one of the keys belongs to other nodes. */
+/**
+ * Whether the node owns the key in this epoch. In each even epoch, one of the keys belongs to other nodes.
+ */
 export const isReplicaHere = (key: string, epoch: number): boolean =>
   epoch % 2 === 1 || key !== KEYS[(epoch / 2) % KEYS.length];
 

@@ -1,4 +1,7 @@
-/** Whichever system call fails during an export, the file must hold one complete export. An import must reject any damaged file. */
+/**
+ * Whichever system call fails during an export, the file must hold one complete export. An import must reject
+ * any damaged file.
+ */
 import type { Clock } from "@phyxius/clock";
 import type { Computer } from "../../../../src/storage/wal/file-system.ts";
 import { createSnapshotFiles } from "../../../../src/storage/wal/snapshot-file.ts";

@@ -1,4 +1,7 @@
-/** A fake owner of a write-ahead log. It changes its state as a node does, and records what the log has acknowledged. */
+/**
+ * A fake owner of a write-ahead log. It changes its state as a node does, and records what the log has
+ * acknowledged.
+ */
 import { isDeepStrictEqual } from "node:util";
 import { createLogFormat, type IncarnationState } from "../../../../src/storage/wal/log-format.ts";
 import { type FoundLog, readLog } from "../../../../src/storage/wal/read-log.ts";
@@ -18,7 +21,10 @@ import {
   wasReplicaHere,
 } from "./entries.ts";
 
-/** The possible changes to the node's persistent state. Each produces a state that the node has never had before. */
+/**
+ * The possible changes to the node's persistent state. Each produces a state that the node has never had
+ * before.
+ */
 const CHANGES: Readonly<
   Record<string, (incarnationState: IncarnationState, number: number) => IncarnationState>
 > = {
@@ -53,8 +59,8 @@ export class LoggingNode implements LogOwner {
   failureCount = 0;
   readonly rewrittenBytes: number[] = [];
   /**
-   * The index of the last incarnation state that the node asked the log to store. `keptIncarnation` is the last that the log
-   * confirmed.
+   * The index of the last incarnation state that the node asked the log to store. `keptIncarnation` is the
+   * last that the log confirmed.
    */
   askedIncarnation = 0;
   keptIncarnation = 0;
@@ -98,7 +104,10 @@ export class LoggingNode implements LogOwner {
     });
   }
 
-  /** Throws unless a crash would preserve all acknowledged records, and the incarnation state with this index or a later one. */
+  /**
+   * Throws unless a crash would preserve all acknowledged records, and the incarnation state with this index
+   * or a later one.
+   */
   async requireSafe(disk: Disk, incarnationNumber = this.keptIncarnation): Promise<FoundLog> {
     const found = await readLog(disk, createLogFormat(), undefined, keptKeys);
     must(found.status === "whole", `a crash would leave it ${found.status}`);

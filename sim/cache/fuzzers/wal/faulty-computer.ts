@@ -1,6 +1,7 @@
 /**
- * A simulated computer on which any one system call can fail or be hit by a power cut. It also tracks directory entries that no
- * sync of their folder has covered: the simulated disk keeps those after any sync, but a real one may lose them.
+ * A simulated computer on which any one system call can fail or be hit by a power cut. It also tracks
+ * directory entries that no sync of their folder has covered: the simulated disk keeps those after any sync,
+ * but a real one may lose them.
  */
 import { posix } from "node:path";
 import type { Computer, OpenFile } from "../../../../src/storage/wal/file-system.ts";
@@ -42,7 +43,10 @@ export class FaultyComputer {
   isOff = false;
   /** The number of `datasync` calls so far. */
   syncCount = 0;
-  /** Whether the last `datasync` ran while a directory entry was still unsynced, so that a power cut could lose the synced file. */
+  /**
+   * Whether the last `datasync` ran while a directory entry was still unsynced, so that a power cut could
+   * lose the synced file.
+   */
   wasSyncInVain = false;
   private planned: Plan = { fault: "", callsLeft: Infinity };
   private readonly unsynced = new Set<string>();
@@ -66,12 +70,18 @@ export class FaultyComputer {
     this.computer = intercepted(watched, (call) => this.before(call));
   }
 
-  /** Schedules a fault after `callsLeft` successful calls. The optional `second` fault hits the next call, which is often cleanup. */
+  /**
+   * Schedules a fault after `callsLeft` successful calls. The optional `second` fault hits the next call,
+   * which is often cleanup.
+   */
   plan(fault: string, callsLeft: number, second?: string): void {
     this.planned = { fault, callsLeft, second };
   }
 
-  /** Whether a power cut could undo a rename or the creation of a folder. Windows needs no folder sync for those. */
+  /**
+   * Whether a power cut could undo a rename or the creation of a folder. Windows needs no folder sync for
+   * those.
+   */
   mayLoseName(): boolean {
     return process.platform !== "win32" && this.unsynced.size > 0;
   }

@@ -1,6 +1,6 @@
 /**
- * A file-backed disk must meet the `Disk` contract: calls run in order, a disk-full error changes nothing, and synced data
- * survives a crash. No failure may leave a file open or a partial file behind.
+ * A file-backed disk must meet the `Disk` contract: calls run in order, a disk-full error changes nothing,
+ * and synced data survives a crash. No failure may leave a file open or a partial file behind.
  */
 import type { Computer } from "../../../../src/storage/wal/file-system.ts";
 import { DiskError, isDiskFull } from "../../../../src/storage/wal/disk.ts";
@@ -54,7 +54,9 @@ export function checkDiskCalls(pick: RandomInt): Promise<string | null> {
 const textOn = (computer: Computer): Promise<string> =>
   computer.readFile(`${FOLDER}/log`, "utf8").catch(() => "");
 
-/** Sets up the initial state: no folder, or an existing log, possibly with a partial rewrite left by a crash. */
+/**
+ * Sets up the initial state: no folder, or an existing log, possibly with a partial rewrite left by a crash.
+ */
 async function prepare(pick: RandomInt, computer: Computer): Promise<Expected> {
   if (pick(3) === 0) return { text: "", safe: [""] };
   const disk = createDiskOn(computer, FOLDER, 1);

@@ -1,4 +1,7 @@
-/** A node keeps its write-ahead log in a folder. Whichever system call fails, a restart must recover every acknowledged write. */
+/**
+ * A node keeps its write-ahead log in a folder. Whichever system call fails, a restart must recover every
+ * acknowledged write.
+ */
 import type { Computer } from "../../../../src/storage/wal/file-system.ts";
 import { createDiskOn } from "../../../../src/storage/wal/file-disk.ts";
 import { createLogFormat } from "../../../../src/storage/wal/log-format.ts";
@@ -111,7 +114,10 @@ async function writeAll(story: Story, machine: FaultyComputer, cache: Cache, nam
   return ends.length === KEYS.length && ends.every(Boolean);
 }
 
-/** Damages the log in ways that resemble a crash or a new folder, and checks that it is still reported as damaged. */
+/**
+ * Damages the log in ways that resemble a crash or a new folder, and checks that it is still reported as
+ * damaged.
+ */
 async function noticeDamage(pick: RandomInt, computer: Computer): Promise<void> {
   const file = await computer.open(LOG, "r+");
   const bytes = await createDiskOn(computer, FOLDER, 1).read(0, Infinity);

@@ -1,6 +1,7 @@
 /**
- * A log folder must belong to one process at a time, and within that process to the disk opened last. This must hold for any
- * first call and any spelling of the path. Former owners must leave no files behind, and other folders must be unaffected.
+ * A log folder must belong to one process at a time, and within that process to the disk opened last. This
+ * must hold for any first call and any spelling of the path. Former owners must leave no files behind, and
+ * other folders must be unaffected.
  */
 import { createDiskOn, type FileDisk } from "../../../../src/storage/wal/file-disk.ts";
 import { FileTree } from "../../../engine/world/disks/file-tree.ts";
@@ -12,8 +13,8 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const STEPS = 50;
 /**
- * The most files that a folder may contain: the log, the file that reserves disk space, and the link and socket that identify the
- * owning process.
+ * The most files that a folder may contain: the log, the file that reserves disk space, and the link and
+ * socket that identify the owning process.
  */
 const NAMES_MAX = 4;
 
@@ -60,7 +61,8 @@ async function leave(
 async function open(pick: RandomInt, process: SimulatedComputer, folder: Folder): Promise<void> {
   const { path, owner } = folder;
   const isTaken = owner !== null && owner.process !== process;
-  // Sometimes deny creating the lock socket, to imitate a user who may write the log but may not create files in its folder.
+  // Sometimes deny creating the lock socket, to imitate a user who may write the log but may not create files
+  // in its folder.
   const mayListen = !isTaken || pick(2) === 0;
   const computer = intercepted(process, (call) => {
     if (call === "listen" && !mayListen) throw systemError("EACCES");

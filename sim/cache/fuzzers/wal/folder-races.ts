@@ -62,8 +62,8 @@ export async function checkFolderRace(pick: RandomInt): Promise<string | null> {
 }
 
 /**
- * A slow process acquires the lock. Other processes lock and release the folder before it creates its link, and again before it
- * removes a link. The slow process must still end up as the only owner.
+ * A slow process acquires the lock. Other processes lock and release the folder before it creates its link,
+ * and again before it removes a link. The slow process must still end up as the only owner.
  */
 async function comeTooLate(files: FileTree): Promise<string | null> {
   const visits: Record<string, number> = { symlink: 2, rm: 1 };

@@ -1,7 +1,7 @@
 /**
- * A node must start without space to rewrite its log, even on a full disk, if the old log ends with a complete entry. Otherwise
- * it must fail to start and leave the log unchanged. Each new incarnation must be on disk, and have all earlier acknowledged
- * writes.
+ * A node must start without space to rewrite its log, even on a full disk, if the old log ends with a
+ * complete entry. Otherwise it must fail to start and leave the log unchanged. Each new incarnation must be
+ * on disk, and have all earlier acknowledged writes.
  */
 import type { Clock } from "@phyxius/clock";
 import { createLogFormat } from "../../../../src/storage/wal/log-format.ts";
@@ -78,7 +78,9 @@ export function checkStartsOnFullDisk(pick: RandomInt, clock: Clock): Promise<st
   });
 }
 
-/** Checks that reads work, and that writes work unless the disk is full. Returns the key's resulting value. */
+/**
+ * Checks that reads work, and that writes work unless the disk is full. Returns the key's resulting value.
+ */
 async function use(
   cache: Cache,
   condition: Condition,

@@ -1,6 +1,6 @@
 /**
- * Releases must be able to continue each other's logs. Each entry must therefore use the lowest format version that can hold it,
- * and encode to exactly these bytes.
+ * Releases must be able to continue each other's logs. Each entry must therefore use the lowest format
+ * version that can hold it, and encode to exactly these bytes.
  */
 import { isDeepStrictEqual } from "node:util";
 import { createLogFormat, type LogEntry } from "../../../../src/storage/wal/log-format.ts";
@@ -44,8 +44,8 @@ export function checkJournalBytes(): string | null {
     if (!isDeepStrictEqual(read, entry))
       return `${JSON.stringify(entry)} was read as ${JSON.stringify(read)}`;
   }
-  // The previous release stores the node state's `forgotten` and `promised` counters in one field, so that field must hold the
-  // higher of the two.
+  // The previous release stores the node state's `forgotten` and `promised` counters in one field, so that
+  // field must hold the higher of the two.
   const bytes = format.nodeState({ ...PLAIN, forgotten: 500, promised: 400 });
   return Buffer.from(bytes).toString("base64") === BYTES.at(-1)
     ? null

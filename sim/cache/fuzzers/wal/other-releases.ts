@@ -1,6 +1,6 @@
 /**
- * A node must reject a log or snapshot from a later release without treating it as damaged, and must read logs of earlier
- * releases. A log that it lacks permission to open must not count as damaged either.
+ * A node must reject a log or snapshot from a later release without treating it as damaged, and must read
+ * logs of earlier releases. A log that it lacks permission to open must not count as damaged either.
  */
 import { isDeepStrictEqual } from "node:util";
 import type { Computer } from "../../../../src/storage/wal/file-system.ts";
@@ -24,11 +24,14 @@ const FOLDER = "/journal";
 const FILE = "/values";
 const LATEST_VERSION = 7;
 /**
- * Byte offsets and sizes in a log entry, which is a prefix followed by a frame that ends with a checksum. In an incarnation
- * entry, the version follows the frame's type byte.
+ * Byte offsets and sizes in a log entry, which is a prefix followed by a frame that ends with a checksum. In
+ * an incarnation entry, the version follows the frame's type byte.
  */
 const [FRAME_AT, VERSION_AT, CHECKSUM_BYTES] = [8, 9, 4];
-/** Entries written by the first release: an incarnation, a value, and a touched value whose version later releases cannot order. */
+/**
+ * Entries written by the first release: an incarnation, a value, and a touched value whose version later
+ * releases cannot order.
+ */
 const FIRST_ENTRIES = [
   "EAAAAPd7+NQBAQRuMQIBAQRuMgOHCCAZ",
   "HgAAAO7WTsoCCnBsYWluBQRuMgEBBiJhIgAAgFb+vHhCB1noTkQ=",

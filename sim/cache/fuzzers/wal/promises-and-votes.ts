@@ -1,7 +1,7 @@
 /**
- * Tests a node with a write-ahead log. It may send a Paxos promise only once the promise would survive a restart, and may use
- * about one sync per second for that. It must log each vote once and within a second, never mistake a record copied from a peer
- * for its own vote, and keep all votes when the log is compacted.
+ * Tests a node with a write-ahead log. It may send a Paxos promise only once the promise would survive a
+ * restart, and may use about one sync per second for that. It must log each vote once and within a second,
+ * never mistake a record copied from a peer for its own vote, and keep all votes when the log is compacted.
  */
 import { createControlledClock } from "@phyxius/clock";
 import { createLogFormat } from "../../../../src/storage/wal/log-format.ts";

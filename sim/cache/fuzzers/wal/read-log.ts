@@ -1,7 +1,7 @@
 /**
- * Reading a log must return its last incarnation, the newest record of each key that the node has owned since writing it, and the
- * votes for those records. A tail torn by a crash counts as whole, and any other corruption as damaged. Either way, earlier
- * entries are kept.
+ * Reading a log must return its last incarnation, the newest record of each key that the node has owned since
+ * writing it, and the votes for those records. A tail torn by a crash counts as whole, and any other
+ * corruption as damaged. Either way, earlier entries are kept.
  */
 import { type Disk, UnopenedError } from "../../../../src/storage/wal/disk.ts";
 import { createLogFormat, type IncarnationState } from "../../../../src/storage/wal/log-format.ts";
@@ -121,7 +121,10 @@ function requireContent(found: FoundLog, { incarnationState, records, votes }: J
   mustBe(found.votes, votes, "its votes were read as");
 }
 
-/** An unreadable block must count as damage, as it may hold acknowledged writes. A file that cannot be opened must throw instead. */
+/**
+ * An unreadable block must count as damage, as it may hold acknowledged writes. A file that cannot be opened
+ * must throw instead.
+ */
 async function failToRead(
   pick: RandomInt,
   bytes: Uint8Array,

@@ -1,7 +1,7 @@
 /**
- * Runs a write-ahead log on a slow disk whose calls may fail. A crash at any moment must preserve everything acknowledged. The
- * log must complete each call once and accurately, report failures, repair itself, stay within its size limit, and do nothing
- * after it is closed.
+ * Runs a write-ahead log on a slow disk whose calls may fail. A crash at any moment must preserve everything
+ * acknowledged. The log must complete each call once and accurately, report failures, repair itself, stay
+ * within its size limit, and do nothing after it is closed.
  */
 import { createControlledClock, type ControlledClock } from "@phyxius/clock";
 import { createLogFormat } from "../../../../src/storage/wal/log-format.ts";
@@ -113,15 +113,16 @@ async function recover({ trail, clock, disk, node }: Story): Promise<void> {
 }
 
 /**
- * Checks that the log is compacted once it exceeds both `slackBytes` and twice its initial size, and that compaction keeps all
- * votes.
+ * Checks that the log is compacted once it exceeds both `slackBytes` and twice its initial size, and that
+ * compaction keeps all votes.
  */
 async function grow({ trail, disk, node, log, slackBytes }: Story): Promise<void> {
   trail.push("two rewrites");
   const key = KEYS.find(node.mayHold) as string;
   for (const isFirst of [true, false]) {
     const [startBytes, { length }] = [disk.bytes.length, node.rewrittenBytes];
-    // Allow more growth before the first rewrite, because an earlier rewrite that ran out of space may have postponed it.
+    // Allow more growth before the first rewrite, because an earlier rewrite that ran out of space may have
+    // postponed it.
     const limitBytes = (isFirst ? 4 * startBytes + 2000 : 2 * startBytes) + slackBytes;
     let bytes = startBytes;
     while (node.rewrittenBytes.length === length) {

@@ -1,6 +1,7 @@
 /**
- * A snapshot must read back unchanged with any chunk size, even after an editor has saved it. Writing one must replace only the
- * file that the path resolves to. An unreadable file must cause a `DiskError`, and must not stay open.
+ * A snapshot must read back unchanged with any chunk size, even after an editor has saved it. Writing one
+ * must replace only the file that the path resolves to. An unreadable file must cause a `DiskError`, and must
+ * not stay open.
  */
 import type { Computer } from "../../../../src/storage/wal/file-system.ts";
 import { createSnapshotFiles } from "../../../../src/storage/wal/snapshot-file.ts";

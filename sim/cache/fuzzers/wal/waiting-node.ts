@@ -1,4 +1,7 @@
-/** A node whose requests wait for its write-ahead log. The fuzzer decides when and how each log write completes. */
+/**
+ * A node whose requests wait for its write-ahead log. The fuzzer decides when and how each log write
+ * completes.
+ */
 import type { RecordLog, WriteEnd } from "../../../../src/storage/wal/record-log.ts";
 import { createWriteAhead, type WriteAhead } from "../../../../src/replication/write-ahead.ts";
 import { type CacheRecord, isNewer } from "../../../../src/base/record.ts";
@@ -11,12 +14,15 @@ export interface Write {
   /** The records being written, except those whose keys have since moved to other nodes. */
   records: readonly CacheRecord[];
   /**
-   * If this write saves the node's durable state other than records, the number of that state change. It is 0 for a write of
-   * records.
+   * If this write saves the node's durable state other than records, the number of that state change. It is 0
+   * for a write of records.
    */
   readonly incarnation: number;
   readonly done: (end: WriteEnd) => void;
-  /** The write's outcome, or null while pending. `no-room` means that the log stored a record that did not fit in memory. */
+  /**
+   * The write's outcome, or null while pending. `no-room` means that the log stored a record that did not fit
+   * in memory.
+   */
   end: WriteEnd | "no-room" | null;
 }
 
@@ -26,7 +32,10 @@ export class WaitingNode {
   readonly writes: Write[] = [];
   /** For each handled request, whether the state revealed by its last reply was already on disk. */
   readonly wasSafe = new Map<RequestMessage, boolean>();
-  /** Counts the changes to the node's durable state other than records. `keptIncarnation` counts those that are on disk. */
+  /**
+   * Counts the changes to the node's durable state other than records. `keptIncarnation` counts those that
+   * are on disk.
+   */
   incarnation = 1;
   keptIncarnation = 1;
   mayVote = true;

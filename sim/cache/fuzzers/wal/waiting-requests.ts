@@ -1,7 +1,7 @@
 /**
- * A node with a write-ahead log may reply to a request only when everything that the reply depends on is on disk. It must report
- * a full disk, and not reply after a disk failure or membership change. Its memory must hold exactly the logged records of its
- * own keys.
+ * A node with a write-ahead log may reply to a request only when everything that the reply depends on is on
+ * disk. It must report a full disk, and not reply after a disk failure or membership change. Its memory must
+ * hold exactly the logged records of its own keys.
  */
 import type { Clock } from "@phyxius/clock";
 import { createCache, createInMemoryNetwork } from "../../../../src/index.ts";
@@ -26,7 +26,10 @@ interface Call {
   readonly name: string;
   readonly needs: readonly Write[];
   readonly answers: string[];
-  /** Returns the expected reply, given the worst outcome among the log writes that it depends on. An empty string means no reply. */
+  /**
+   * Returns the expected reply, given the worst outcome among the log writes that it depends on. An empty
+   * string means no reply.
+   */
   readonly right: (worst: NonNullable<Write["end"]>) => string;
 }
 
@@ -150,7 +153,10 @@ function askToStore(story: Story): Call {
   return { name: `${way} ${records.map(textOf).join()}`, needs, answers, right };
 }
 
-/** Sends a request whose reply reveals incarnation or membership state, which must be on disk before the node replies. */
+/**
+ * Sends a request whose reply reveals incarnation or membership state, which must be on disk before the node
+ * replies.
+ */
 function askOfIncarnation(story: Story): Call {
   const { pick, kit, node } = story;
   const [{ epoch }, { length }] = [kit.membership, node.writes];

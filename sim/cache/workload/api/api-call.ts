@@ -10,8 +10,8 @@ import {
 import type { SnapshotFiles } from "../../../../src/storage/wal/snapshot-file.ts";
 
 /**
- * The namespace of most keys that API operations write, and the prefix of their other namespaces. It appears in traces, so it
- * must not change.
+ * The namespace of most keys that API operations write, and the prefix of their other namespaces. It appears
+ * in traces, so it must not change.
  */
 export const API_NAMESPACE = "errands";
 export const FOREVER_MS = DEFAULT_LIMITS.ttlMsMax;
@@ -29,13 +29,16 @@ export interface ApiCall {
   /** The shared file store to which all nodes export their values. Null if each node has only local files. */
   readonly files: SnapshotFiles | null;
   /**
-   * The name of the cache's policy. Null if the nodes run as real processes, because the `model` fuzzer cannot predict
-   * their timing.
+   * The name of the cache's policy. Null if the nodes run as real processes, because the `model` fuzzer
+   * cannot predict their timing.
    */
   readonly policy: string | null;
   readonly clock: Clock;
   readonly key: string;
-  /** An ID that is unique in the run. Its numbers are drawn from the seed and determine all choices of the operation. */
+  /**
+   * An ID that is unique in the run. Its numbers are drawn from the seed and determine all choices of the
+   * operation.
+   */
   readonly id: string;
   /** The last number in `id`, which selects a variant of the operation. */
   readonly number: number;
@@ -43,7 +46,9 @@ export interface ApiCall {
   readonly isRegular: boolean;
   /** Whether no fault is active during the operation or shortly before it. */
   readonly isCalm: boolean;
-  /** Whether the whole run is fault-free, so that no call waits long and the client has its normal deadline. */
+  /**
+   * Whether the whole run is fault-free, so that no call waits long and the client has its normal deadline.
+   */
   readonly isUndisturbed: boolean;
   /** How long a read may miss another node's write: `staleMsMax` with near copies, otherwise 0. */
   readonly staleMsMax: number;
@@ -55,7 +60,10 @@ export interface ApiCall {
   readonly setBackMs: number;
   /** Whether the plan allows the cluster to have purged a tombstone by now. Default: false. */
   readonly mayHaveLostTombstones?: (() => boolean) | undefined;
-  /** The number of members and the replication factor. Set only if the plan never changes the cluster's configuration. */
+  /**
+   * The number of members and the replication factor. Set only if the plan never changes the cluster's
+   * configuration.
+   */
   readonly fixedCluster?: { readonly memberCount: number; readonly replication: number } | undefined;
   /** Whether the plan gives the node a reason to suspect a peer now. Default: true. */
   readonly maySuspect?: (() => boolean) | undefined;
@@ -63,7 +71,10 @@ export interface ApiCall {
   readonly mustSuspectAll?: (() => boolean) | undefined;
   /** Whether the run is fault-free and the nodes have had time to finish starting. */
   readonly mustHaveStarted?: boolean | undefined;
-  /** Like `must`, for exact counters and timings that depend on the implementation. Does nothing unless the plan checks accounting. */
+  /**
+   * Like `must`, for exact counters and timings that depend on the implementation. Does nothing unless the
+   * plan checks accounting.
+   */
   readonly internalCheck: typeof must;
   /** Returns the time remaining until the operation's deadline. */
   readonly left: () => { readonly deadlineMs: number };
@@ -75,20 +86,23 @@ export function must(isRight: boolean, problem: string): void {
   if (!isRight) throw new Error(WRONG + problem);
 }
 
-/** Extracts the problem text from an error thrown by `must`. Any other error is converted to a string that includes its name. */
+/**
+ * Extracts the problem text from an error thrown by `must`. Any other error is converted to a string that
+ * includes its name.
+ */
 export function problemOf(error: unknown): string {
   const isWrong = error instanceof Error && error.message.startsWith(WRONG);
   return isWrong ? error.message.slice(WRONG.length) : String(error);
 }
 
 /**
- * The maximum number of consecutive retries within one millisecond. Requests that really cross the network take too long to reach
- * this limit.
+ * The maximum number of consecutive retries within one millisecond. Requests that really cross the network
+ * take too long to reach this limit.
  */
 const AT_ONCE_MAX = 1000;
 /**
- * The maximum number of attempts for one request. Concurrent requests make each other retry, because each attempt to reach a dead
- * node also fails all other open requests.
+ * The maximum number of attempts for one request. Concurrent requests make each other retry, because each
+ * attempt to reach a dead node also fails all other open requests.
  */
 const TRIES_MAX = 3000;
 
@@ -105,8 +119,8 @@ export async function repeated<Result>(
     } catch (error) {
       if (!(error instanceof UnavailableError)) throw error;
       atOnce = left().deadlineMs === deadlineMs ? atOnce + 1 : 0;
-      // Limit the retries, because requests to a node that has left fail immediately and would loop forever. In a fault-free run,
-      // the rethrown error counts as a violation.
+      // Limit the retries, because requests to a node that has left fail immediately and would loop forever.
+      // In a fault-free run, the rethrown error counts as a violation.
       if (atOnce >= AT_ONCE_MAX || tries >= TRIES_MAX) throw error;
     }
   }
@@ -117,7 +131,10 @@ export function failKnown(error: unknown): void {
   if (!isFailure(error)) throw error;
 }
 
-/** Whether an error is an expected cache failure. The operations pass valid arguments, except that a node may have left since. */
+/**
+ * Whether an error is an expected cache failure. The operations pass valid arguments, except that a node may
+ * have left since.
+ */
 export function isFailure(error: unknown): error is CacheError {
   if (error instanceof InvalidArgumentError) return error.code === "invalid-members";
   return error instanceof CacheError;
@@ -141,7 +158,10 @@ export function hasEnded(clock: Clock, end: Promise<unknown>): Promise<boolean> 
   return Promise.race([end.then(() => true), clock.sleep(ms(1)).then(() => false)]);
 }
 
-/** Awaits a call that has no deadline of its own. Throws at the client's deadline, and the call then continues in the background. */
+/**
+ * Awaits a call that has no deadline of its own. Throws at the client's deadline, and the call then continues
+ * in the background.
+ */
 export async function inTime<Result>(
   { clock, left }: Pick<ApiCall, "clock" | "left">,
   call: Promise<Result>,
@@ -153,8 +173,9 @@ export async function inTime<Result>(
 }
 
 /**
- * Picks one of `choices`, based on the sum of the numbers in the operation's ID. Two calls with the same ID give correlated
- * results, so use `createPick` instead if the operation itself was selected with this function.
+ * Picks one of `choices`, based on the sum of the numbers in the operation's ID. Two calls with the same ID
+ * give correlated results, so use `createPick` instead if the operation itself was selected with this
+ * function.
  */
 export function choiceOf<Choice>(choices: readonly Choice[], { id }: Pick<ApiCall, "id">): Choice {
   const sum = (id.match(/\d+/g) ?? []).reduce((all, number) => all + Number(number), 0);

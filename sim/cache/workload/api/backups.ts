@@ -1,6 +1,6 @@
 /**
- * Exports a node's values to a file, changes some of them, and imports the file. Deleted and expired values must not come back,
- * and values that the cluster has never seen must be restored.
+ * Exports a node's values to a file, changes some of them, and imports the file. Deleted and expired values
+ * must not come back, and values that the cluster has never seen must be restored.
  */
 import { type Cache, CacheError, IndeterminateError, type Namespace } from "../../../../src/index.ts";
 import {
@@ -33,8 +33,8 @@ const PART_BYTES = 1_000_000_000;
 /** The maximum number of other clients' values to import as well. */
 const OTHERS_MAX = 20;
 /**
- * The test restores the backup only if this fraction of the client's deadline remains, because restoring takes about as long as
- * all earlier steps.
+ * The test restores the backup only if this fraction of the client's deadline remains, because restoring
+ * takes about as long as all earlier steps.
  */
 const RESTORE_SHARE = 2 / 3;
 
@@ -73,8 +73,8 @@ interface Answer {
   /** Why the file or one of its values was rejected, or null if nothing was. */
   readonly refusal: string | null;
   /**
-   * Whether the import skipped values because the cluster reports that it has purged tombstones, and so cannot tell whether those
-   * values were deleted.
+   * Whether the import skipped values because the cluster reports that it has purged tombstones, and so
+   * cannot tell whether those values were deleted.
    */
   readonly isUndecidable: boolean;
 }
@@ -82,8 +82,8 @@ interface Answer {
 /** Registers the handler that imports files on behalf of programs on other nodes. */
 export function answerImports(cache: Cache): void {
   /**
-   * The imports started so far, by file path. A repeated import request shares the result of the first one, which may still be
-   * running.
+   * The imports started so far, by file path. A repeated import request shares the result of the first one,
+   * which may still be running.
    */
   const begun = new Map<string, Promise<Answer>>();
   cache.onAsk(IMPORT, async (path) => {
@@ -148,7 +148,10 @@ export async function backup(apiCall: ApiCall): Promise<void> {
   if (left().deadlineMs >= restoreMs) await restore(apiCall, files, own);
 }
 
-/** Loads a value that may be served stale for a while after it expires. That stale period does not count towards its TTL. */
+/**
+ * Loads a value that may be served stale for a while after it expires. That stale period does not count
+ * towards its TTL.
+ */
 async function loadFor({ id, left }: ApiCall, part: Namespace): Promise<void> {
   const times = { ttlMs: HOUR_MS, staleMs: 2 * HOUR_MS, whenUnavailable: "fail" } as const;
   const loaded = await part.lookupOrLoad("loaded", () => valueOf("loaded", id), { ...times, ...left() });
@@ -169,8 +172,8 @@ async function shorten(
   saved: readonly SnapshotEntry[],
   namespace: string,
 ): Promise<number> {
-  // Match by prefix, so that the file also keeps the entries of the test's cleared namespace. The import must not restore those
-  // values.
+  // Match by prefix, so that the file also keeps the entries of the test's cleared namespace. The import must
+  // not restore those values.
   const isOwn = (entry: SnapshotEntry): boolean => entry.namespace?.startsWith(namespace) ?? false;
   const leftOut = new Set(saved.filter((entry) => !isOwn(entry)).slice(OTHERS_MAX));
   if (leftOut.size === 0) return saved.length;
@@ -190,7 +193,10 @@ function writeEntries(
   return writeSnapshot({ files, bytesPerPart: PART_BYTES }, file, "", each());
 }
 
-/** Exports the node's values. Every key of the namespace that the node held both before and after the export must be in the file. */
+/**
+ * Exports the node's values. Every key of the namespace that the node held both before and after the export
+ * must be in the file.
+ */
 async function save(
   apiCall: ApiCall,
   files: SnapshotFiles,
@@ -208,14 +214,16 @@ async function save(
   const own = entries.filter((entry) => entry.namespace === namespace);
   const found = new Set(own.map(({ key }) => key));
   const lost = before.find((key) => key !== SHORT && after.includes(key) && !found.has(key));
-  // A missing key is acceptable if the membership changed, because the node may have handed the key over during the export and
-  // received it back.
+  // A missing key is acceptable if the membership changed, because the node may have handed the key over
+  // during the export and received it back.
   const isRight = lost === undefined || cache.members().epoch !== epoch;
   must(isRight, `a node held "${lost}", and did not export it`);
   return entries;
 }
 
-/** Picks the node that will import the backup file. Any member may be picked, including the client's own node. */
+/**
+ * Picks the node that will import the backup file. Any member may be picked, including the client's own node.
+ */
 function nodeOf({ cache, number }: ApiCall): string {
   const { members } = cache.members();
   return members[(number >> 1) % members.length]?.id ?? cache.self;
@@ -271,8 +279,8 @@ async function restore(
   if (!isSure) return;
   for (const [key, ttlMs] of Object.entries(TIMES_MS)) {
     const { value, remainingMs } = await cache.namespace(namespace).read(key, left());
-    // The backup file stores expiry times as wall-clock times, so allow the TTL to have grown by as much as the clock was set
-    // back.
+    // The backup file stores expiry times as wall-clock times, so allow the TTL to have grown by as much as
+    // the clock was set back.
     const isRight = value === undefined || isUpTo(ttlMs + apiCall.setBackMs, remainingMs);
     must(isRight, `"${key}" was stored for ${ttlMs} ms, and had ${remainingMs} ms after an import`);
   }
@@ -280,7 +288,9 @@ async function restore(
   must(stored === 0, `all values of a file were there, and an import says that it stored ${stored}`);
 }
 
-/** Checks that a corrupted file is rejected and that none of its values are stored, not even the valid ones. */
+/**
+ * Checks that a corrupted file is rejected and that none of its values are stored, not even the valid ones.
+ */
 async function refuseDamaged(
   apiCall: ApiCall,
   files: SnapshotFiles,

@@ -1,4 +1,7 @@
-/** Checks a namespace's statistics against the outcome of each call, for a single caller that makes sequential calls. */
+/**
+ * Checks a namespace's statistics against the outcome of each call, for a single caller that makes sequential
+ * calls.
+ */
 import {
   type Cache,
   InvalidArgumentError,
@@ -29,8 +32,8 @@ const CALLS: { readonly [Name in keyof KeyedOperations]?: (result: never) => Par
   remainingMs: isThere,
   read: ({ value }: { readonly value: unknown }) => isThere(value),
   lookup: ofLookup,
-  // Do not check the counters if the status is "hit": the lookup may have counted a miss, after which the load found another
-  // client's write.
+  // Do not check the counters if the status is "hit": the lookup may have counted a miss, after which the
+  // load found another client's write.
   lookupOrLoad: ({ status }: Loaded) => (status === "hit" ? {} : hits(status === "stale")),
   set: oneWrite,
   delete: oneWrite,
@@ -58,8 +61,8 @@ export function countedCalls(cache: Cache, part: Namespace, check = must): Names
           requireLoading(check, value, loading, cache.getStateSnapshot().stats.loading);
         } else if (isCounted(error)) {
           const { getErrors, writeErrors } = differenceOf(before, part.getStats());
-          // A failed call must count exactly one error. `lookupOrLoad` is exempt, because its lookup may have been counted
-          // normally before the load failed.
+          // A failed call must count exactly one error. `lookupOrLoad` is exempt, because its lookup may have
+          // been counted normally before the load failed.
           const isRight = getErrors + writeErrors === 1 || name === "lookupOrLoad";
           check(isRight, `a ${name} that failed counts as ${getErrors + writeErrors} errors`);
         }
@@ -72,7 +75,10 @@ export function countedCalls(cache: Cache, part: Namespace, check = must): Names
   return { ...part, ...Object.fromEntries(counted) };
 }
 
-/** Whether an error must show in the error counters. Rejected calls and errors from the caller's own code are not counted. */
+/**
+ * Whether an error must show in the error counters. Rejected calls and errors from the caller's own code are
+ * not counted.
+ */
 function isCounted(error: unknown): boolean {
   const isRefused = [InvalidArgumentError, NotSupportedError, StoppedError].some(
     (refusal) => error instanceof refusal,
@@ -102,7 +108,10 @@ function requireCounts(check: typeof must, name: string, expected: Partial<Count
   );
 }
 
-/** Checks that a stale result was counted. The node's counter includes all clients, so it may grow by more than one. */
+/**
+ * Checks that a stale result was counted. The node's counter includes all clients, so it may grow by more
+ * than one.
+ */
 function requireLoading(
   check: typeof must,
   result: unknown,

@@ -1,4 +1,7 @@
-/** Tests loads that depend on each other: several calls or nodes load the same keys, or one key's loader loads another key. */
+/**
+ * Tests loads that depend on each other: several calls or nodes load the same keys, or one key's loader loads
+ * another key.
+ */
 import { ms } from "@phyxius/clock";
 import {
   InvalidArgumentError,
@@ -27,7 +30,9 @@ const ELSEWHERE: Readonly<Record<string, Partial<Wanted>>> = {
   [NOT_KEPT]: { ttlMs: 0 },
 };
 
-/** Loads a key as part of a batch. A caller that requests any key of the batch waits for the shared loader. */
+/**
+ * Loads a key as part of a batch. A caller that requests any key of the batch waits for the shared loader.
+ */
 async function loadAmongOthers(
   part: Namespace,
   key: string,
@@ -110,8 +115,8 @@ export const LOADS_TOGETHER: readonly ((apiCall: ApiCall) => Promise<void>)[] = 
   },
 
   /**
-   * Two nodes request the same key at the same time. One loads it while the other waits. The value may be loaded twice if it
-   * could not be stored, which is rare, and must be loaded twice if its TTL is 0.
+   * Two nodes request the same key at the same time. One loads it while the other waits. The value may be
+   * loaded twice if it could not be stored, which is rare, and must be loaded twice if its TTL is 0.
    */
   async function onTwoNodes(apiCall) {
     const { cache, clock, id, number, isUndisturbed, left } = apiCall;
@@ -119,7 +124,8 @@ export const LOADS_TOGETHER: readonly ((apiCall: ApiCall) => Promise<void>)[] = 
     const loader = () => clock.sleep(ms(LOAD_MS)).then(() => "here");
     const options = { ...waitingFor(left), negativeTtlMs: LONG_MS };
     let loadedTwice = 0;
-    // Test the key whose value is not cached only with several nodes, because on a single node both callers share one load.
+    // Test the key whose value is not cached only with several nodes, because on a single node both callers
+    // share one load.
     const keys = cache.members().members.length === 1 ? CIRCLE : [...CIRCLE, NOT_KEPT];
     for (const key of keys) {
       const [own, other] = await Promise.all([
@@ -142,8 +148,8 @@ export const LOADS_TOGETHER: readonly ((apiCall: ApiCall) => Promise<void>)[] = 
     const namespace = `${API_NAMESPACE} loaded slowly for ${id}`;
     if ((await timeQuickLoad(apiCall, namespace, LOAD_MS)) < HELD_UP_MS || left().deadlineMs < 2 * LONG_MS)
       return;
-    // Measure again, because one slow message may have caused the delay. If the load is really blocked by the other key, it is
-    // slow both times.
+    // Measure again, because one slow message may have caused the delay. If the load is really blocked by the
+    // other key, it is slow both times.
     const tookMs = await timeQuickLoad(apiCall, `${namespace}, again`, LONG_MS - HELD_UP_MS);
     apiCall.internalCheck(
       tookMs < HELD_UP_MS,
@@ -152,7 +158,10 @@ export const LOADS_TOGETHER: readonly ((apiCall: ApiCall) => Promise<void>)[] = 
   },
 ];
 
-/** Measures the time until one key's loader is called, while another node slowly loads the previous key of the batch. */
+/**
+ * Measures the time until one key's loader is called, while another node slowly loads the previous key of the
+ * batch.
+ */
 async function timeQuickLoad(apiCall: ApiCall, namespace: string, headStartMs: number): Promise<number> {
   const { cache, clock, left } = apiCall;
   const elsewhere = endOf(
@@ -182,8 +191,8 @@ const BATCH_LIMIT_MS = 100;
 const BATCH_LOAD_MS = 30;
 
 /**
- * Loads many keys in one call, where the lookups take longer than the loader's timeout. The loader itself is fast enough, so no
- * load may fail, and no key may be loaded twice.
+ * Loads many keys in one call, where the lookups take longer than the loader's timeout. The loader itself is
+ * fast enough, so no load may fail, and no key may be loaded twice.
  */
 export async function manyKeys(apiCall: ApiCall): Promise<void> {
   const { cache, clock, id, number, isUndisturbed, mustHaveStarted = false, left } = apiCall;
@@ -198,7 +207,8 @@ export async function manyKeys(apiCall: ApiCall): Promise<void> {
     if (2 * (clock.now().monoMs - monoMs) <= BATCH_LIMIT_MS) for (const key of keys) quick.add(key);
     return new Map(keys.map((key) => [key, `${id} ${key}`]));
   };
-  // While its node is catching up, a load returns without storing its value. That is allowed only at the start of a run.
+  // While its node is catching up, a load returns without storing its value. That is allowed only at the
+  // start of a run.
   const mustStore = mustHaveStarted || (isUndisturbed && cache.getStateSnapshot().catchUp.isDone);
   const options = { loadMs: BATCH_LIMIT_MS, concurrency: 1 + (number % 2), ...left() };
   const loaded = await part.getOrLoadMany<string>(BATCH_KEYS, load, options);

@@ -1,4 +1,7 @@
-/** Checks that an expired, invalidated or cleared value never reappears, even if clocks are changed afterwards. */
+/**
+ * Checks that an expired, invalidated or cleared value never reappears, even if clocks are changed
+ * afterwards.
+ */
 import { ms } from "@phyxius/clock";
 import type { Namespace } from "../../../../src/index.ts";
 import { API_NAMESPACE, type ApiCall, choiceOf, FOREVER_MS, must, repeated } from "./api-call.ts";
@@ -13,7 +16,10 @@ const PAUSE_MS = 50;
 /** The key is checked again only if more than this much time remains before the call's deadline. */
 const LOOK_MS = 100;
 
-/** The ways to write the key and make its value disappear. Each returns false if it is unknown whether the value was stored. */
+/**
+ * The ways to write the key and make its value disappear. Each returns false if it is unknown whether the
+ * value was stored.
+ */
 const ENDS: readonly ((apiCall: ApiCall & { readonly part: Namespace }) => Promise<boolean>)[] = [
   async function expired({ clock, part, id, left }) {
     await part.set(ENDED, id, SHORT_MS, left());
@@ -57,7 +63,8 @@ export async function ended(apiCall: ApiCall): Promise<void> {
     must(keys.includes(KEPT), `"${KEPT}" was stored, and is not listed`);
     const count = await repeated(left, (limit) => cache.countKeys({ namespace, ...limit }));
     must(count <= 1, `"${ENDED}" was counted ${after}`);
-    // Read the key only after listing and counting, because a read checks the time and would make the node notice a clock change.
+    // Read the key only after listing and counting, because a read checks the time and would make the node
+    // notice a clock change.
     const { value } = await cache.namespace(namespace).read(ENDED, left());
     must(value === undefined, `"${String(value)}" was read ${after}`);
   }

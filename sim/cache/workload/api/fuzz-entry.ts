@@ -1,4 +1,7 @@
-/** Lazily loads the fuzzers, which are a separate bundle entry. Only plans with an `edge`, `own` or `model` operation need them. */
+/**
+ * Lazily loads the fuzzers, which are a separate bundle entry. Only plans with an `edge`, `own` or `model`
+ * operation need them.
+ */
 import type { Plan } from "../../../engine/contract/plan.ts";
 import type { entry } from "../../fuzzers/index.ts";
 

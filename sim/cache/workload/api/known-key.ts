@@ -9,7 +9,10 @@ export const KEY = "key";
 export const NO_VERSION = "1.nobody@1";
 /** TTLs that outlast any run. */
 export const TIMES_MS = [3_600_000, 86_400_000, Number.POSITIVE_INFINITY] as const;
-/** The stale period of loaded values, two hours. Extending the TTL to one hour therefore leaves a stale value stale. */
+/**
+ * The stale period of loaded values, two hours. Extending the TTL to one hour therefore leaves a stale value
+ * stale.
+ */
 export const STALE_MS = 7_200_000;
 export const SHORT_MS = 40;
 /** A safety factor for waiting, because a machine's clock may run up to 20% slow. */
@@ -18,7 +21,10 @@ export const SLOW = 1.25;
 export const OVER_MS = SHORT_MS * SLOW;
 
 export interface Expected {
-  /** The expected value. Null if a loader reported that there is none, which the cache may or may not have stored. */
+  /**
+   * The expected value. Null if a loader reported that there is none, which the cache may or may not have
+   * stored.
+   */
   readonly value: number | null | undefined;
   readonly ttlMs?: number;
   readonly isTagged?: boolean;

@@ -11,8 +11,8 @@ const LOOK_MS = 10;
 /** In the absence of faults, a node sends its next notification within this time. */
 const QUIET_MS = 500;
 /**
- * The policies that may repeat a write under a new version: `paxos` after a higher ballot, and `multi-paxos` after a leader
- * change.
+ * The policies that may repeat a write under a new version: `paxos` after a higher ballot, and `multi-paxos`
+ * after a leader change.
  */
 const REPEATING: ReadonlySet<string> = new Set(["paxos", "multi-paxos"]);
 
@@ -21,7 +21,10 @@ function mayRepeatWrites(policy: string | null): boolean {
   return policy === null || REPEATING.has(policy) || !policyNames.includes(policy);
 }
 
-/** Checks that each replica of a key reports its changes, unless the replica signals that everything may have changed. */
+/**
+ * Checks that each replica of a key reports its changes, unless the replica signals that everything may have
+ * changed.
+ */
 export async function listen(apiCall: ApiCall): Promise<void> {
   const { cache, clock, id, left } = apiCall;
   const namespace = `${API_NAMESPACE} told to ${id}`;
@@ -52,7 +55,8 @@ export async function listen(apiCall: ApiCall): Promise<void> {
     const { version } = await part.read(key, left());
     // An unacknowledged write may have reached only nodes outside the read's quorum.
     if (version === null && written.get(key)?.status === "failed") continue;
-    // If the policy repeats a write under a new version, some node may still report the version of an earlier attempt.
+    // If the policy repeats a write under a new version, some node may still report the version of an earlier
+    // attempt.
     const isAttempt = (other: string): boolean =>
       mayRepeatWrites(apiCall.policy) && parseInt(other) < parseInt(version ?? "");
     const others = changesOf(key).filter(
@@ -79,8 +83,8 @@ export async function listen(apiCall: ApiCall): Promise<void> {
 const NOTIFICATION_MS = 30;
 
 /**
- * Checks that no notification arrives after a program unsubscribes from changes. Some programs unsubscribe at the first change,
- * although more may be in the same batch. The others unsubscribe later.
+ * Checks that no notification arrives after a program unsubscribes from changes. Some programs unsubscribe at
+ * the first change, although more may be in the same batch. The others unsubscribe later.
  */
 export async function follow({ cache, clock, id, number, left }: ApiCall): Promise<void> {
   const part = cache.namespace(`${API_NAMESPACE} followed by ${id}`);

@@ -28,7 +28,10 @@ function createSource(clock: Clock, value: string): Source {
 }
 
 export const CALLERS: readonly ((apiCall: ApiCall) => Promise<void>)[] = [
-  /** Aborts a signal after some of its calls have finished. Its remaining calls must end at once, without affecting other callers. */
+  /**
+   * Aborts a signal after some of its calls have finished. Its remaining calls must end at once, without
+   * affecting other callers.
+   */
   async function underOneSignal({ cache, clock, id, left }) {
     const part = cache.namespace(API_NAMESPACE);
     const request = new AbortController();
@@ -85,7 +88,10 @@ export const CALLERS: readonly ((apiCall: ApiCall) => Promise<void>)[] = [
     must(length === 0, `${length} calls still listened to their signal when they had ended`);
   },
 
-  /** A caller with a short deadline must time out on schedule, while other callers of the same load still get the value. */
+  /**
+   * A caller with a short deadline must time out on schedule, while other callers of the same load still get
+   * the value.
+   */
   async function inAHurry({ cache, clock, id, number, left }) {
     // A policy without guarantees does not keep deadlines either.
     if (cache.promises.length === 0 || left().deadlineMs <= SOON_MS + SPARE_MS) return;

@@ -1,4 +1,7 @@
-/** Tests loads from data sources that are slow, empty, failing or unresponsive, or that return short-lived values. */
+/**
+ * Tests loads from data sources that are slow, empty, failing or unresponsive, or that return short-lived
+ * values.
+ */
 import { ms } from "@phyxius/clock";
 import {
   AbortedError,
@@ -38,8 +41,8 @@ const FAILING: readonly Call[] = [
       options,
     ),
   (part, key, options) => part.getOrLoad(key, () => () => key, options),
-  // Use `whenUnavailable: "fail"`, because otherwise an unavailable cache would let the load succeed without evaluating the
-  // invalid TTL.
+  // Use `whenUnavailable: "fail"`, because otherwise an unavailable cache would let the load succeed without
+  // evaluating the invalid TTL.
   (part, key, options) =>
     part.getOrLoad(key, () => key, { ...options, ttlMs: () => -1, whenUnavailable: "fail" }),
   async (part, key, options) => {
@@ -50,8 +53,8 @@ const FAILING: readonly Call[] = [
 ];
 
 /**
- * Without a back-off or a stale value, the call after a failed load must query the source again at once. A successful load must
- * clear the recorded failure.
+ * Without a back-off or a stale value, the call after a failed load must query the source again at once. A
+ * successful load must clear the recorded failure.
  */
 async function failOnce(apiCall: ApiCall): Promise<void> {
   const { cache, id, number, left } = apiCall;
@@ -73,8 +76,8 @@ async function failOnce(apiCall: ApiCall): Promise<void> {
 /** While a source fails, the cache must serve the stale value and back off from the source. */
 async function failWhileStale(apiCall: ApiCall): Promise<void> {
   const { cache, clock, id, number, isRegular, isUndisturbed, left } = apiCall;
-  // Skip this check under faults, or if the policy has no consistency guarantees, because the cache may then lose the stale
-  // value.
+  // Skip this check under faults, or if the policy has no consistency guarantees, because the cache may then
+  // lose the stale value.
   if (!isUndisturbed || !isRegular) return;
   const part = cache.namespace(API_NAMESPACE);
   const key = `stale ${id}`;
@@ -174,8 +177,8 @@ export const SOURCES: readonly ((apiCall: ApiCall) => Promise<void>)[] = [
   },
 
   /**
-   * After a failed load, the cache must stop querying the source for a while, and then retry. It may retry early if other
-   * failures have pushed this one out of its limited list of failures.
+   * After a failed load, the cache must stop querying the source for a while, and then retry. It may retry
+   * early if other failures have pushed this one out of its limited list of failures.
    */
   async function failing(apiCall) {
     const { cache, clock, id, number, left } = apiCall;
@@ -268,8 +271,8 @@ function isCutOff({ cache, mustSuspectAll }: ApiCall): boolean {
 }
 
 /**
- * Loads a key on a node that knows that it is isolated. The node must call the loader at once instead of waiting for suspected
- * replicas.
+ * Loads a key on a node that knows that it is isolated. The node must call the loader at once instead of
+ * waiting for suspected replicas.
  */
 export async function loadWhenCutOff(apiCall: ApiCall): Promise<void> {
   const { cache, clock, id, number, left, internalCheck } = apiCall;
@@ -280,8 +283,8 @@ export async function loadWhenCutOff(apiCall: ApiCall): Promise<void> {
     return id;
   };
   const part = number % 2 === 0 ? cache.namespace(API_NAMESPACE) : cache;
-  // Add tags only to namespaced keys. The run's final reads expect all other keys to be stored in the plain format that clients
-  // write.
+  // Add tags only to namespaced keys. The run's final reads expect all other keys to be stored in the plain
+  // format that clients write.
   const tags = number % 4 === 0 ? { tags: [`alone ${id}`] } : {};
   const loading = endOf(load(number, part, `alone ${id}`, loader, { ...tags, ...left() }));
   for (let waitedMs = 0; waitedMs < SOON_MS; waitedMs += LOOK_MS) {

@@ -30,7 +30,10 @@ const BRIEF: Shift = { ttlMs: 1000, workMs: 5, askMs: Infinity, hasCall: true };
 const LONG: Shift = { ttlMs: 60, workMs: 150, askMs: Infinity };
 /** Timings in which the work ends before the lock can expire, even if every renewal fails. */
 const MEDIUM: Shift = { ttlMs: 150, workMs: 100, askMs: 25 };
-/** Timings with a long TTL that is rarely renewed. Clients that request a shorter TTL must still respect this one. */
+/**
+ * Timings with a long TTL that is rarely renewed. Clients that request a shorter TTL must still respect this
+ * one.
+ */
 const QUIET: Shift = { ttlMs: 1000, workMs: 150, askMs: Infinity };
 const SHIFTS: readonly Shift[] = [BRIEF, LONG, MEDIUM, LONG, QUIET];
 /** The normal client deadline. With a longer deadline, the work and the TTL are scaled up in proportion. */
@@ -44,7 +47,10 @@ const ENDLESS_MS = 1000;
 /** The fraction of its TTL that a lock is sure to last without a renewal, given that clocks may run fast. */
 const CERTAIN = 0.75;
 
-/** A client's report of holding a lock, which the `exclusive-locks` invariant checks. Times come from the client's clock. */
+/**
+ * A client's report of holding a lock, which the `exclusive-locks` invariant checks. Times come from the
+ * client's clock.
+ */
 export interface LockReport {
   readonly token: number;
   readonly heldMs: number;
@@ -58,8 +64,8 @@ export async function lock(apiCall: ApiCall): Promise<Data> {
   const shift = { ttlMs: times * ttlMs, workMs: times * workMs, lookMs: times * LOOK_MS, hasCall };
   const sinceMs = apiCall.clock.now().monoMs;
   const { value: lock, error } = await endOf(take(apiCall, shift.ttlMs, askMs));
-  // A caller with a finite `askMs` ignores a failure to get the lock, unless locks are unsupported. Ignoring that error would
-  // make the run appear to have tested locks.
+  // A caller with a finite `askMs` ignores a failure to get the lock, unless locks are unsupported. Ignoring
+  // that error would make the run appear to have tested locks.
   const isUnsupported = isFailure(error) && error.code === REFUSED;
   if (error !== null && (askMs === Infinity || isUnsupported)) throw error;
   if (error !== null) failKnown(error);
@@ -96,8 +102,9 @@ async function work(
     const dueMs = clock.now().monoMs + Math.min(leftMs, stepMs);
     await clock.sleep(ms(Math.min(leftMs, stepMs)));
     if (!looks || !isHeld()) break;
-    // After a process pause, the timer that aborts the lock's signal may not have fired yet. So a client that checks only the
-    // signal knows that it held the lock only until `dueMs`, when its sleep should have ended.
+    // After a process pause, the timer that aborts the lock's signal may not have fired yet. So a client that
+    // checks only the signal knows that it held the lock only until `dueMs`, when its sleep should have
+    // ended.
     heldMs = (number % 3 === 1 ? clock.now().monoMs : dueMs) - takenMs;
   }
   const endMs = clock.now().monoMs;
@@ -152,14 +159,17 @@ const WORK_MS = 30;
 const TURN_MS = 100;
 
 /**
- * Tests single and repeated releases of a lock that only one client uses. A failed release is retried. After that the lock must
- * be available, whatever its previous holder does.
+ * Tests single and repeated releases of a lock that only one client uses. A failed release is retried. After
+ * that the lock must be available, whatever its previous holder does.
  */
 export async function release({ cache, clock, id, number, left, isUndisturbed }: ApiCall): Promise<void> {
   const name = `lock of ${id}`;
   const taken: Lock[] = [];
 
-  /** Acquires the lock, and retries while its replicas are unresponsive. In a fault-free run, the call gets all the remaining time. */
+  /**
+   * Acquires the lock, and retries while its replicas are unresponsive. In a fault-free run, the call gets
+   * all the remaining time.
+   */
   async function take(longestMs = Infinity): Promise<Lock | undefined> {
     // Use either a long TTL or the default. Both are longer than the client's deadline.
     const ttlMs = number % 2 === 0 ? LASTING_MS : undefined;
@@ -204,8 +214,8 @@ export async function release({ cache, clock, id, number, left, isUndisturbed }:
       await giveBack(last);
     }
   } catch (error) {
-    // Tolerate an indeterminate error if the client used a short deadline, after which it cannot know whether it acquired the
-    // lock.
+    // Tolerate an indeterminate error if the client used a short deadline, after which it cannot know whether
+    // it acquired the lock.
     if (hurriedMs === Infinity || !(error instanceof IndeterminateError)) throw error;
   } finally {
     for (const lock of taken) releaseLater(lock);

@@ -1,4 +1,7 @@
-/** Checks that nodes really keep near copies if the policy allows them. Reads would return correct results either way. */
+/**
+ * Checks that nodes really keep near copies if the policy allows them. Reads would return correct results
+ * either way.
+ */
 import { ms } from "@phyxius/clock";
 import type { CacheEvent } from "../../../../src/index.ts";
 import { NEAR_STALE_MS } from "../../adapter/cache-settings.ts";
@@ -8,19 +11,23 @@ import { type ApiCall, FOREVER_MS } from "./api-call.ts";
 const ROUNDS = 5;
 const MADE_MS = 100;
 const LOOK_MS = 10;
-/** A wait so long that a node's local (near) copy of a value outlasts it only if the key's replicas renew the copy. */
+/**
+ * A wait so long that a node's local (near) copy of a value outlasts it only if the key's replicas renew the
+ * copy.
+ */
 const KEPT_MS = 1.5 * NEAR_STALE_MS;
 
 /**
- * Checks that a near copy of an unchanged value survives in a fault-free run. The key has no namespace, because namespaced reads
- * also check whether the namespace was cleared.
+ * Checks that a near copy of an unchanged value survives in a fault-free run. The key has no namespace,
+ * because namespaced reads also check whether the namespace was cleared.
  */
 export async function staysNear(apiCall: ApiCall): Promise<void> {
   const { cache, id, isUndisturbed, nearCopiesMax = Number.POSITIVE_INFINITY, left } = apiCall;
   if (!isUndisturbed || apiCall.staleMsMax === 0) return;
   if (left().deadlineMs < ROUNDS * (MADE_MS + KEPT_MS)) return;
   const key = `near ${id}`;
-  // The value must not expire, or the final comparison of replicas could find it on some nodes and not on others.
+  // The value must not expire, or the final comparison of replicas could find it on some nodes and not on
+  // others.
   await cache.set(key, id, FOREVER_MS, left());
   // Track whether this node uses any other key, because only that can evict the local copy of this one.
   let hasRival = false;

@@ -6,7 +6,10 @@ import { load } from "./load-methods.ts";
 
 const NAMES = ["one", "two", "three", "four"];
 const PAUSES_MS = 4;
-/** The longest delay after which a finished loader requests its own key again, while its value is still being stored. */
+/**
+ * The longest delay after which a finished loader requests its own key again, while its value is still being
+ * stored.
+ */
 const LATER_MS = 3;
 
 /** The dependency graph: for each loader index, the indexes of the loaders whose values it needs. */
@@ -21,7 +24,10 @@ function allNeeded(needs: Needs, place: number, found = new Set<number>()): Read
   return found;
 }
 
-/** Checks that a nested load is rejected exactly if it closes a dependency cycle, whichever callers started the other loads. */
+/**
+ * Checks that a nested load is rejected exactly if it closes a dependency cycle, whichever callers started
+ * the other loads.
+ */
 export async function waitForLoaders({ cache, clock, id, isUndisturbed, left }: ApiCall): Promise<void> {
   const part = cache.namespace(API_NAMESPACE);
   const pick = createPick(id);

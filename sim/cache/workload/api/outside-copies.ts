@@ -1,4 +1,7 @@
-/** Client-side caching as in Redis: a program keeps copies of values outside the cache until it is notified of a change. */
+/**
+ * Client-side caching as in Redis: a program keeps copies of values outside the cache until it is notified of
+ * a change.
+ */
 import { type Clock, ms } from "@phyxius/clock";
 import type { Cache, KeyChange, OperationOptions } from "../../../../src/index.ts";
 import { must } from "./api-call.ts";

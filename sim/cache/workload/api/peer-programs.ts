@@ -1,4 +1,7 @@
-/** The services that programs on different nodes offer each other: echo a text, list the node's keys, and change or load a key. */
+/**
+ * The services that programs on different nodes offer each other: echo a text, list the node's keys, and
+ * change or load a key.
+ */
 import { type Clock, ms } from "@phyxius/clock";
 import { type Cache, DEFAULT_LIMITS, type Namespace, UnavailableError } from "../../../../src/index.ts";
 import { namedKeyOf } from "../../../../src/base/key-names.ts";
@@ -13,8 +16,9 @@ const CHANGE = "change";
 const LOAD = "load";
 
 /**
- * Returns load options that wait for another node's load slightly longer than the client's deadline. The wait is kept that short
- * because it runs to its end if the "load finished" message is lost, and it must end before the run does.
+ * Returns load options that wait for another node's load slightly longer than the client's deadline. The wait
+ * is kept that short because it runs to its end if the "load finished" message is lost, and it must end
+ * before the run does.
  */
 export function waitingFor(left: ApiCall["left"]): Waiting {
   return { waitForOthersMs: left().deadlineMs + ANSWER_MS };
@@ -79,7 +83,9 @@ export function answerPeers(cache: Cache, clock: Clock): void {
     const options = { ttlMs, negativeTtlMs: FOREVER_MS, waitForOthersMs };
     return (await cache.namespace(namespace).getOrLoad(key, loader, options)) ?? null;
   });
-  /** The changes made so far, for deduplication. A duplicate request may arrive long after the first response. */
+  /**
+   * The changes made so far, for deduplication. A duplicate request may arrive long after the first response.
+   */
   const made = new Map<string, Promise<void>>();
   cache.onAsk(CHANGE, async (body) => {
     const name = JSON.stringify(body);
@@ -100,8 +106,8 @@ async function changeHere(cache: Cache, change: Change, limit: Limit): Promise<v
 }
 
 /**
- * Tests `cache.ask`. The peer must echo the message and name its sender. If its handler throws or its response is too large, the
- * sender must get an error.
+ * Tests `cache.ask`. The peer must echo the message and name its sender. If its handler throws or its
+ * response is too large, the sender must get an error.
  */
 export async function ask({ cache, id, number, isCalm, left }: ApiCall): Promise<void> {
   const others = cache.members().members.filter((member) => member.id !== cache.self);
@@ -119,8 +125,8 @@ export async function ask({ cache, id, number, isCalm, left }: ApiCall): Promise
   must(isReported, `a program failed with "${id}", and who had asked heard of ${String(failure)}`);
   const { error: refusal } = await endOf(cache.ask(peer, TALK, id, left()));
   must(refusal instanceof UnavailableError, `a program gave an answer that is too long, and it came`);
-  // `left()` throws if the deadline has passed. That would mean the call above timed out, when the peer should have reported that
-  // its response was too large.
+  // `left()` throws if the deadline has passed. That would mean the call above timed out, when the peer
+  // should have reported that its response was too large.
   left();
 }
 
@@ -133,7 +139,8 @@ export async function changeSomewhere({ cache, number, left }: ApiCall, change: 
 }
 
 /**
- * Makes the change on another node, if there is one. The request is sent only once, so no delayed retry can follow the response.
+ * Makes the change on another node, if there is one. The request is sent only once, so no delayed retry can
+ * follow the response.
  *
  * @param turn a number that differs for each change
  */
@@ -174,7 +181,10 @@ export interface Holder {
   readonly wasAsked: boolean;
 }
 
-/** Returns the keys of a namespace for which this node holds a value. With `undefined`, returns the keys outside any namespace. */
+/**
+ * Returns the keys of a namespace for which this node holds a value. With `undefined`, returns the keys
+ * outside any namespace.
+ */
 export function heldIn(cache: Cache, namespace: string | undefined): readonly string[] {
   const keys: string[] = [];
   for (const { key: full, value } of cache.getStateSnapshot().records.values()) {

@@ -1,6 +1,7 @@
 /**
- * Runs the cache's operations beyond single-key reads and writes. Each operation checks its own result and throws if it is wrong,
- * which violates `no-unhandled-rejection`. The operations write to their own keys, in a namespace.
+ * Runs the cache's operations beyond single-key reads and writes. Each operation checks its own result and
+ * throws if it is wrong, which violates `no-unhandled-rejection`. The operations write to their own keys, in
+ * a namespace.
  */
 import type { Clock } from "@phyxius/clock";
 import { type Cache, IndeterminateError, LoadError } from "../../../../src/index.ts";
@@ -113,8 +114,8 @@ export async function runApiOperation(
     // In a fault-free run, an unexpected `LoadError` is a bug.
     if (!isFailure(error) || (facts.isUndisturbed && error instanceof LoadError)) throw error;
     const isRefused = error.code === REFUSED;
-    // Do not treat a failure in the second half of the deadline as a bug, since it may only mean that the run is slow. A
-    // scenario's `expect` field can check for slowness.
+    // Do not treat a failure in the second half of the deadline as a bug, since it may only mean that the run
+    // is slow. A scenario's `expect` field can check for slowness.
     const hasTimeLeft = 2 * (untilMs - clock.now().monoMs) > deadlineMs;
     const isNeedless = facts.isUndisturbed && deadlineMs >= PATIENT_MS && !isRefused && hasTimeLeft;
     must(!isNeedless, `nothing went wrong, and an operation ended with "${error.message}"`);
@@ -123,8 +124,8 @@ export async function runApiOperation(
 }
 
 /**
- * Checks that the node reports the planned membership. Operations skip some checks after a membership change, so a falsely
- * reported change could hide bugs.
+ * Checks that the node reports the planned membership. Operations skip some checks after a membership change,
+ * so a falsely reported change could hide bugs.
  */
 function requirePlannedCluster({ cache, fixedCluster }: ApiCall): void {
   if (fixedCluster === undefined) return;
@@ -138,7 +139,10 @@ function requirePlannedCluster({ cache, fixedCluster }: ApiCall): void {
   );
 }
 
-/** The policies that the fuzzer with a reference model can test, because it knows their guarantees and fault tolerance. */
+/**
+ * The policies that the fuzzer with a reference model can test, because it knows their guarantees and fault
+ * tolerance.
+ */
 const MODELLED_POLICIES = ["abd", "quorum", "async-primary", "paxos", "multi-paxos"];
 
 function suitsModel({ policy, isUndisturbed }: ApiRunFacts, deadlineMs: number): boolean {

@@ -1,4 +1,7 @@
-/** The steps that a client performs on a private key. Each step checks its result and returns the key's expected state afterwards. */
+/**
+ * The steps that a client performs on a private key. Each step checks its result and returns the key's
+ * expected state afterwards.
+ */
 import { type Entry, InvalidArgumentError, type Namespace } from "../../../../src/index.ts";
 import { endOf, FOREVER_MS, must } from "./api-call.ts";
 import {
@@ -90,8 +93,8 @@ export const STEPS: Readonly<Record<string, SequenceStep>> = {
   },
 
   /**
-   * Changes the key's TTL and checks the result. If the value is already stale, the new TTL sets how much longer it may be served
-   * as stale.
+   * Changes the key's TTL and checks the result. If the value is already stale, the new TTL sets how much
+   * longer it may be served as stale.
    */
   async touch(sequence) {
     const { part, left, expected } = sequence;
@@ -120,7 +123,8 @@ export const STEPS: Readonly<Record<string, SequenceStep>> = {
       negativeTtlMs: TIMES_MS[0],
       staleMs: isBrief ? STALE_MS : pick(2) * 1000,
     };
-    // Fail if the cache is unavailable, because a load that skips the lookup would leave the key's state unknown.
+    // Fail if the cache is unavailable, because a load that skips the lookup would leave the key's state
+    // unknown.
     const whenUnavailable = "fail";
     let calls = 0;
     const loader = () => {
@@ -197,11 +201,15 @@ export const STEPS: Readonly<Record<string, SequenceStep>> = {
     );
     must(seen === (expected.value ?? undefined), `an update of ${sayValue(expected)} met ${String(seen)}`);
     if (!isDeleted) return changed(expected, next);
-    // Deleting an absent value changes nothing: a stale value, a negative entry or a tag-deleted record stays.
+    // Deleting an absent value changes nothing: a stale value, a negative entry or a tag-deleted record
+    // stays.
     return isValue(expected) ? NOTHING : expected;
   },
 
-  /** The update function throws or returns something that cannot be stored. The update must fail and change nothing. */
+  /**
+   * The update function throws or returns something that cannot be stored. The update must fail and change
+   * nothing.
+   */
   async failingUpdate({ part, left, pick, expected }) {
     const fail = FAILING[pick(FAILING.length)] as (typeof FAILING)[number];
     const { error } = await endOf(fail(part, left()));
@@ -246,8 +254,8 @@ export const STEPS: Readonly<Record<string, SequenceStep>> = {
     const isAlone = sequence.cache.members().members.length === 1;
     const isRight = !isAlone || peeked === undefined || peeked.version === seen;
     must(isRight, `a peek named the version ${peeked?.version}, and a read ${seen}`);
-    // A value that is stale, or whose tag was deleted, keeps its version. A version seen earlier is certain not to match only in
-    // the other cases.
+    // A value that is stale, or whose tag was deleted, keeps its version. A version seen earlier is certain
+    // not to match only in the other cases.
     const isOver = expected.hasVersion !== true && expected.stale === undefined;
     const outdated = isOver ? [...versions].filter((version) => version !== seen) : [];
     const other = outdated[pick(outdated.length + 1)] ?? NO_VERSION;
@@ -293,7 +301,10 @@ export const STEPS: Readonly<Record<string, SequenceStep>> = {
   },
 };
 
-/** Returns the expected state after an update. Without an explicit TTL, the new value keeps the previous one's TTL. */
+/**
+ * Returns the expected state after an update. Without an explicit TTL, the new value keeps the previous one's
+ * TTL.
+ */
 function changed({ value, ...before }: Expected, next: number, ttlMs?: number): Expected {
   const kept = value === undefined || value === null ? {} : before;
   return { ...kept, value: next, ttlMs: ttlMs ?? kept.ttlMs ?? USUAL_MS };

@@ -1,6 +1,6 @@
 /**
- * One client applies a random sequence of all operations to a private key. The expected state is always known, so the test finds
- * operations that interact badly.
+ * One client applies a random sequence of all operations to a private key. The expected state is always
+ * known, so the test finds operations that interact badly.
  */
 import { type Lookup, NotSupportedError } from "../../../../src/index.ts";
 import { messageOf } from "../../../../src/base/errors.ts";
@@ -11,9 +11,15 @@ import { isUpTo } from "./ttl-changes.ts";
 import { STEPS } from "./sequence-steps.ts";
 
 const LENGTH = 8;
-/** The fraction of the deadline that is reserved for the last step. On a slow network, the sequence has fewer steps. */
+/**
+ * The fraction of the deadline that is reserved for the last step. On a slow network, the sequence has fewer
+ * steps.
+ */
 const LAST = 1 / 4;
-/** The value stored under the same key outside any namespace. Operations within the namespace must not affect it. */
+/**
+ * The value stored under the same key outside any namespace. Operations within the namespace must not affect
+ * it.
+ */
 const OUTSIDE = -1;
 const NAMES = Object.keys(STEPS);
 
@@ -95,7 +101,10 @@ function seenIn(expected: Expected, found: Lookup<number>): Seen {
   return found.status === "hit" ? found : { value: undefined, version: null };
 }
 
-/** Reads the key with one or two randomly chosen methods, which must agree with each other and with the expected state. */
+/**
+ * Reads the key with one or two randomly chosen methods, which must agree with each other and with the
+ * expected state.
+ */
 async function look(sequence: Sequence, names: readonly string[]): Promise<void> {
   const { part, pick, expected } = sequence;
   const after = `after ${names.join(", ")}`;

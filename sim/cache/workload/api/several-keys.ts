@@ -1,6 +1,6 @@
 /**
- * API operations that involve several keys or nodes, any of which may fail. Each operation has its own namespace, so it knows the
- * expected contents.
+ * API operations that involve several keys or nodes, any of which may fail. Each operation has its own
+ * namespace, so it knows the expected contents.
  */
 import { ms } from "@phyxius/clock";
 import { type Cache, IndeterminateError, type Namespace, UnavailableError } from "../../../../src/index.ts";
@@ -21,8 +21,8 @@ import { loadedValue } from "./load-methods.ts";
 
 const KEYS = ["a", "b", "c", "d", "e", "f"];
 /**
- * The number of times that keys are counted or listed. Frequent attempts catch a peer both just after it stops responding and
- * after it is suspected.
+ * The number of times that keys are counted or listed. Frequent attempts catch a peer both just after it
+ * stops responding and after it is suspected.
  */
 const LOOKS = 12;
 const LIST_MS = 400;
@@ -38,8 +38,8 @@ const AFTER = "after";
 const ENDS = ["deleteTag", "clear", "deleteTag", "delete", "set"] as const;
 
 /**
- * The source changes during a load, and the key is then deleted or set, possibly on another node. The outdated loaded value must
- * not be found afterwards.
+ * The source changes during a load, and the key is then deleted or set, possibly on another node. The
+ * outdated loaded value must not be found afterwards.
  */
 export async function overtake(apiCall: ApiCall): Promise<void> {
   const { cache, clock, key, id, number, left } = apiCall;
@@ -70,7 +70,8 @@ export async function overtake(apiCall: ApiCall): Promise<void> {
   source = AFTER;
   await changeSomewhere(apiCall, change);
   if (unawareMs > 0) await clock.sleep(ms(Math.min(unawareMs, left().deadlineMs)));
-  // This call starts after the key was changed, so it must not share the result of the outdated load that is still in progress.
+  // This call starts after the key was changed, so it must not share the result of the outdated load that is
+  // still in progress.
   const again = part.getOrLoad("value", load, { ...options, whenUnavailable: "fail", ...left() });
   const next = again.catch(failKnown);
   await clock.sleep(ms(PAUSE_MS / 10));
@@ -86,11 +87,11 @@ export async function overtake(apiCall: ApiCall): Promise<void> {
 const OUTSIDE = `${API_NAMESPACE} counted outside by `;
 
 /**
- * Counts and lists keys that never change. Every listing must be complete. Every count must be exact, even with unresponsive
- * nodes, provided that all replicas held each key throughout.
+ * Counts and lists keys that never change. Every listing must be complete. Every count must be exact, even
+ * with unresponsive nodes, provided that all replicas held each key throughout.
  *
- * Keys outside namespaces are counted too. An isolated node rejects all namespace calls, but a buggy one could count those keys
- * alone, and miss the ones on other nodes.
+ * Keys outside namespaces are counted too. An isolated node rejects all namespace calls, but a buggy one
+ * could count those keys alone, and miss the ones on other nodes.
  */
 export async function count(apiCall: ApiCall): Promise<void> {
   const { cache, clock, id, mayBeFlushed, left } = apiCall;
@@ -166,7 +167,8 @@ async function listedIn(
     const page: ListOptions = { namespace, from, count: namespace === undefined ? 20 : 4, deadlineMs };
     const before = nodesOf(cache.members());
     const { keys, next }: KeyPage = await cache.listKeys(page);
-    // Each node adds at most `count` keys to a page. During a membership change, the previous members add keys too.
+    // Each node adds at most `count` keys to a page. During a membership change, the previous members add
+    // keys too.
     const most = (page.count ?? 0) * new Set([...before, ...nodesOf(cache.members())]).size;
     internalCheck(keys.length <= most, `a page of ${page.count} keys has ${keys.length}`);
     listed.push(...keys);
@@ -189,7 +191,8 @@ export async function batch({ cache, id, number, left, internalCheck }: ApiCall)
   const part = cache.namespace(`${API_NAMESPACE} batched by ${id}`);
   const options = () => ({ concurrency: 1 + (number % 4), ...left() });
   const { deadlineMs } = left();
-  // Some batches get a deadline that is too short while a node is unresponsive. Their per-key results must still be accurate.
+  // Some batches get a deadline that is too short while a node is unresponsive. Their per-key results must
+  // still be accurate.
   const writingMs = number % 2 === 0 ? deadlineMs : Math.min(deadlineMs, SHORT_MS);
   // If a key appears twice in a batch, its last value wins.
   const entries = ["replaced", id].flatMap((name) => KEYS.map((key) => [key, `${name} ${key}`] as const));
@@ -260,7 +263,10 @@ const CROWD_KEYS = Array.from({ length: 60 }, (_, number) => `one of many ${numb
 const CROWD_TTL_MS = 60;
 const CROWD_CONCURRENCY = 20;
 
-/** Writes many keys that expire at the same time. The `no-leftovers` invariant checks that the nodes clean them all up. */
+/**
+ * Writes many keys that expire at the same time. The `no-leftovers` invariant checks that the nodes clean
+ * them all up.
+ */
 export async function crowd({ cache, id, left }: ApiCall): Promise<void> {
   const entries = entriesOf(CROWD_KEYS, id);
   const part = cache.namespace(`${API_NAMESPACE} of crowds`);

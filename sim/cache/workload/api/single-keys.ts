@@ -1,4 +1,7 @@
-/** API operations that write a private key, or one that all clients write in the same way, and then check what the cache returns. */
+/**
+ * API operations that write a private key, or one that all clients write in the same way, and then check what
+ * the cache returns.
+ */
 import { ms } from "@phyxius/clock";
 import { type Namespace, NotSupportedError, CacheError, StoreFullError } from "../../../../src/index.ts";
 import type { KeyPage, ListOptions } from "../../../../src/operations/key-listing.ts";
@@ -29,7 +32,10 @@ export async function update(apiCall: ApiCall): Promise<void> {
   await (UPDATES[apiCall.number % UPDATES.length] as (typeof UPDATES)[number])(apiCall);
 }
 
-/** Deletes a value through its tag, then updates it on one node while another node sets it. The set must not be lost. */
+/**
+ * Deletes a value through its tag, then updates it on one node while another node sets it. The set must not
+ * be lost.
+ */
 async function updateDeleted(apiCall: ApiCall): Promise<void> {
   const { cache, id, left } = apiCall;
   const tag = `updated ${id}`;
@@ -64,8 +70,8 @@ export async function clear(apiCall: ApiCall): Promise<void> {
 }
 
 /**
- * Another node clears a namespace that this node uses. Reads may return the old value only within the staleness bound, and never
- * after a read has missed.
+ * Another node clears a namespace that this node uses. Reads may return the old value only within the
+ * staleness bound, and never after a read has missed.
  */
 async function clearElsewhere(apiCall: ApiCall): Promise<void> {
   const { cache, clock, id, left } = apiCall;
@@ -81,8 +87,8 @@ async function clearElsewhere(apiCall: ApiCall): Promise<void> {
     const { error, atMs } = end ?? { error: null, atMs: Number.POSITIVE_INFINITY };
     if (error !== null) throw error;
     const sinceMs = clock.now().monoMs - atMs;
-    // `left()` throws once the operation's deadline has passed. That ends the loop even if `peek` keeps finding a locally cached
-    // value.
+    // `left()` throws once the operation's deadline has passed. That ends the loop even if `peek` keeps
+    // finding a locally cached value.
     const limit = left();
     const { value } = part.peek<string>("value") ?? { value: await part.get<string>("value", limit) };
     const isLate = isGone || sinceMs > NEAR_STALE_MS;
@@ -125,7 +131,10 @@ async function clearHere({ cache, key, id, left }: ApiCall): Promise<void> {
   must(!isSet, `the version ${version} was still valid after its namespace had been cleared`);
 }
 
-/** Attempts a compare-and-set that is expected to fail. A policy that does not support it counts as a failure to set. */
+/**
+ * Attempts a compare-and-set that is expected to fail. A policy that does not support it counts as a failure
+ * to set.
+ */
 async function swapped(
   part: Namespace,
   key: string,
@@ -138,7 +147,10 @@ async function swapped(
   return swap ?? { isSet: false };
 }
 
-/** Checks that deleting a tag removes every value that has the tag, even a value with several tags, and no other value. */
+/**
+ * Checks that deleting a tag removes every value that has the tag, even a value with several tags, and no
+ * other value.
+ */
 export async function deleteTag({ cache, key, id, left }: ApiCall): Promise<void> {
   const part = cache.namespace(API_NAMESPACE);
   const own = `tag of ${id}`;
@@ -159,7 +171,10 @@ export async function deleteTag({ cache, key, id, left }: ApiCall): Promise<void
   must(kept === id, `"${lasting}" was gone after a tag had been deleted that it did not have`);
 }
 
-/** The test of listings chooses a small page size so that it reads at least this many pages, if there are enough keys. */
+/**
+ * The test of listings chooses a small page size so that it reads at least this many pages, if there are
+ * enough keys.
+ */
 const SMALL_PAGES_MIN = 10;
 
 /** Writes a key that is never deleted, and checks that some page of a listing contains it. */
@@ -171,11 +186,12 @@ export async function list({ cache, key, id, left, isUndisturbed }: ApiCall): Pr
   let from: number | null = 0;
   const halfMs = left().deadlineMs / 2;
   for (let pages = 0, found = 0; from !== null; pages++) {
-    // With a small `bytesPerKeyPage`, each key takes a round trip and the listing may run out of time. That is not a bug, so stop
-    // early if the listing has made steady progress.
+    // With a small `bytesPerKeyPage`, each key takes a round trip and the listing may run out of time. That
+    // is not a bug, so stop early if the listing has made steady progress.
     const isSteady = found >= SMALL_PAGES_MIN && 2 * found >= pages;
     if (isSteady && left().deadlineMs < halfMs / 2) return;
-    // The namespace grows during the run and each page costs round trips, so switch to large pages when time is short.
+    // The namespace grows during the run and each page costs round trips, so switch to large pages when time
+    // is short.
     const isLate = pages >= SMALL_PAGES_MIN && left().deadlineMs < halfMs;
     const page: ListOptions = { namespace: API_NAMESPACE, from, count: isLate ? undefined : 2 };
     const { keys, next }: KeyPage = await repeated(left, (limit) =>
@@ -194,8 +210,8 @@ export async function list({ cache, key, id, left, isUndisturbed }: ApiCall): Pr
     from = next;
   }
   must(isFound, `"${listed}" was stored, and is on no page of the keys`);
-  // Count a namespace that has a single key. The count may be 0 if the counting replica has not received the key yet, but must
-  // never exceed 1.
+  // Count a namespace that has a single key. The count may be 0 if the counting replica has not received the
+  // key yet, but must never exceed 1.
   const alone = `${API_NAMESPACE} with ${key}`;
   await cache.namespace(alone).set("value", id, FOREVER_MS, left());
   const count = await repeated(left, (limit) => cache.countKeys({ namespace: alone, ...limit }));
@@ -222,8 +238,8 @@ export async function remaining({ cache, id, left }: ApiCall): Promise<void> {
 const HURRIED_MS = 1;
 
 /**
- * Several callers write a key concurrently through one node, which may coalesce the writes. The final value must come from a
- * write that did not definitely fail.
+ * Several callers write a key concurrently through one node, which may coalesce the writes. The final value
+ * must come from a write that did not definitely fail.
  */
 async function writeTogether({
   cache,

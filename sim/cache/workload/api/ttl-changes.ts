@@ -1,4 +1,7 @@
-/** The context of a test that changes the TTL of a private key in some way and then checks when the key expires. */
+/**
+ * The context of a test that changes the TTL of a private key in some way and then checks when the key
+ * expires.
+ */
 import { ms } from "@phyxius/clock";
 import { DEFAULT_TTL_MS, type Entry, type Namespace } from "../../../../src/index.ts";
 import { API_NAMESPACE, type ApiCall, choiceOf, must } from "./api-call.ts";
@@ -17,7 +20,9 @@ const DAY_MS = 24 * HOUR_MS;
 const TURNS = 6;
 /** A short TTL that still leaves most machines time to make a near copy. */
 const SHORT_MS = 50;
-/** The duration of a load. It uses up part of `SHORT_MS`, because the TTL starts when the source is queried. */
+/**
+ * The duration of a load. It uses up part of `SHORT_MS`, because the TTL starts when the source is queried.
+ */
 const LOAD_MS = 30;
 
 /** Loads a value with a TTL of one hour and a stale period of another hour. Returns whether it was stored. */

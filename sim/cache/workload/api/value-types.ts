@@ -85,7 +85,8 @@ async function changedOutside({ cache, clock, id, number, left }: ApiCall): Prom
   const writing = part.set(key, value, FOREVER_MS, left());
   change(value);
   await writing;
-  // Read several times, because later reads may be served from the node's local (near) copy, which must not be affected either.
+  // Read several times, because later reads may be served from the node's local (near) copy, which must not
+  // be affected either.
   for (let reads = 0; reads < 3; reads++) {
     const found = await part.get<typeof value>(key, left());
     must(
@@ -106,10 +107,16 @@ function change(value: { readonly items: number[] } | Uint8Array): void {
 }
 
 const DIGITS = "1234567890123456789";
-/** The TTL of the batch's values. It is short, because there are many of them and every export has to include them. */
+/**
+ * The TTL of the batch's values. It is short, because there are many of them and every export has to include
+ * them.
+ */
 const MANY_MS = 10_000;
 
-/** Writes every value to its own key in one batch. Most keys have the previous key as a prefix, as numbered keys often do. */
+/**
+ * Writes every value to its own key in one batch. Most keys have the previous key as a prefix, as numbered
+ * keys often do.
+ */
 async function allAtOnce({ cache, id, mayBeFlushed, left }: ApiCall): Promise<void> {
   const values = new Map(
     VALUES.map((value, place) => {

@@ -1,4 +1,6 @@
-/** Tests the audit events of one key. The node must report each operation exactly once, with its true outcome. */
+/**
+ * Tests the audit events of one key. The node must report each operation exactly once, with its true outcome.
+ */
 import { isDeepStrictEqual } from "node:util";
 import {
   type AuditEntry,

@@ -6,7 +6,10 @@ import type { PagePrograms, PageStory } from "../page/calls/payload.ts";
 import type { PageOperation } from "../page/payload.ts";
 import type { Page } from "../text/page.ts";
 
-/** Turns the calls recorded in a run into parts of reports. The tested system that recorded the calls provides the implementation. */
+/**
+ * Turns the calls recorded in a run into parts of reports. The tested system that recorded the calls provides
+ * the implementation.
+ */
 export interface CallReporter extends CallAnalysis {
   renderCallStory(story: CallStory, page: Page): string[];
   renderCalls(replay: Replay, page: Page): string[];
@@ -22,8 +25,10 @@ export interface CallReporter extends CallAnalysis {
 export const reporterOf = (replay: Replay & { reporter?: CallReporter }): CallReporter | undefined =>
   replay.reporter;
 
-/** Renders the calls that explain a violation, preceded by an empty line. Returns no lines for a run without calls, and
- * by default for a violation that lists its own steps. */
+/**
+ * Renders the calls that explain a violation, preceded by an empty line. Returns no lines for a run without
+ * calls, and by default for a violation that lists its own steps.
+ */
 export function renderStoryOf(replay: Replay, violation: Violation, page: Page): string[] {
   const reporter =
     replay.calls.length > 0 &&

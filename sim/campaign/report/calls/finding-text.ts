@@ -1,4 +1,6 @@
-/** Renders a service's finding for the terminal: what went wrong, the calls, what differed, and the advice. */
+/**
+ * Renders a service's finding for the terminal: what went wrong, the calls, what differed, and the advice.
+ */
 import { outputText } from "../../../engine/files/output.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import type { FindingStory } from "../../search/diagnosis.ts";
@@ -10,7 +12,10 @@ import { counted } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
 import { INDENT, indented, paragraph } from "../text/wrap.ts";
 
-/** How much of a finding the default output shows: as the first of a report, as a further one, or alone on the screen. */
+/**
+ * How much of a finding the default output shows: as the first of a report, as a further one, or alone on the
+ * screen.
+ */
 const SIZES = {
   first: { stepLinesMax: 8, factLinesMax: 3, advice: [ADVICE.repair, ADVICE.accept] },
   further: { stepLinesMax: 0, factLinesMax: 2, advice: [ADVICE.repair] },
@@ -25,7 +30,10 @@ const RESPONSE_WIDTH = 32;
 const isAdvice = (note: string, kinds: readonly string[] = Object.values(ADVICE)): boolean =>
   kinds.some((start) => note.startsWith(start));
 
-/** A title such as "Race at shop.js:16 (check no-races, rule lost-update)". Null unless a search of requests found the bug. */
+/**
+ * A title such as "Race at shop.js:16 (check no-races, rule lost-update)". Null unless a search of requests
+ * found the bug.
+ */
 export function searchTitle(name: string, { source, rule }: FindingStory): string | null {
   const search = Object.values(TRIAL_SCENARIOS).find(({ checks, warning }) =>
     [...checks, warning].some((each) => each === name),
@@ -36,7 +44,10 @@ export function searchTitle(name: string, { source, rule }: FindingStory): strin
   return visible(`${search.finding}${place} (${labels.join(", ")})`);
 }
 
-/** Says what a check requires, below the line that names it. Empty with `--full`, and for a check without a description. */
+/**
+ * Says what a check requires, below the line that names it. Empty with `--full`, and for a check without a
+ * description.
+ */
 export function meaningLines(name: string, page: Page): string[] {
   const summary = page.checkSummaries?.get(name) ?? checkSummary(name) ?? name;
   return page.isBrief !== true || summary === name ? [] : paragraph(`Check: ${summary}`, page);
@@ -44,7 +55,10 @@ export function meaningLines(name: string, page: Page): string[] {
 
 const HALF_DONE = "is left half done: it has changed $1, and $2 does not repair that";
 
-/** Rewords the internal ids and unclear phrases in a summary. The stored summary keeps them, because fingerprints depend on its text. */
+/**
+ * Rewords the internal ids and unclear phrases in a summary. The stored summary keeps them, because
+ * fingerprints depend on its text.
+ */
 export function withoutIds(summary: string): string {
   return summary
     .replace(/leaves only a part of its effect \((.*)\), which (.*) leaves behind/, HALF_DONE)

@@ -22,7 +22,10 @@ const call = z.looseObject({
 });
 const observation = z.looseObject({ kind: text, text, calls: z.array(z.int()) });
 
-/** The schema of `replay --json`, published as docs/schemas/replay.schema.json. Calls and steps may have additional fields. */
+/**
+ * The schema of `replay --json`, published as docs/schemas/replay.schema.json. Calls and steps may have
+ * additional fields.
+ */
 export const storySchema = z
   .strictObject({
     format: z.literal("cache-sim/story"),

@@ -1,4 +1,7 @@
-/** Reports which steps of the tested programs, such as database calls, were hit by faults that target a single step. */
+/**
+ * Reports which steps of the tested programs, such as database calls, were hit by faults that target a single
+ * step.
+ */
 import type { CampaignRow } from "../../search/ledger.ts";
 import { HIT_FEATURE } from "../../../engine/contract/program-steps.ts";
 import type { Page } from "../text/page.ts";
@@ -7,8 +10,8 @@ import { indented, wrap } from "../text/wrap.ts";
 import { memoized } from "../../../engine/kernel/collections.ts";
 
 /**
- * For each kind of step of the tested programs, such as a database call, counts the runs in which each effect of an `aimed` fault
- * hit such a step.
+ * For each kind of step of the tested programs, such as a database call, counts the runs in which each effect
+ * of an `aimed` fault hit such a step.
  */
 function triedIn(rows: readonly CampaignRow[]): Map<string, Map<string, number>> {
   const steps = new Map<string, Map<string, number>>();

@@ -8,8 +8,8 @@ const MESSAGE_MAX = 4096;
 const TITLE_MAX = 255;
 
 /**
- * Renders findings as GitHub Actions workflow commands. Only findings that fail the build are errors. Warnings over GitHub's
- * limit become notices.
+ * Renders findings as GitHub Actions workflow commands. Only findings that fail the build are errors.
+ * Warnings over GitHub's limit become notices.
  */
 export function githubAnnotations(findings: readonly PlacedFinding[]): string {
   const isError = ({ severity, isKnown }: PlacedFinding): boolean => severity === "failure" && !isKnown;

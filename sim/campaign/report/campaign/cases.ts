@@ -93,7 +93,8 @@ export function casesOf(document: CampaignDocument, { news, known }: BaselineCom
         ? { ...result, status: "untested" }
         : result;
     };
-    // Add cases for invariants that the policy does not guarantee, because violating them still fails a `--strict` campaign.
+    // Add cases for invariants that the policy does not guarantee, because violating them still fails a
+    // `--strict` campaign.
     const others = new Set(broken("violation").map(({ name }) => name));
     for (const name of row.mustHold) others.delete(name);
     const same = caseOf(SAME, broken("nondeterminism"));
@@ -149,7 +150,9 @@ export function caseText({ problems, file }: Case): string {
 /** A finding's explanation. If the plan was shrunk, the steps are those of the shrunk plan. */
 export type CaseStory = FindingStory & Partial<Pick<Diagnosis, "shrunk" | "summary">>;
 
-/** A finding's explanation: its diagnosis, or else the steps that a trial recorded in the violation itself. */
+/**
+ * A finding's explanation: its diagnosis, or else the steps that a trial recorded in the violation itself.
+ */
 export function storyOf({ violation, diagnosis }: Finding): CaseStory | null {
   if (diagnosis !== undefined) return diagnosis;
   return violation !== null && (violation.steps ?? violation.source) ? ownStoryOf(violation) : null;

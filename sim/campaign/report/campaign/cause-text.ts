@@ -1,6 +1,9 @@
 import type { FindingStory } from "../../search/diagnosis.ts";
 
-/** Sentences that give a finding's cause, its source line, and the rule that it breaks. An uncertain cause is marked as likely. */
+/**
+ * Sentences that give a finding's cause, its source line, and the rule that it breaks. An uncertain cause is
+ * marked as likely.
+ */
 export function causeSentences({ explanation, source, isCertain, rule }: FindingStory): string[] {
   const line = source === null ? null : `${source.file}:${source.line}`;
   return [

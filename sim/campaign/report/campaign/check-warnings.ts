@@ -1,4 +1,7 @@
-/** Reports the warnings from the built-in checks on programs. Each distinct warning is listed once, with its replay command. */
+/**
+ * Reports the warnings from the built-in checks on programs. Each distinct warning is listed once, with its
+ * replay command.
+ */
 import {
   type CampaignDocument,
   documentFindings,
@@ -45,8 +48,8 @@ export const warningTitle = ({ name, policy, seedCount }: ListedWarning): string
   `Warning: ${name} under ${subjectName(policy)}, in ${counted(seedCount, "run")}`;
 
 /**
- * Orders the warnings so that the first one for each combination of check and policy comes before the rest, since one hanging
- * call can cause many warnings.
+ * Orders the warnings so that the first one for each combination of check and policy comes before the rest,
+ * since one hanging call can cause many warnings.
  */
 export function shownWarnings(document: CampaignDocument): ListedWarning[] {
   const alike = groupBy(listedWarnings(document), ({ name, policy }) => `${name} ${policy}`);

@@ -1,4 +1,7 @@
-/** Reports a campaign's coverage of the user's code, as an lcov tracefile (see `man geninfo`) or as a short summary. */
+/**
+ * Reports a campaign's coverage of the user's code, as an lcov tracefile (see `man geninfo`) or as a short
+ * summary.
+ */
 import type { CampaignRow } from "../../search/ledger.ts";
 import { type CodePoint, type FileCoverage, mergeCoverage } from "../../../engine/contract/code-coverage.ts";
 
@@ -13,7 +16,10 @@ function pointsOf({ file, points, counts }: FileCoverage, wanted: CodePoint[0]) 
   );
 }
 
-/** A line's hit count is the highest count of any coverage point on it. lcov requires a line entry for every function and branch. */
+/**
+ * A line's hit count is the highest count of any coverage point on it. lcov requires a line entry for every
+ * function and branch.
+ */
 function linesOf({ points, counts }: FileCoverage): { readonly line: number; readonly count: number }[] {
   const lines = new Map<number, number>();
   for (const [at, [, line]] of points.entries())

@@ -55,7 +55,10 @@ export function testNote({ news, known }: BaselineComparison): string[] {
     : [];
 }
 
-/** Lists the differences from the base commit or baseline report that do not fail the build, but that a reviewer should see. */
+/**
+ * Lists the differences from the base commit or baseline report that do not fail the build, but that a
+ * reviewer should see.
+ */
 export function changeSections({
   dropped,
   silenced,
@@ -91,7 +94,10 @@ function bySubject<Each extends { readonly policy: string }>(
   );
 }
 
-/** The number of changed counts to show per policy. One code change can move many, and the clearest few identify it. */
+/**
+ * The number of changed counts to show per policy. One code change can move many, and the clearest few
+ * identify it.
+ */
 const SHIFTS_SHOWN = 8;
 
 function shiftLines(shifts: readonly Shift[]): string[] {

@@ -35,7 +35,10 @@ export interface KindCoverage {
 export interface SubjectCoverage {
   readonly policy: string;
   readonly kinds: readonly KindCoverage[];
-  /** How many new state transitions the last seeds found. This is summed per scenario, since a transition may be new in only one. */
+  /**
+   * How many new state transitions the last seeds found. This is summed per scenario, since a transition may
+   * be new in only one.
+   */
   readonly novelty: Novelty;
 }
 
@@ -76,12 +79,18 @@ export function kindText({ met, missed }: KindCoverage): string {
   return all === 0 ? "-" : `${met.length} of ${all}`;
 }
 
-/** Formats "37 of 1,204": the state transitions that only the last tenth of the seeds reached, out of all that were reached. */
+/**
+ * Formats "37 of 1,204": the state transitions that only the last tenth of the seeds reached, out of all that
+ * were reached.
+ */
 export function noveltyText({ newInLastTenth, total, isSample }: Novelty): string {
   return `${count(newInLastTenth)} of ${count(total)}${isSample ? " (sample)" : ""}`;
 }
 
-/** Renders one line of coverage per policy, followed by the points never reached. Returns no lines if nothing ran. */
+/**
+ * Renders one line of coverage per policy, followed by the points never reached. Returns no lines if nothing
+ * ran.
+ */
 export function renderCoverage(rows: readonly DocumentRow[], seeds: SeedRange, page: Page): string[] {
   if (rows.length === 0) return [];
   const { width } = page;
@@ -102,7 +111,9 @@ export function renderCoverage(rows: readonly DocumentRow[], seeds: SeedRange, p
   return ["", ...wrap(title, width), ...table(coverage, shown, page), ...missed];
 }
 
-/** Renders one table row per policy, or one sentence per policy if the terminal is too narrow for the table. */
+/**
+ * Renders one table row per policy, or one sentence per policy if the terminal is too narrow for the table.
+ */
 function table(coverage: readonly SubjectCoverage[], shown: readonly string[], page: Page): string[] {
   const rows = coverage.map(({ policy, kinds, novelty }) => [
     visible(subjectName(policy)),

@@ -1,4 +1,7 @@
-/** Reports how much evidence a campaign has for each guarantee: how often it was checked, and how often waived. */
+/**
+ * Reports how much evidence a campaign has for each guarantee: how often it was checked, and how often
+ * waived.
+ */
 import {
   hasMissedAllFaults,
   isAlwaysWaived,
@@ -11,7 +14,10 @@ import { evidenceBySubject } from "../../search/findings.ts";
 import type { CampaignRow } from "../../search/ledger.ts";
 import { count, counted } from "../text/units.ts";
 
-/** Summarizes the whole campaign's evidence in one or two sentences. Empty for services, and for reports from earlier versions. */
+/**
+ * Summarizes the whole campaign's evidence in one or two sentences. Empty for services, and for reports from
+ * earlier versions.
+ */
 export function evidenceTexts(rows: readonly CampaignRow[]): string[] {
   const all = [...evidenceBySubject(rows).values()];
   const guarantees = all.flatMap((each) => each.guarantees);
@@ -29,7 +35,9 @@ export function evidenceTexts(rows: readonly CampaignRow[]): string[] {
   return [`Evidence: ${total}${reads}.`, excused].filter((text) => text !== "");
 }
 
-/** Lists the guarantees whose checks were always waived, so that a passing campaign says nothing about them. */
+/**
+ * Lists the guarantees whose checks were always waived, so that a passing campaign says nothing about them.
+ */
 export function alwaysWaivedTexts(rows: readonly CampaignRow[], isBrief = false): string[] {
   return [...evidenceBySubject(rows)].flatMap(([subject, { guarantees }]) => {
     const names = guarantees.filter(isAlwaysWaived).map(({ name }) => name);

@@ -23,8 +23,8 @@ export interface ExpectationRow {
 }
 
 /**
- * Lists the bounds of all rows. A bound's verdict stays "open" until all runs are done, unless a single run has already crossed
- * it.
+ * Lists the bounds of all rows. A bound's verdict stays "open" until all runs are done, unless a single run
+ * has already crossed it.
  *
  * @param isWhole false if the rows come from only one shard
  */
@@ -67,7 +67,10 @@ export function verdictWord({ verdict }: ExpectationRow): string {
   return WORDS[verdict];
 }
 
-/** Renders the scenarios' expected bounds next to the measured values. Returns no lines if there are no bounds. */
+/**
+ * Renders the scenarios' expected bounds next to the measured values. Returns no lines if there are no
+ * bounds.
+ */
 export function renderExpectations(rows: readonly CampaignRow[], isWhole: boolean, page: Page): string[] {
   const { style } = page;
   const expectations = expectationRows(rows, isWhole);

@@ -25,9 +25,11 @@ export type ReplayCommand = (finding: Finding) => string;
 const FAILURES_MAX = 20;
 
 /**
- * Renders the unexpected failures. The default output describes the first in detail, and each further one in a few lines.
+ * Renders the unexpected failures. The default output describes the first in detail, and each further one in
+ * a few lines.
  *
- * @param printed the findings that were printed when they were found. Their failures only get the routes that came later
+ * @param printed the findings that were printed when they were found. Their failures only get the routes that
+ * came later
  */
 export function renderFailures(
   failures: readonly FindingGroup[],
@@ -61,7 +63,9 @@ export function renderFailures(
   return later.length === 0 ? lines : [...lines, "", ...later];
 }
 
-/** Renders the failures, and adds them to `shown`. The default output skips the bugs that are already there. */
+/**
+ * Renders the failures, and adds them to `shown`. The default output skips the bugs that are already there.
+ */
 export function renderNew(
   failures: readonly FindingGroup[],
   replayCommand: ReplayCommand,
@@ -77,7 +81,10 @@ export function renderNew(
   });
 }
 
-/** Whether a group damages the same data by the same rule as a finding of a search of requests, perhaps after another fault. */
+/**
+ * Whether a group damages the same data by the same rule as a finding of a search of requests, perhaps after
+ * another fault.
+ */
 function isSameBug(finding: Finding, { findings }: FindingGroup): boolean {
   const damageOf = (each: Finding): string | undefined =>
     each.policy === finding.policy && each.name === finding.name
@@ -91,7 +98,10 @@ function isSameBug(finding: Finding, { findings }: FindingGroup): boolean {
 /** The part of a cause that names the fault, as in `stored-twice after a kill: orders`. */
 const AFTER_FAULT = /(?<=^\S+) after [^:]+/;
 
-/** Lists the other routes, faults and checks that show a printed finding's bug, and how it compares with the base commit. */
+/**
+ * Lists the other routes, faults and checks that show a printed finding's bug, and how it compares with the
+ * base commit.
+ */
 function laterLines(finding: Finding, same: readonly FindingGroup[], page: Page): string[] {
   const findings = same.flatMap((group) => group.findings);
   const faultOf = (each: Finding): string[] => AFTER_FAULT.exec(trialCauseOf(each) ?? "")?.slice(0, 1) ?? [];
@@ -151,8 +161,8 @@ const summaryOf = ({ summary }: Finding, { isBrief }: Page): string =>
   isBrief ? withoutIds(summary) : summary;
 
 /**
- * Lists the failures that violate the same guarantee as this finding, but with a different kind of counterexample. A user's new
- * policy often has several bugs that violate the same guarantee.
+ * Lists the failures that violate the same guarantee as this finding, but with a different kind of
+ * counterexample. A user's new policy often has several bugs that violate the same guarantee.
  */
 function otherCounterexamples({ finding, findings }: FindingGroup): FindingGroup[] {
   if (finding.kind !== "violation" || !isOfPolicyFile(finding)) return [];
@@ -181,7 +191,10 @@ function otherCounterexampleLines(group: FindingGroup, replayCommand: ReplayComm
   ];
 }
 
-/** A finding's steps, source line and cause, from its diagnosis or else from the steps that its trial recorded. */
+/**
+ * A finding's steps, source line and cause, from its diagnosis or else from the steps that its trial
+ * recorded.
+ */
 const storyOf = ({ violation, diagnosis }: Finding): FindingStory | null =>
   diagnosis ?? (violation?.steps === undefined ? null : ownStoryOf(violation));
 

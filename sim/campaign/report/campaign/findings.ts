@@ -43,7 +43,10 @@ export function expectedSection(
 
 const OPERATIONS_MAX = 4;
 
-/** A finding's operations if they are worth printing, which means that there are only a few and all are key-value operations. */
+/**
+ * A finding's operations if they are worth printing, which means that there are only a few and all are
+ * key-value operations.
+ */
 function operationsOf({ violation }: Finding): readonly Operation[] {
   const { operations = [] } = violation ?? {};
   return operations.length <= OPERATIONS_MAX && operations.every(({ kind }) => kind !== "call")
@@ -51,7 +54,10 @@ function operationsOf({ violation }: Finding): readonly Operation[] {
     : [];
 }
 
-/** Picks the finding that is easiest to understand: a stale read, or else the shortest conflict of two or more operations. */
+/**
+ * Picks the finding that is easiest to understand: a stale read, or else the shortest conflict of two or more
+ * operations.
+ */
 export function clearestOf(findings: readonly Finding[]): Finding | undefined {
   const size = (finding: Finding): number => {
     if (finding.violation !== null && staleReadIn(finding.violation) !== null) return 0;
@@ -82,7 +88,10 @@ export interface SummarizedProblems extends Pick<BaselineComparison, "news" | "k
   readonly missing?: string | null;
 }
 
-/** Renders the closing summary. Its last line is the verdict, and for services the lines before it say what was tested. */
+/**
+ * Renders the closing summary. Its last line is the verdict, and for services the lines before it say what
+ * was tested.
+ */
 export function campaignSummary(
   report: Pick<CampaignReport, "rows" | "stoppedBy"> & {
     readonly timings: Omit<CampaignReport["timings"], "rows">;

@@ -7,13 +7,18 @@ import { count, counted } from "../text/units.ts";
 
 /** Plain-text descriptions of a group of findings that share a cause, used by every report format. */
 
-/** A title such as "partition-heal, abd: linearizable". The scenario is omitted if the group spans several. */
+/**
+ * A title such as "partition-heal, abd: linearizable". The scenario is omitted if the group spans several.
+ */
 export function groupTitle({ finding, findings }: FindingGroup): string {
   const { scenarios, subjects } = placesOf(findings);
   return `${[...(scenarios.length === 1 ? scenarios : []), ...subjects.map(subjectName)].join(", ")}: ${whatOf(finding)}`;
 }
 
-/** The terminal's heading of a group, as in "partition-heal, abd: linearizable violated in 2 of 20 seeds (first: seed 17)". */
+/**
+ * The terminal's heading of a group, as in "partition-heal, abd: linearizable violated in 2 of 20 seeds
+ * (first: seed 17)".
+ */
 export function groupHeading(group: FindingGroup): string {
   const { finding, findings } = group;
   const alike = findings.filter(({ name }) => name === finding.name);
@@ -31,7 +36,10 @@ export function groupHeading(group: FindingGroup): string {
 /** A group's own `seedCount` would leave out the findings that joined it because they show the same bug. */
 const runCountOf = (findings: readonly Finding[]): number => sumOf(findings, ({ seedCount }) => seedCount);
 
-/** Describes a group's failing seeds, as in "12 of 200 seeds, first 17", and their scenarios if there are several. */
+/**
+ * Describes a group's failing seeds, as in "12 of 200 seeds, first 17", and their scenarios if there are
+ * several.
+ */
 export function groupSeeds({ finding, findings }: FindingGroup): string {
   const alike = findings.filter(({ name }) => name === finding.name);
   const here = alike.filter(
@@ -56,7 +64,9 @@ export function groupSeeds({ finding, findings }: FindingGroup): string {
   return `${counted(runCountOf(alike), unit)} of ${places.join(" and ")}; ${place.join(" ")} ${share}`;
 }
 
-/** Lists the scenarios and the routes of a finding, if it has several, and says how it compares with the base. */
+/**
+ * Lists the scenarios and the routes of a finding, if it has several, and says how it compares with the base.
+ */
 export function groupNotes(group: FindingGroup): string[] {
   const { findings } = group;
   const places = Object.entries({ scenarios: placesOf(findings).scenarios, routes: routeNames(findings) })
@@ -75,7 +85,10 @@ export function groupComparisons({ finding, findings }: FindingGroup): string[] 
   return [...new Set(compared.map(({ scenario, comparison }) => `${scenario}: ${comparison}`))];
 }
 
-/** Lists the group's other violated invariants with their run counts, as in "regular (45 runs)". Null if there are none. The brief form only counts them. */
+/**
+ * Lists the group's other violated invariants with their run counts, as in "regular (45 runs)". Null if there
+ * are none. The brief form only counts them.
+ */
 export function groupOthers({ finding, findings }: FindingGroup, isBrief = false): string | null {
   const seeds = new Map<string, number>();
   for (const { name, seedCount } of findings) {
@@ -89,7 +102,10 @@ export function groupOthers({ finding, findings }: FindingGroup, isBrief = false
   return `Related checks that were also violated: ${others.join(", ")}`;
 }
 
-/** Returns "12 of 200 seeds" and "first" for findings with the same scenario, policy and name. The first argument is the example. */
+/**
+ * Returns "12 of 200 seeds" and "first" for findings with the same scenario, policy and name. The first
+ * argument is the example.
+ */
 function seedShare(
   { seed, seedsRun, kind }: Finding,
   alike: readonly Finding[],

@@ -23,7 +23,10 @@ article{margin:12px 0}article p{margin:4px 0;max-width:110ch}article h3{overflow
 pre{padding:6px 12px;background:var(--raised);border-radius:8px;margin:6px 0;white-space:pre-wrap;overflow-wrap:anywhere}
 .card>h2{margin-bottom:8px}.card .quiet+.scroll{margin-top:8px}`;
 
-/** Renders the campaign's HTML page: problems first, then the results of every row, coverage and recovery times. */
+/**
+ * Renders the campaign's HTML page: problems first, then the results of every row, coverage and recovery
+ * times.
+ */
 export function indexPage(
   document: CampaignDocument,
   comparison: BaselineComparison,

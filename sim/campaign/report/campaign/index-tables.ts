@@ -72,7 +72,10 @@ function verdictCell(verdict: ReturnType<typeof rowVerdict>): HtmlCell {
   return { html: verdict, means: verdict === "clean" ? "ok" : "notable" };
 }
 
-/** The section that compares the scenarios' expected bounds with the measured values. Empty if there are no bounds. */
+/**
+ * The section that compares the scenarios' expected bounds with the measured values. Empty if there are no
+ * bounds.
+ */
 export function gatesSection({ rows, campaign }: CampaignDocument): string {
   const expectations = expectationRows(rows, campaign.shard === null);
   if (expectations.length === 0) return "";

@@ -8,8 +8,8 @@ import { KEPT_PLANS, keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
 import type { ReportDetails } from "./report-details.ts";
 
 /**
- * Renders JUnit XML for Jenkins, GitHub Actions and GitLab, with a suite per scenario and a test case per policy and guarantee.
- * It follows the schema of Jenkins' xunit plugin (junit-10.xsd).
+ * Renders JUnit XML for Jenkins, GitHub Actions and GitLab, with a suite per scenario and a test case per
+ * policy and guarantee. It follows the schema of Jenkins' xunit plugin (junit-10.xsd).
  */
 export function junitXml(
   document: CampaignDocument,
@@ -72,7 +72,10 @@ function testcase(each: Case): string[] {
   ];
 }
 
-/** Whether the finding is a JUnit failure (a violated guarantee or bound) rather than an error (a run that could not be judged). */
+/**
+ * Whether the finding is a JUnit failure (a violated guarantee or bound) rather than an error (a run that
+ * could not be judged).
+ */
 function isPromise({ kind }: Finding): boolean {
   return kind === "violation" || kind === "bound";
 }
@@ -86,7 +89,10 @@ function keptPlanCase(plan: KeptPlan): string[] {
   ];
 }
 
-/** The count attributes of a `<testsuite>`. Unlike the root `<testsuites>` element, it has a `skipped` attribute. */
+/**
+ * The count attributes of a `<testsuite>`. Unlike the root `<testsuites>` element, it has a `skipped`
+ * attribute.
+ */
 function counts(cases: readonly Case[]): string {
   const skipped = cases.filter(({ status }) => status in SKIPPED).length;
   return `${totals(cases, 0)} skipped="${skipped}"`;
@@ -109,14 +115,20 @@ function secondsOf({ rows, timings }: CampaignDocument, scenario: string): strin
 
 const ENTITIES: Readonly<Record<string, string>> = { "&": "&amp;", "<": "&lt;", ">": "&gt;", '"': "&quot;" };
 
-/** Escapes XML text. Most control characters and lone surrogates cannot be represented in XML 1.0, so they are replaced. */
+/**
+ * Escapes XML text. Most control characters and lone surrogates cannot be represented in XML 1.0, so they are
+ * replaced.
+ */
 function content(text: string): string {
   return text
     .replaceAll(/[^\t\n\u{20}-\u{D7FF}\u{E000}-\u{FFFD}\u{10000}-\u{10FFFF}]/gu, "\u{FFFD}")
     .replaceAll(/[&<>"]/g, (sign) => ENTITIES[sign] ?? sign);
 }
 
-/** Escapes an XML attribute. Newlines and tabs become character references, because parsers would turn them into spaces. */
+/**
+ * Escapes an XML attribute. Newlines and tabs become character references, because parsers would turn them
+ * into spaces.
+ */
 function attribute(text: string): string {
   return content(text).replaceAll("\n", "&#10;").replaceAll("\t", "&#9;");
 }

@@ -21,14 +21,19 @@ import { listedWarnings, warningTitle } from "./check-warnings.ts";
 import type { ReportDetails } from "./report-details.ts";
 import { caseTexts } from "./simple-cases.ts";
 
-/** GitHub drops a step's whole summary if it exceeds 1 MiB, including what the step's other commands wrote. */
+/**
+ * GitHub drops a step's whole summary if it exceeds 1 MiB, including what the step's other commands wrote.
+ */
 const BYTES_MAX = 1_000_000;
 const LISTED_MAX = 50;
 const ROWS_MAX = 1000;
 /** The maximum length of each text about a finding, in characters. */
 const TEXT_MAX = 10_000;
 
-/** Renders the verdict, new problems and results table for a pull request, shortened to fit GitHub's size limit. */
+/**
+ * Renders the verdict, new problems and results table for a pull request, shortened to fit GitHub's size
+ * limit.
+ */
 export function markdownSummary(
   document: CampaignDocument,
   comparison: BaselineComparison,

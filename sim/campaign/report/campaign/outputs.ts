@@ -58,7 +58,9 @@ export function renderOutput(
   }
 }
 
-/** Lists a campaign's failures for the JSON report: each bug once with its fingerprints, and new bugs first. */
+/**
+ * Lists a campaign's failures for the JSON report: each bug once with its fingerprints, and new bugs first.
+ */
 export function listedFindings(document: CampaignDocument, comparison: BaselineComparison): ListedFinding[] {
   const { news, known } = groupCompared(comparison);
 

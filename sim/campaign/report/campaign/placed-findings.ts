@@ -11,7 +11,10 @@ import { keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
 import { shortHash } from "../../../engine/files/short-hash.ts";
 
 export interface Checkout {
-  /** Converts a path to a `/`-separated one from the repository root. Returns null for a file outside the repository. */
+  /**
+   * Converts a path to a `/`-separated one from the repository root. Returns null for a file outside the
+   * repository.
+   */
   pathOf(file: string): string | null;
   /** @param path the file's path relative to the repository root */
   lineLength(path: string, line: number): number;
@@ -74,8 +77,8 @@ export function placedFindings(
     const { kind, name, policy, system } = finding;
     const scenario = scenarioFileOf(document, finding);
     const story = storyOf(finding);
-    // A violated performance bound is attached to the scenario file, which declares it. Other findings are attached to the
-    // system's file if there is one.
+    // A violated performance bound is attached to the scenario file, which declares it. Other findings are
+    // attached to the system's file if there is one.
     const files = [...(system === undefined || kind === "bound" ? [] : [system]), scenario];
     return {
       id: group.id,
@@ -129,7 +132,10 @@ const LINE_OF_SCRIPT = /:(?<=\.[cm]?[jt]sx?:)([1-9]\d*)/g;
 /** How far back from a line number to search for the start of its path. */
 const PATH_LENGTH_MAX = 250;
 
-/** Finds the first `FILE:LINE` that names a repository file. Paths may contain spaces, so every possible start is tried. */
+/**
+ * Finds the first `FILE:LINE` that names a repository file. Paths may contain spaces, so every possible start
+ * is tried.
+ */
 export function placeNamedIn(text: string, pathOf: Checkout["pathOf"]): FindingLocation | null {
   for (const { index, 1: line } of text.matchAll(LINE_OF_SCRIPT)) {
     const before = text.slice(Math.max(0, index - PATH_LENGTH_MAX), index);

@@ -15,7 +15,10 @@ const SUBJECT_WIDTH = 18;
 
 interface KindRow {
   readonly label: string;
-  /** The p50 and p99 recovery times of each policy in microseconds, or null if the policy had no run with this fault. */
+  /**
+   * The p50 and p99 recovery times of each policy in microseconds, or null if the policy had no run with this
+   * fault.
+   */
   readonly times: readonly (Times | null)[];
 }
 
@@ -25,7 +28,10 @@ interface Times {
   readonly mostUs: number;
 }
 
-/** Renders the recovery times after each kind of fault, slowest first. Returns no lines if there were no faults. */
+/**
+ * Renders the recovery times after each kind of fault, slowest first. Returns no lines if there were no
+ * faults.
+ */
 export function renderRecoveries(rows: readonly CampaignRow[], page: Page): string[] {
   const { width } = page;
   const subjects = [...new Set(rows.map(({ policy }) => policy))];
@@ -81,7 +87,10 @@ function worst(rows: readonly KindRow[], subject: number): Times | null {
   };
 }
 
-/** A row's sort key: every policy's p99, slowest first, so that a policy that never recovers does not hide the others. */
+/**
+ * A row's sort key: every policy's p99, slowest first, so that a policy that never recovers does not hide the
+ * others.
+ */
 function slownessOf({ times }: KindRow): number[] {
   return times.flatMap((each) => each?.mostUs ?? []).sort((a, b) => (a < b ? 1 : -1));
 }

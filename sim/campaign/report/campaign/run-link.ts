@@ -6,14 +6,18 @@ export interface PageLinks {
   readonly linkOf: (name: string) => string | null;
 }
 
-/** The link to the HTML page of a finding's shrunk plan, or else of its original run. The page opens at the violation. */
+/**
+ * The link to the HTML page of a finding's shrunk plan, or else of its original run. The page opens at the
+ * violation.
+ */
 export function runLink(finding: Finding, { linkOf }: PageLinks): string | null {
-  // Keep only the last two path segments, because the reports folder may have moved or come from another operating system.
+  // Keep only the last two path segments, because the reports folder may have moved or come from another
+  // operating system.
   const own = finding.diagnosis?.page?.split(/[\\/]/).slice(-2).join("/");
   const address = (own === undefined ? null : linkOf(own)) ?? linkOf(pageFileName(finding));
   if (address === null || finding.violation === null) return address;
-  // The link names the violated invariant. A run may violate it several times, so for any violation but the first, the link also
-  // includes the violation's summary.
+  // The link names the violated invariant. A run may violate it several times, so for any violation but the
+  // first, the link also includes the violation's summary.
   const { name: invariant, summary, violation } = finding;
   const fields = { invariant, ...(violation.isLater === true && { summary }) };
   return `${address}#${new URLSearchParams(fields).toString()}`;

@@ -1,4 +1,7 @@
-/** The output of `run --json`, short enough for a coding agent to read. Its schema is docs/schemas/run.schema.json. */
+/**
+ * The output of `run --json`, short enough for a coding agent to read. Its schema is
+ * docs/schemas/run.schema.json.
+ */
 import { z } from "zod";
 import { findingStorySchema } from "../../search/diagnosis.ts";
 import type { ListedWarning } from "../../search/document/document.ts";

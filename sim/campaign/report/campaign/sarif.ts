@@ -1,4 +1,7 @@
-/** SARIF 2.1.0 (OASIS), with the properties that GitHub's "SARIF support for code scanning" requires, and within its limits. */
+/**
+ * SARIF 2.1.0 (OASIS), with the properties that GitHub's "SARIF support for code scanning" requires, and
+ * within its limits.
+ */
 import { posix } from "node:path";
 import { shortened } from "../../../engine/text/shortened.ts";
 import { checkSummary } from "../../trials/built-in-checks.ts";
@@ -44,7 +47,10 @@ const PROBLEMS = new Map([
 const HELP =
   "cache-sim found this in a deterministic simulation. The command in the message repeats the run.";
 
-/** Renders the SARIF report. Fixed findings are omitted, because GitHub ignores `baselineState` and would keep their alerts open. */
+/**
+ * Renders the SARIF report. Fixed findings are omitted, because GitHub ignores `baselineState` and would keep
+ * their alerts open.
+ */
 export function sarifText(
   document: CampaignDocument,
   comparison: BaselineComparison,
@@ -108,8 +114,9 @@ function ruleOf(id: string): object {
 }
 
 /**
- * Escapes a SARIF message, in which single braces are placeholders (section 3.11.5) and `[x](url)` is a link (3.11.6). Brackets
- * are escaped only if the text could form a link, because some viewers show the backslashes.
+ * Escapes a SARIF message, in which single braces are placeholders (section 3.11.5) and `[x](url)` is a link
+ * (3.11.6). Brackets are escaped only if the text could form a link, because some viewers show the
+ * backslashes.
  */
 function message(text: string): object {
   const unlinked = text.includes("](") ? text.replaceAll(/[\\[\]]/g, "\\$&") : text;
@@ -119,7 +126,10 @@ function message(text: string): object {
 /** Matches the continuation line of a wrapped step, which is indented past the time column. */
 const CONTINUED = /^ {10}/;
 
-/** Locates each step at the source line that it mentions. A step that mentions none keeps the previous step's location. */
+/**
+ * Locates each step at the source line that it mentions. A step that mentions none keeps the previous step's
+ * location.
+ */
 function stepsOf(
   { story, place }: PlacedFinding,
   checkout: Checkout,

@@ -21,7 +21,9 @@ export function listedCases(rows: readonly DocumentRow[]): ListedCases[] {
   });
 }
 
-/** For each policy: the count, and a line for each group of cases that is left. Those lines begin with "Not". */
+/**
+ * For each policy: the count, and a line for each group of cases that is left. Those lines begin with "Not".
+ */
 export function caseTexts(rows: readonly DocumentRow[], isFull: boolean): string[] {
   const namedMax = isFull ? Infinity : NAMED_MAX;
   function group(title: string, names: readonly string[]): string[] {

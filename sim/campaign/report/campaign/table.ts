@@ -21,8 +21,8 @@ export interface TableShape {
   readonly subjects: readonly string[];
   readonly seedCount: number;
   /**
-   * If true, the table omits its numeric columns. They say little about tests of services, whose runs have no workload operations
-   * and spend little of their time on simulator events.
+   * If true, the table omits its numeric columns. They say little about tests of services, whose runs have no
+   * workload operations and spend little of their time on simulator events.
    */
   readonly isOfServices?: boolean;
 }
@@ -43,8 +43,8 @@ const VIOLATIONS: TitledColumn = { title: "violations", width: 36, align: "left"
 const INDENT = "    ";
 
 /**
- * Picks one of three layouts to fit the terminal: everything on one line, violations on separate lines, or both violations and
- * figures on separate lines.
+ * Picks one of three layouts to fit the terminal: everything on one line, violations on separate lines, or
+ * both violations and figures on separate lines.
  */
 export function createCampaignTable(shape: TableShape, page: Page): CampaignTable {
   const names = nameColumns(shape);
@@ -137,8 +137,8 @@ function unseenLines({ tally }: CampaignRow, findings: readonly Finding[], { wid
   ) {
     texts.push("The scenario injected no fault");
   }
-  // Warn about operations that were never sent. Skip this for systematic tests of requests (trials), which send only the requests
-  // that they need.
+  // Warn about operations that were never sent. Skip this for systematic tests of requests (trials), which
+  // send only the requests that they need.
   if (unasked > 0 && trialCountsOf(tally) === undefined) {
     texts.push(
       `${count(unasked)} of ${count(total + unasked)} planned operations were never issued, because the runs ended ` +
@@ -169,7 +169,10 @@ function unseenLines({ tally }: CampaignRow, findings: readonly Finding[], { wid
   return texts.flatMap((text) => indented(wrap(text, width - INDENT.length), INDENT).map(style.notable));
 }
 
-/** Formats a row's findings, as in "regular failed in 3 seeds, linearizable in 180 seeds". By default, a finding is named only if it is the one unexpected finding. */
+/**
+ * Formats a row's findings, as in "regular failed in 3 seeds, linearizable in 180 seeds". By default, a
+ * finding is named only if it is the one unexpected finding.
+ */
 function findingLines(findings: readonly Finding[], width: number, { style, isBrief }: Page): string[] {
   const all = seedsByName(findings);
   const named = isBrief === true ? all.filter(({ isExpected }) => !isExpected) : all;

@@ -6,7 +6,10 @@ import { groupSeeds } from "./group-text.ts";
 import { KEPT_PLANS, keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
 import type { ReportDetails } from "./report-details.ts";
 
-/** Renders the Test Anything Protocol, version 14 (testanything.org), with one test point per policy and guarantee. */
+/**
+ * Renders the Test Anything Protocol, version 14 (testanything.org), with one test point per policy and
+ * guarantee.
+ */
 export function tapText(
   document: CampaignDocument,
   comparison: BaselineComparison,

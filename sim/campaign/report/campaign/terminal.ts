@@ -57,7 +57,10 @@ export interface TerminalOptions {
 /** By default, the table has only one total row per policy if there are more scenarios or rows than this. */
 const SCENARIOS_MAX = 8;
 const ROWS_MAX = 12;
-/** The lines that are kept free for the notes before the search, the saved files, the verdict and the next command. */
+/**
+ * The lines that are kept free for the notes before the search, the saved files, the verdict and the next
+ * command.
+ */
 const OTHER_LINES = 10;
 
 /** Renders the findings with their replay commands, followed by the results table and what was not tested. */
@@ -130,7 +133,10 @@ function fileOf(finding: Finding, { document, scenarioWord = (file) => file }: T
   return scenarioWord(scenarioFileOf(document, finding));
 }
 
-/** The command that takes a campaign's findings one step further, after a sentence about it. Empty if there is no finding. */
+/**
+ * The command that takes a campaign's findings one step further, after a sentence about it. Empty if there is
+ * no finding.
+ */
 export function findingNextLines(options: TerminalOptions, page: Page): string[] {
   const { document, comparison, findingFiles } = options;
   const [saved] = findingFiles?.values() ?? [];
@@ -164,7 +170,10 @@ function unreachedTexts(
   return [`${count(left.length)} of ${counted(all.length, "scenario")} did not run, because ${why}${names}.`];
 }
 
-/** Names the invariants that a user's policy violated without failing, only because its file does not promise them. */
+/**
+ * Names the invariants that a user's policy violated without failing, only because its file does not promise
+ * them.
+ */
 function undeclaredTexts(findings: readonly Finding[]): string[] {
   const undeclared = findings.filter(
     (each) => each.isExpected && isOfPolicyFile(each) && each.violation?.endedBy === undefined,
@@ -176,8 +185,8 @@ function undeclaredTexts(findings: readonly Finding[]): string[] {
 }
 
 /**
- * Reports how many runs checked liveness. The short runs that search pairs of requests (trials) are excluded, because they have
- * no liveness phase.
+ * Reports how many runs checked liveness. The short runs that search pairs of requests (trials) are excluded,
+ * because they have no liveness phase.
  */
 function livenessTexts(rows: readonly CampaignRow[], isBrief: boolean): string[] {
   const tallies = rows.filter(({ scenario }) => !isTrialScenario(scenario)).map(({ tally }) => tally);
@@ -235,7 +244,9 @@ function tableSections(
   ];
 }
 
-/** Explains why the table counts more failed checks than the verdict counts problems. Empty if it does not. */
+/**
+ * Explains why the table counts more failed checks than the verdict counts problems. Empty if it does not.
+ */
 function problemCountText(findings: readonly Finding[]): string {
   const unexpected = findings.filter(({ isExpected }) => !isExpected);
   const checkCount = new Set(unexpected.map(({ name }) => name)).size;
@@ -251,8 +262,8 @@ interface TimedRow {
 
 function bySubject(timed: readonly TimedRow[]): TimedRow[] {
   return [...groupBy(timed, ({ row }) => row.policy).values()].map((own) => {
-    // Leave the checks of measurement bounds and the count of idle runs out of the total. Each scenario has its own bounds, and
-    // some scenarios are idle by design.
+    // Leave the checks of measurement bounds and the count of idle runs out of the total. Each scenario has
+    // its own bounds, and some scenarios are idle by design.
     const tally = own
       .map(({ row }) => ({ ...row.tally, gates: [] }))
       .reduce<CampaignRow["tally"]>(mergeTallies, emptyTally);

@@ -20,8 +20,8 @@ export const isOutOfTime = ({ stoppedBy, rows }: Pick<CampaignReport, "stoppedBy
   stoppedBy === "time" && !rows.some(({ tally }) => hasResult(tally));
 
 /**
- * The caveat appended to a passing verdict: the kinds of bug that a backend such as PGlite cannot reveal, and what the searches
- * could not observe or reach.
+ * The caveat appended to a passing verdict: the kinds of bug that a backend such as PGlite cannot reveal, and
+ * what the searches could not observe or reach.
  */
 export function hiddenKindsText(rows: CampaignReport["rows"], isBrief = false): string {
   const kinds = new Set(rows.flatMap(({ tally }) => tally.tested?.hiddenKinds ?? []));
@@ -50,7 +50,9 @@ export function hiddenKindsText(rows: CampaignReport["rows"], isBrief = false): 
   return limits.length === 0 ? "" : `, but ${visible(limits.join(", and "))}`;
 }
 
-/** The part of a verdict that counts the distinct warnings, such as ", 2 warnings". Empty if there are none. */
+/**
+ * The part of a verdict that counts the distinct warnings, such as ", 2 warnings". Empty if there are none.
+ */
 export function warningsText(rows: CampaignReport["rows"]): string {
   const warnings = rows.flatMap(({ policy, tally }) =>
     (tally.warnings ?? []).map(({ name, shape }) => JSON.stringify([policy, name, shape])),
@@ -82,7 +84,9 @@ export function verdictText(document: CampaignDocument, comparison: BaselineComp
   return `${verdict}${old}${dropped}${warningsText(rows)}${partial}; ${counted(runs, "run")}, ${span(virtualUs / 1000)} of virtual time`;
 }
 
-/** The verdict of a comparison with the base commit that ran out of time. Returns null for any other campaign. */
+/**
+ * The verdict of a comparison with the base commit that ran out of time. Returns null for any other campaign.
+ */
 export function undecidedText(problemCount: number, decidingBudgetMs: number | undefined): string | null {
   if (decidingBudgetMs === undefined) return null;
   const advice = `--time-budget ${Math.ceil(decidingBudgetMs / 60_000)}m should decide`;
@@ -102,7 +106,10 @@ function rangesText(numbers: readonly number[]): string {
   return starts.map((start, at) => (start === ends[at] ? start : `${start}..${ends[at]}`)).join(", ");
 }
 
-/** Whether the campaign fails the build, because it has a new problem or a saved plan with an unexpected result. */
+/**
+ * Whether the campaign fails the build, because it has a new problem or a saved plan with an unexpected
+ * result.
+ */
 export function isFailure({ keptPlans }: CampaignDocument, { news }: BaselineComparison): boolean {
   return news.length > 0 || keptPlans.length > 0;
 }

@@ -20,8 +20,8 @@ import { alwaysWaivedTexts, missedFaultTexts } from "./evidence.ts";
 const UNREACHABLE_MAX = 10;
 
 /**
- * Warns about gaps in a campaign that may still pass: operations that never succeeded, assertions never reached, unreachable
- * hosts, and code that never ran.
+ * Warns about gaps in a campaign that may still pass: operations that never succeeded, assertions never
+ * reached, unreachable hosts, and code that never ran.
  */
 export function campaignWarnings(all: readonly CampaignRow[], isBrief = false): string[] {
   // Skip policies that tested nothing, because their "untested" finding already says so.

@@ -12,7 +12,10 @@ const STYLE = `
 pre{white-space:pre-wrap;overflow-wrap:anywhere}.scroll{overflow-x:auto}.card h3{margin:10px 0 4px}
 .cycles{display:flex;flex-wrap:wrap;gap:8px 24px}.cycles ol{padding-left:20px;max-width:90ch}${HISTORY_STYLE}${CYCLE_STYLE}`;
 
-/** Renders an HTML page of checked histories, showing either their violations or a sequential order that explains every response. */
+/**
+ * Renders an HTML page of checked histories, showing either their violations or a sequential order that
+ * explains every response.
+ */
 export function checkPage(files: readonly CheckedFile[]): string {
   const [only] = files;
   return htmlDocument({

@@ -23,7 +23,10 @@ const VALUE_LENGTH_MAX = 40;
 const FINDINGS_SHOWN_MAX = 10;
 const OPERATIONS_SHOWN_MAX = 30;
 
-/** Whether the verdict differs from the expected one. An `unknown` verdict does not satisfy an expected pass or violation. */
+/**
+ * Whether the verdict differs from the expected one. An `unknown` verdict does not satisfy an expected pass
+ * or violation.
+ */
 export function disagrees({ expected, checked }: CheckedFile): boolean {
   if (expected === null) return false;
   const verdict = checked?.report.verdict;
@@ -60,7 +63,9 @@ export function renderCheck({ file, checked, ms }: CheckedFile, page: Page): str
   ];
 }
 
-/** Renders a table with one row per history, followed by the histories whose verdict was not the expected one. */
+/**
+ * Renders a table with one row per history, followed by the histories whose verdict was not the expected one.
+ */
 export function renderChecks(files: readonly CheckedFile[], page: Page): string[] {
   const { style } = page;
   const titles = ["history", "format", "model", "operations", "keys", "steps", "ms", "verdict"];

@@ -5,7 +5,10 @@ const RADIUS = 110;
 const NODE_RADIUS = 20;
 const [WIDTH, HEIGHT] = [420, 320] as const;
 
-/** Draws a dependency cycle as SVG: the transactions in a circle, each with an arrow to the one that must follow it. */
+/**
+ * Draws a dependency cycle as SVG: the transactions in a circle, each with an arrow to the one that must
+ * follow it.
+ */
 export function drawCycle({ steps }: ShownCycle, id: string): string {
   const points = steps.map((_, index) => {
     const angle = (2 * Math.PI * index) / steps.length - Math.PI / 2;

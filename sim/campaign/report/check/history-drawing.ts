@@ -11,8 +11,9 @@ const CHARACTER = 7.3;
 const TOP = 8;
 
 /**
- * Draws operations as bars from call to return, with one lane per client. Calls and returns are evenly spaced, because only their
- * order matters. The numbers give an order in which the operations could have taken effect.
+ * Draws operations as bars from call to return, with one lane per client. Calls and returns are evenly
+ * spaced, because only their order matters. The numbers give an order in which the operations could have
+ * taken effect.
  */
 export function drawHistory({ operations }: Drawing): string {
   const moments = [
@@ -48,7 +49,10 @@ export function drawHistory({ operations }: Drawing): string {
   return `<div class="scroll" tabindex="0"><svg class="history" role="img" aria-label="${label}" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}">${names.join("")}${bars.join("")}</svg></div>`;
 }
 
-/** Assigns clients to lanes in order of their first operation. A client reuses the lane of one whose last operation has finished. */
+/**
+ * Assigns clients to lanes in order of their first operation. A client reuses the lane of one whose last
+ * operation has finished.
+ */
 function lanesOf(operations: readonly DrawnOperation[]): string[][] {
   const spans = new Map<string, { readonly begin: number; end: number }>();
   for (const { process, callAt, returnAt } of [...operations].sort((a, b) => a.callAt - b.callAt)) {

@@ -9,8 +9,9 @@ import { instant } from "../../../engine/text/time-text.ts";
 import { visibleAtMost } from "../text/visible.ts";
 
 /**
- * Exports a Mermaid sequence diagram of the events around the first violation, preferring an unexpected one, or else of the start
- * of the run. The event count is limited because Mermaid rejects more than 50,000 characters or 500 arrows.
+ * Exports a Mermaid sequence diagram of the events around the first violation, preferring an unexpected one,
+ * or else of the start of the run. The event count is limited because Mermaid rejects more than 50,000
+ * characters or 500 arrows.
  */
 const EVENTS_MAX = 120;
 const TEXT_LENGTH_MAX = 80;
@@ -86,7 +87,10 @@ function isDrawn(kind: string): boolean {
   return /^(client|fault|machine|process)\.|^net\.(deliver|drop)$/.test(kind);
 }
 
-/** Assigns generated ids to the participants, because a plan's machine names may not be valid Mermaid identifiers. */
+/**
+ * Assigns generated ids to the participants, because a plan's machine names may not be valid Mermaid
+ * identifiers.
+ */
 function participants(clients: readonly string[], machines: readonly string[]): Map<string, string> {
   return new Map([
     ...clients.map((name, place): [string, string] => [`client ${name}`, `c${place + 1}`]),

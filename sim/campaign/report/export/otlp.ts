@@ -11,10 +11,10 @@ import { jsonDocument } from "./json-document.ts";
 import { shortHash } from "../../../engine/files/short-hash.ts";
 
 /**
- * Exports a run as an OTLP trace request in JSON (OpenTelemetry protocol 1.x), with hexadecimal ids, times as strings of
- * nanoseconds, and numeric enums. Each client operation is a trace with a root span. Each message is a span from send to arrival,
- * under the message or operation that caused it. A program's call is a client span, with a child server span if another program
- * handled it.
+ * Exports a run as an OTLP trace request in JSON (OpenTelemetry protocol 1.x), with hexadecimal ids, times as
+ * strings of nanoseconds, and numeric enums. Each client operation is a trace with a root span. Each message
+ * is a span from send to arrival, under the message or operation that caused it. A program's call is a client
+ * span, with a child server span if another program handled it.
  *
  * Virtual time is exported as starting in the year 2000, because tools treat a zero timestamp as missing.
  */
@@ -176,7 +176,9 @@ const DATABASES: Partial<Record<CallProtocol, string>> = {
   redis: "redis",
 };
 
-/** The attributes that a call's client and server spans share, following OpenTelemetry's semantic conventions. */
+/**
+ * The attributes that a call's client and server spans share, following OpenTelemetry's semantic conventions.
+ */
 function callAttributes(call: Call): Attributes {
   return {
     ...protocolAttributes(call),

@@ -10,11 +10,12 @@ import { faultText } from "../run/plan-summary.ts";
 import { jsonDocument } from "./json-document.ts";
 
 /**
- * Exports a run in the JSON object form of the Trace Event Format (Google, 2016 revision), for https://ui.perfetto.dev and
- * chrome://tracing. Times are in microseconds.
+ * Exports a run in the JSON object form of the Trace Event Format (Google, 2016 revision), for
+ * https://ui.perfetto.dev and chrome://tracing. Times are in microseconds.
  *
- * Operations are async spans (`b`, `e`), because one client's operations may overlap. Messages are flows (`s`, `f`). Machine
- * events are one-microsecond slices (`X`), because a flow arrow must start and end in a slice.
+ * Operations are async spans (`b`, `e`), because one client's operations may overlap. Messages are flows
+ * (`s`, `f`). Machine events are one-microsecond slices (`X`), because a flow arrow must start and end in a
+ * slice.
  */
 const [CLIENTS, MACHINES, WORLD] = [1, 2, 3] as const;
 

@@ -3,16 +3,20 @@ import type { Replay } from "../../../engine/trace/replay.ts";
 import { eventText } from "../run/event-text.ts";
 
 /**
- * Exports a log for https://bestchai.bitbucket.io/shiviz/. It starts with this parsing expression and an empty execution
- * separator. Each event then takes two lines: its description, and its host with its vector clock.
+ * Exports a log for https://bestchai.bitbucket.io/shiviz/. It starts with this parsing expression and an
+ * empty execution separator. Each event then takes two lines: its description, and its host with its vector
+ * clock.
  *
- * Each machine is a host, and faults happen on an extra "world" host. An event's clock merges those of its cause and of the
- * previous event on its host.
+ * Each machine is a host, and faults happen on an extra "world" host. An event's clock merges those of its
+ * cause and of the previous event on its host.
  */
 export const SHIVIZ_EXPRESSION = String.raw`(?<event>.*)\n(?<host>\S*) (?<clock>{.*})`;
 
 const WORLD = "world";
-/** The name of the extra host if a machine is already called "world". Machine names cannot start with an underscore. */
+/**
+ * The name of the extra host if a machine is already called "world". Machine names cannot start with an
+ * underscore.
+ */
 const OTHER_WORLD = "_world";
 
 type Clock = Readonly<Record<string, number>>;

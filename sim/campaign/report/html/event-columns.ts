@@ -43,7 +43,10 @@ export function eventColumns(events: readonly TraceEvent[], machines: readonly s
   };
 }
 
-/** Frequent event kinds get no precomputed description. The page formats them on demand, to keep the file small. */
+/**
+ * Frequent event kinds get no precomputed description. The page formats them on demand, to keep the file
+ * small.
+ */
 function isFrequent(kind: string): boolean {
   return kind === "journal" || /^(client|net)\.(call|return|send|deliver|drop|hold)$/.test(kind);
 }
@@ -70,7 +73,10 @@ function createTable<T>(): Table<T> {
   };
 }
 
-/** A table that deduplicates items by their JSON text. An object that many events share is serialized only once. */
+/**
+ * A table that deduplicates items by their JSON text. An object that many events share is serialized only
+ * once.
+ */
 function createJsonTable(): Table<unknown> {
   const byText = new Map<string, number>();
   const byObject = new WeakMap<object, number>();

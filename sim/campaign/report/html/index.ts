@@ -14,8 +14,8 @@ import { skeleton } from "./skeleton.ts";
 export { type PageOptions } from "./page-payload.ts";
 
 /**
- * Renders a run as a self-contained HTML file that makes no network requests. Its Content Security Policy allows only its own
- * script and style, identified by their hashes.
+ * Renders a run as a self-contained HTML file that makes no network requests. Its Content Security Policy
+ * allows only its own script and style, identified by their hashes.
  */
 export function htmlPage(replay: Replay, options: PageOptions, givenTest?: TestSource): string {
   const { scenario, policy, seed } = replay.outcome.plan;
@@ -41,7 +41,10 @@ export function htmlPage(replay: Replay, options: PageOptions, givenTest?: TestS
   );
 }
 
-/** Renders the page of a run that ended with an error. It has only the facts about the error, and the command to replay it. */
+/**
+ * Renders the page of a run that ended with an error. It has only the facts about the error, and the command
+ * to replay it.
+ */
 export function errorPage(
   { scenario, policy, seed }: Plan,
   command: string,

@@ -11,8 +11,8 @@ import type { KeyHistory } from "../page/payload.ts";
 const KEYS_MAX = 500;
 
 /**
- * Finds a linearization of the operations on each key that behaves as a register. Keys with a violation come first, and
- * non-register keys last.
+ * Finds a linearization of the operations on each key that behaves as a register. Keys with a violation come
+ * first, and non-register keys last.
  *
  * @param placesOf returns the indices of operations in the history
  * @param exemptIds operations to leave out of the linearization, unless they are part of a counterexample
@@ -34,12 +34,13 @@ export function keyHistories(
       ({ id }) => !exemptIds.has(id) || proof?.operations.some((each) => each.id === id) === true,
     );
     const { found, isOfProof } = search(judged, proof?.operations ?? [], allowanceUs);
-    // Show no order if the key has a violation even though its reads and writes can be linearized, as can happen with a
-    // conditional write. The order would suggest that nothing is wrong.
+    // Show no order if the key has a violation even though its reads and writes can be linearized, as can
+    // happen with a conditional write. The order would suggest that nothing is wrong.
     if (proof !== undefined && found.verdict === "order")
       return unordered(key, placesOf(record.history.filter((each) => each.key === key)));
     const blocked = new Set(placesOf(found.blocked));
-    // A successful compareAndSet is modelled as a read followed by a set. Show it only once, at the point of its write.
+    // A successful compareAndSet is modelled as a read followed by a set. Show it only once, at the point of
+    // its write.
     const points = new Map(
       found.points.map(({ operation, atUs }) => [placesOf([operation])[0] ?? 0, atUs] as const),
     );
@@ -71,8 +72,8 @@ function unordered(key: string, operations: number[]): KeyHistory {
 }
 
 /**
- * Searches for a linearization. If the full history has too many interleavings, falls back to the counterexample's few
- * operations, which are known to have none.
+ * Searches for a linearization. If the full history has too many interleavings, falls back to the
+ * counterexample's few operations, which are known to have none.
  */
 function search(operations: readonly Operation[], proof: readonly Operation[], allowanceUs: number) {
   const found = findLinearization(operations, allowanceUs);

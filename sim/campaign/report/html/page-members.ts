@@ -9,7 +9,8 @@ export function pageChanges(plan: Plan, events: readonly TraceEvent[], endUs: nu
   const { machines } = plan.cluster;
   let next = 0;
   return (plan.changes ?? []).flatMap((planned): PageChange[] => {
-    // Membership changes run one after the other, so the next unread operator event belongs to this planned change.
+    // Membership changes run one after the other, so the next unread operator event belongs to this planned
+    // change.
     const first = asked[next];
     if (first === undefined) return [];
     const change = changeOf(planned);

@@ -49,7 +49,9 @@ export interface PageOptions {
 }
 
 const VIOLATIONS_MAX = 100;
-/** The data flow is traced for only this many violations, because each needs a pass over all recorded states. */
+/**
+ * The data flow is traced for only this many violations, because each needs a pass over all recorded states.
+ */
 const FOLLOWED_MAX = 5;
 
 export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
@@ -126,8 +128,8 @@ function pageExplanation(
     violation: violation < 0 ? null : violation,
     faults: necessary.faults,
     operations: ids.map((id) => placeOf.get(id)).filter((place) => place !== undefined),
-    // Necessary operations that are missing from the history are listed as plain text. This happens in a trial run, which sends
-    // the plan's operations under different ids.
+    // Necessary operations that are missing from the history are listed as plain text. This happens in a
+    // trial run, which sends the plan's operations under different ids.
     otherNecessary: [
       ...necessary.others,
       ...ids.filter((id) => !placeOf.has(id)).map((id) => `operation ${id}`),

@@ -1,6 +1,6 @@
 /**
- * The parts of a run's HTML report that only scripted tests have: the test's source, its timeline, and a chart of the queries to the origin
- * (the backing data source).
+ * The parts of a run's HTML report that only scripted tests have: the test's source, its timeline, and a
+ * chart of the queries to the origin (the backing data source).
  */
 import type { TraceEvent } from "../../../engine/kernel/trace-sink.ts";
 import type { PageOperation, PagePayload } from "../page/payload.ts";

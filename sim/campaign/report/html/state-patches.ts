@@ -6,8 +6,8 @@ import type { PageStates, Patch } from "../page/payload.ts";
 export const PATCH_CHARACTERS_MAX = 6_000_000;
 
 /**
- * Encodes each machine's states as patches between consecutive states. If they are too large, only every second state is kept,
- * then every fourth, and so on. The last state is always kept.
+ * Encodes each machine's states as patches between consecutive states. If they are too large, only every
+ * second state is kept, then every fourth, and so on. The last state is always kept.
  */
 export function statePatches(
   machines: readonly string[],

@@ -29,8 +29,8 @@ export interface HtmlTable {
 }
 
 /**
- * Renders an HTML table. In a narrow window, `tableStyle` turns each row into a card with the column title before each cell, to
- * avoid horizontal scrolling.
+ * Renders an HTML table. In a narrow window, `tableStyle` turns each row into a card with the column title
+ * before each cell, to avoid horizontal scrolling.
  */
 export function htmlTable({ label, columns, rows, isSortable = false }: HtmlTable): string {
   const heads = columns.map(({ title, kind, summary }) => {
@@ -58,7 +58,9 @@ export function htmlTable({ label, columns, rows, isSortable = false }: HtmlTabl
 <tbody>${body.join("\n")}</tbody></table></div>`;
 }
 
-/** Escapes a name, and allows line breaks after its commas, because a policy name with parameters can be long. */
+/**
+ * Escapes a name, and allows line breaks after its commas, because a policy name with parameters can be long.
+ */
 export function nameHtml(name: string): string {
   return escapeHtml(name).replaceAll(",", ",<wbr>");
 }

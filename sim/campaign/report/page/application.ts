@@ -114,7 +114,10 @@ class RunPage {
     bindTheme(() => timeline.recolour());
   }
 
-  /** Selects an event. @param lit the operations to highlight; by default the current counterexample's, or else the event's own */
+  /**
+   * Selects an event. @param lit the operations to highlight; by default the current counterexample's, or
+   * else the event's own
+   */
   private readonly select = (event: number, lit?: ReadonlySet<number>): void => {
     const { model, selection } = this;
     if (event < 0 || event >= model.count) return;
@@ -161,12 +164,12 @@ class RunPage {
   }
 
   /**
-   * Zooms to the calls that explain a violation, from first to last. Faults are ignored, because they may have started much
-   * earlier.
+   * Zooms to the calls that explain a violation, from first to last. Faults are ignored, because they may
+   * have started much earlier.
    */
   private lookAtStory({ steps, call }: PageStory): void {
-    // Show only the operation that the fault hit, because a targeted test retries it minutes later, which would make the time
-    // range too wide.
+    // Show only the operation that the fault hit, because a targeted test retries it minutes later, which
+    // would make the time range too wide.
     const { operation } = steps.find(({ mark }) => mark !== "") ?? {};
     const shownSteps = steps.filter((step) => operation === undefined || step.operation === operation);
     const timesUs = shownSteps.flatMap((step) => {
@@ -203,7 +206,10 @@ class RunPage {
   }
 }
 
-/** Finds the violation that the URL names with `#invariant=NAME`. A `summary` parameter chooses among several of that invariant. */
+/**
+ * Finds the violation that the URL names with `#invariant=NAME`. A `summary` parameter chooses among several
+ * of that invariant.
+ */
 function linkedViolation(violations: readonly PageViolation[]): PageViolation | undefined {
   const fields = new URLSearchParams(location.hash.slice(1));
   const named = violations.filter(({ invariant }) => invariant === fields.get("invariant"));

@@ -4,7 +4,10 @@ import { countUpTo, type RunModel } from "./run-model.ts";
 
 export interface Axis {
   readonly kind: "time" | "order";
-  /** A copy of the run model with its times replaced by positions on this axis, so that both axes share the drawing code. */
+  /**
+   * A copy of the run model with its times replaced by positions on this axis, so that both axes share the
+   * drawing code.
+   */
   readonly model: RunModel;
   positionOf(us: number): number;
   timeAt(position: number): number;
@@ -16,12 +19,15 @@ export function timeAxis(model: RunModel): Axis {
 
 const STEP = 10_000;
 /**
- * How much width the unrelated events between a counterexample's events get, relative to the width of the counterexample's own
- * events.
+ * How much width the unrelated events between a counterexample's events get, relative to the width of the
+ * counterexample's own events.
  */
 const OTHERS_SHARE = 0.25;
 
-/** Gives each event its own position. The events in `focus` get most of the width, however many heartbeats lie between them. */
+/**
+ * Gives each event its own position. The events in `focus` get most of the width, however many heartbeats lie
+ * between them.
+ */
 export function orderAxis(model: RunModel, focus: ReadonlySet<number>): Axis {
   const { payload, timeUs, count } = model;
   const sorted = [...focus].sort((a, b) => a - b);
@@ -39,8 +45,8 @@ export function orderAxis(model: RunModel, focus: ReadonlySet<number>): Axis {
     endUs: positionOf(span.endUs),
   });
   /**
-   * Returns the axis position of a machine's crash. The time alone is not enough, since other events may share the same
-   * microsecond.
+   * Returns the axis position of a machine's crash. The time alone is not enough, since other events may
+   * share the same microsecond.
    */
   const crashAt = (machine: number, us: number): number => {
     for (let event = countUpTo(timeUs, us) - 1; timeUs[event] === us; event--) {
@@ -97,7 +103,10 @@ export function orderAxis(model: RunModel, focus: ReadonlySet<number>): Axis {
   };
 }
 
-/** The events of a counterexample in order: the steps of its explanation, or else its operations and the last changes of their key. */
+/**
+ * The events of a counterexample in order: the steps of its explanation, or else its operations and the last
+ * changes of their key.
+ */
 export function focusOf(model: RunModel, violation: PageViolation): ReadonlySet<number> {
   const { explanation, violations, operations } = model.payload;
   if (explanation !== null && violations[explanation.violation ?? -1] === violation)

@@ -5,7 +5,10 @@ import { lanesOf } from "./step-lanes.ts";
 /** The middle of a step's first line of text, in pixels from the top of its row. */
 const Y = 16;
 
-/** The decisive steps, each beside its row of a sequence diagram. Their numbers are those in the space-time diagram. */
+/**
+ * The decisive steps, each beside its row of a sequence diagram. Their numbers are those in the space-time
+ * diagram.
+ */
 export function decisiveView(steps: readonly DecisiveStep[], select: (event: number) => void): Node {
   const lanes = lanesOf(steps);
   const items = steps.map((step, index) => {

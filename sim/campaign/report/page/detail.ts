@@ -7,7 +7,9 @@ import type { StateChange, StateHistory } from "./states.ts";
 const CHAIN_SHOWN_MAX = 40;
 const CHANGES_SHOWN_MAX = 60;
 
-/** Shows the selected event's details: its payload, its chain of causes, and its machine's state at that time. */
+/**
+ * Shows the selected event's details: its payload, its chain of causes, and its machine's state at that time.
+ */
 export function showDetail(
   model: RunModel,
   states: StateHistory,

@@ -92,7 +92,8 @@ async function copy(text: string): Promise<boolean> {
     await navigator.clipboard.writeText(text);
     return true;
   } catch {
-    // Browsers may block the clipboard API for pages opened from a file, so fall back to selecting the text and copying it.
+    // Browsers may block the clipboard API for pages opened from a file, so fall back to selecting the text
+    // and copying it.
     const focused = document.activeElement;
     const area = element("textarea");
     area.value = text;

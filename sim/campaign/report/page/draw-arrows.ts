@@ -6,9 +6,13 @@ import { MACHINE_ROW } from "./layout.ts";
 import { messageKind } from "./message-kind.ts";
 import { xOf } from "./view.ts";
 
-/** Lines are stroked in batches of this size, because the time to stroke a path grows faster than its length. */
+/**
+ * Lines are stroked in batches of this size, because the time to stroke a path grows faster than its length.
+ */
 const LINES_PER_PATH = 64;
-/** Beyond this many lines, individual ones cannot be distinguished, so nearly overlapping lines are skipped. */
+/**
+ * Beyond this many lines, individual ones cannot be distinguished, so nearly overlapping lines are skipped.
+ */
 const LINES_MAX = 1500;
 
 /** Draws messages as lines from sender to receiver. A lost message stops partway, at a cross. */
@@ -92,7 +96,10 @@ export function drawArrowLabels(context: CanvasContext, scene: Scene): void {
   context.restore();
 }
 
-/** Draws a few arrows without thinning them. Lost ones get their own colour, and the others use the context's current colour. */
+/**
+ * Draws a few arrows without thinning them. Lost ones get their own colour, and the others use the context's
+ * current colour.
+ */
 export function drawPlainArrows(context: CanvasContext, scene: Scene, arrows: readonly Arrow[]): void {
   const lost = arrows.filter(({ fate }) => fate === "lost");
   const others = arrows.filter(({ fate }) => fate !== "lost");
@@ -127,8 +134,8 @@ function seenArrows(scene: Scene): Record<"delivered" | "lost", Arrow[]> {
 }
 
 /**
- * Keeps only the first of the messages between two machines that start within a few pixels of each other. Pixels are counted from
- * the start of the run, so that panning keeps the same messages.
+ * Keeps only the first of the messages between two machines that start within a few pixels of each other.
+ * Pixels are counted from the start of the run, so that panning keeps the same messages.
  */
 function thinned(arrows: readonly Arrow[], { view, layout }: Scene, pixels: number): readonly Arrow[] {
   const usPerPixel = (view.toUs - view.fromUs) / (view.right - view.left);
@@ -212,7 +219,8 @@ export function drawChain(context: CanvasContext, { model, layout, view, colours
     }
     context.stroke();
   };
-  // The start of the chain may belong to the client's earlier operations. That part is drawn faint and dashed.
+  // The start of the chain may belong to the client's earlier operations. That part is drawn faint and
+  // dashed.
   const own = chain.findIndex((at) => model.activity(at) === model.activity(event));
   context.strokeStyle = colours.accent;
   context.fillStyle = colours.accent;

@@ -11,7 +11,10 @@ function seen({ view }: Scene, startUs: number, endUs: number): readonly [x: num
   return [x, Math.min(to, view.right + 1) - x];
 }
 
-/** Draws bands behind each machine's lane for the periods in which it was not a member, had a fault, or was down. */
+/**
+ * Draws bands behind each machine's lane for the periods in which it was not a member, had a fault, or was
+ * down.
+ */
 export function drawBands(context: CanvasContext, scene: Scene): number {
   const { layout, model, colours } = scene;
   let shapes = 0;
@@ -39,7 +42,9 @@ export function drawBands(context: CanvasContext, scene: Scene): number {
 const WORD_ROWS = 2;
 const WORD_ROW = 12;
 
-/** Labels each machine's bands. A fault that hits most machines is labelled only at the top of the diagram. */
+/**
+ * Labels each machine's bands. A fault that hits most machines is labelled only at the top of the diagram.
+ */
 export function drawBandWords(context: CanvasContext, scene: Scene): void {
   const { layout, model, colours } = scene;
   const { absences, faults } = model.payload;
@@ -83,7 +88,10 @@ function wordsOnGround(
   context.fillText(text, x + 2, y + 0.5);
 }
 
-/** Draws faults and membership changes as labelled bars at the top. A label may extend past its bar, up to the next one. */
+/**
+ * Draws faults and membership changes as labelled bars at the top. A label may extend past its bar, up to the
+ * next one.
+ */
 export function drawFaults(context: CanvasContext, scene: Scene): number {
   const { layout, model, view, colours } = scene;
   const { changes } = model.payload;
@@ -119,7 +127,10 @@ export function drawFaults(context: CanvasContext, scene: Scene): number {
   return shapes;
 }
 
-/** Draws instantaneous events, such as disk errors, as diamonds on a machine's lane, with labels where they fit. */
+/**
+ * Draws instantaneous events, such as disk errors, as diamonds on a machine's lane, with labels where they
+ * fit.
+ */
 export function drawMarks(context: CanvasContext, scene: Scene): number {
   const { model, layout, view, colours, mask, top, bottom } = scene;
   const lastX = new Float64Array(layout.machineCount).fill(Number.POSITIVE_INFINITY);

@@ -6,7 +6,10 @@ import { xOf } from "./view.ts";
 
 const BAR = 13;
 
-/** Draws operations as bars: filled if they succeeded, outlined if they failed, and dashed if their result is indeterminate. */
+/**
+ * Draws operations as bars: filled if they succeeded, outlined if they failed, and dashed if their result is
+ * indeterminate.
+ */
 export function drawOperations(context: CanvasContext, scene: Scene): number {
   const { model, layout, view, colours, selection, mask, isFiltered, top, bottom } = scene;
   let shapes = 0;

@@ -23,8 +23,8 @@ export function shortened(text: string, lengthMax: number): string {
 }
 
 /**
- * Wraps a name into lines of at most `lengthMax` characters. Breaks after punctuation if possible, and otherwise anywhere. A name
- * that needs more than `linesMax` lines is shortened.
+ * Wraps a name into lines of at most `lengthMax` characters. Breaks after punctuation if possible, and
+ * otherwise anywhere. A name that needs more than `linesMax` lines is shortened.
  */
 export function linesOf(text: string, lengthMax: number, linesMax: number): string[] {
   const lines: string[] = [];

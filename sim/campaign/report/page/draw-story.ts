@@ -3,8 +3,9 @@ import type { CanvasContext, Scene } from "./scene.ts";
 import { momentText, rulerStepUs, xOf } from "./view.ts";
 
 /**
- * Draws the curve above the ruler. For each time, it shows the probability of failure if all later random choices are redrawn.
- * Between two measured moments it shows the later one's value, because no choices are made in between.
+ * Draws the curve above the ruler. For each time, it shows the probability of failure if all later random
+ * choices are redrawn. Between two measured moments it shows the later one's value, because no choices are
+ * made in between.
  */
 export function drawOdds(context: CanvasContext, { model, layout, view, colours, top }: Scene): void {
   const { oddsHeight } = layout;
@@ -58,8 +59,8 @@ export function drawOdds(context: CanvasContext, { model, layout, view, colours,
 }
 
 /**
- * Draws a vertical line through the whole diagram at the "point of no return": the moment whose random choices decided that the
- * run would fail.
+ * Draws a vertical line through the whole diagram at the "point of no return": the moment whose random
+ * choices decided that the run would fail.
  */
 export function drawNoReturn(
   context: CanvasContext,
@@ -86,7 +87,9 @@ export function drawNoReturn(
   context.textAlign = "left";
 }
 
-/** Draws the explanation's step numbers at their events. Where numbers would overlap, only the first is drawn. */
+/**
+ * Draws the explanation's step numbers at their events. Where numbers would overlap, only the first is drawn.
+ */
 export function drawStory(
   context: CanvasContext,
   { model, layout, view, colours, top, bottom }: Scene,

@@ -14,8 +14,8 @@ import type { CanvasContext, Scene } from "./scene.ts";
 export const FONT = '12px ui-monospace, SFMono-Regular, Menlo, Consolas, "DejaVu Sans Mono", monospace';
 
 /**
- * Draws the visible part of a run. Shapes outside the view are skipped, and only one shape is drawn where several would cover the
- * same pixels.
+ * Draws the visible part of a run. Shapes outside the view are skipped, and only one shape is drawn where
+ * several would cover the same pixels.
  *
  * @returns the number of shapes drawn
  */
@@ -68,7 +68,10 @@ function drawGround(context: CanvasContext, { model, layout, view, colours, top,
   context.lineWidth = 1;
 }
 
-/** The ruler's ticks: round times on the time axis, or the times of well-spaced events on the event-order axis. */
+/**
+ * The ruler's ticks: round times on the time axis, or the times of well-spaced events on the event-order
+ * axis.
+ */
 function ticksOf({ view, model, axis }: Scene): (readonly [position: number, text: string])[] {
   const step = rulerStepUs(view, 96);
   const last = Math.min(model.payload.endUs, view.toUs);
@@ -153,8 +156,8 @@ function drawEvents(
     const y = layout.machineY(machine);
     if (y < top || y > bottom) continue;
     const us = model.timeUs[event] ?? 0;
-    // Only one event is drawn per pixel. Count pixels from the start of the run rather than the edge of the view, so that panning
-    // does not change which events are drawn.
+    // Only one event is drawn per pixel. Count pixels from the start of the run rather than the edge of the
+    // view, so that panning does not change which events are drawn.
     const pixel = Math.floor(us / usPerPixel);
     if (lastPixel[machine] === pixel) continue;
     lastPixel[machine] = pixel;

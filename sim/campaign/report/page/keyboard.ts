@@ -76,7 +76,10 @@ function toggleHelp(): void {
   help.open = !help.open;
 }
 
-/** Creates an action that selects the next or previous visible event, optionally only one related to the current selection. */
+/**
+ * Creates an action that selects the next or previous visible event, optionally only one related to the
+ * current selection.
+ */
 function step(by: 1 | -1, isRelated?: (model: RunModel, from: number, to: number) => boolean): Action {
   return ({ model, mask, selected, select }) => {
     const [shown, from] = [mask(), selected()];

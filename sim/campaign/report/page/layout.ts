@@ -7,7 +7,9 @@ export interface Layout {
   readonly oddsHeight: number;
   /** The width reserved for the lane names. */
   readonly gutter: number;
-  /** The bottom edge of the ruler. The ruler and the curve above it stay in place when the diagram scrolls. */
+  /**
+   * The bottom edge of the ruler. The ruler and the curve above it stay in place when the diagram scrolls.
+   */
   readonly rulerHeight: number;
   /** The y position of the row of membership changes, or null if there are none. */
   readonly changesY: number | null;
@@ -55,7 +57,10 @@ export function createLayout(payload: PagePayload, width: number): Layout {
   };
 }
 
-/** The width for lane names: enough for the longest, up to a fifth of the diagram. Longer names are wrapped or shortened. */
+/**
+ * The width for lane names: enough for the longest, up to a fifth of the diagram. Longer names are wrapped or
+ * shortened.
+ */
 function gutterOf(names: readonly string[], width: number): number {
   const longest = Math.max(...names.map((name) => name.length));
   const least = width < 560 ? 66 : 84;

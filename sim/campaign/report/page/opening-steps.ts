@@ -2,8 +2,8 @@
 export const DECISIVE_STEPS_MAX = 10;
 
 /**
- * Selects the steps to show first in the explanation of a service's failure. Suspect calls have the highest priority, then faults
- * and program output, then the latest other calls.
+ * Selects the steps to show first in the explanation of a service's failure. Suspect calls have the highest
+ * priority, then faults and program output, then the latest other calls.
  */
 export function openingSteps<Step extends { readonly call: number | null }>(
   steps: readonly Step[],

@@ -8,8 +8,8 @@ const TOP = 26;
 const OPERATIONS_MAX = 200;
 
 /**
- * Shows one key's operations as bars, each with its linearization point. If there is no valid order, shows the longest valid
- * prefix and the operations that cannot follow it.
+ * Shows one key's operations as bars, each with its linearization point. If there is no valid order, shows
+ * the longest valid prefix and the operations that cannot follow it.
  */
 export function createOrderView(
   model: RunModel,

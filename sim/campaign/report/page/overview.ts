@@ -3,7 +3,10 @@ import type { RunModel } from "./run-model.ts";
 
 const HEIGHT = 44;
 
-/** Draws the whole run as one strip: event density, faults, violations, and the part that the diagram currently shows. */
+/**
+ * Draws the whole run as one strip: event density, faults, violations, and the part that the diagram
+ * currently shows.
+ */
 export function drawOverview(
   context: CanvasContext,
   { model, view, colours }: Scene,

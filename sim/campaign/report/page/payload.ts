@@ -1,8 +1,9 @@
 import type { PagePrograms, PageStory } from "./calls/payload.ts";
 
 /**
- * The data embedded in a run's page, written by `sim/campaign/report/html` and read in the browser. It is stored as gzipped JSON
- * in base64. All times are virtual microseconds. Machines, clients and operations are identified by their index in these lists.
+ * The data embedded in a run's page, written by `sim/campaign/report/html` and read in the browser. It is
+ * stored as gzipped JSON in base64. All times are virtual microseconds. Machines, clients and operations are
+ * identified by their index in these lists.
  */
 export const PAGE_FORMAT = "cache-sim/page";
 export const PAGE_VERSION = 1;
@@ -57,7 +58,10 @@ export interface PageChange {
   readonly text: string;
   /** The indices of the machines that join or leave. */
   readonly machines: readonly number[];
-  /** When the operator requested the membership change. `endUs` is when it completed, or the end of the run if it never did. */
+  /**
+   * When the operator requested the membership change. `endUs` is when it completed, or the end of the run if
+   * it never did.
+   */
   readonly startUs: number;
   readonly endUs: number;
   readonly isDone: boolean;
@@ -107,8 +111,8 @@ export interface EventColumns {
   readonly activities: readonly string[];
   readonly keyNames: readonly string[];
   /**
-   * Descriptions of the infrequent events. Each entry has the number of events since the previous entry, and an index into
-   * `words`.
+   * Descriptions of the infrequent events. Each entry has the number of events since the previous entry, and
+   * an index into `words`.
    */
   readonly told: readonly (readonly [after: number, words: number])[];
   readonly words: readonly string[];
@@ -145,7 +149,10 @@ export interface KeyHistory {
    * - `none`: no search was made, because only the system's own model can interpret the operations.
    */
   readonly verdict: "order" | "stuck" | "unknown" | "none";
-  /** Whether only the counterexample's operations were ordered, because the full history had too many interleavings. */
+  /**
+   * Whether only the counterexample's operations were ordered, because the full history had too many
+   * interleavings.
+   */
   readonly isOfProof: boolean;
   /** Whether the order omits operations that are exempt from the check. */
   readonly hasExemptOperations?: boolean;
@@ -159,8 +166,8 @@ export type Patch = readonly (readonly [path: readonly string[], value?: unknown
 
 export interface PageStates {
   /**
-   * The state changes of each machine. Each has the number of events since the previous change, and a patch (null if the machine
-   * went down).
+   * The state changes of each machine. Each has the number of events since the previous change, and a patch
+   * (null if the machine went down).
    */
   readonly changes: readonly (readonly (readonly [after: number, patch: Patch | null])[])[];
   /** Only every Nth state change is stored. This is N, and 1 means that all are stored. */
@@ -178,11 +185,16 @@ export interface PageExplanation {
   readonly odds: readonly PageOdds[];
   readonly decision: string;
   readonly noReturn: { readonly atUs: number; readonly event: number | null } | null;
-  /** The faults, operations and membership changes that the failure needs: removing any one makes the run pass. */
+  /**
+   * The faults, operations and membership changes that the failure needs: removing any one makes the run
+   * pass.
+   */
   readonly faults: readonly number[];
   readonly operations: readonly number[];
   readonly changes: readonly string[];
-  /** Descriptions of the other parts that the failure needs, such as rare code paths and fixed random choices. */
+  /**
+   * Descriptions of the other parts that the failure needs, such as rare code paths and fixed random choices.
+   */
   readonly otherNecessary: readonly string[];
   readonly otherParts: number;
 }
@@ -215,7 +227,10 @@ export interface ReplicaTable {
   readonly machines: readonly string[];
   readonly rows: readonly {
     readonly event: number;
-    /** The event number, such as `#12`. `#12+` marks a change that followed event 12 without an event of its own. */
+    /**
+     * The event number, such as `#12`. `#12+` marks a change that followed event 12 without an event of its
+     * own.
+     */
     readonly label: string;
     readonly timeUs: number;
     readonly machine: string;

@@ -4,7 +4,10 @@ import type { PageAbsence, PageOperation, PagePayload } from "./payload.ts";
 import { programText, scalarText } from "./program-text.ts";
 import { shortIncarnations } from "./short-incarnations.ts";
 
-/** The run in the form that the views need: events addressed by index, messages as arrows, and operations by id. */
+/**
+ * The run in the form that the views need: events addressed by index, messages as arrows, and operations by
+ * id.
+ */
 export interface RunModel {
   readonly payload: PagePayload;
   readonly count: number;
@@ -14,7 +17,10 @@ export interface RunModel {
   /** The index of each event's cause, or -1 if it has none. */
   readonly cause: Int32Array;
   readonly arrows: readonly Arrow[];
-  /** The instantaneous events that are marked on a machine's lane: disk errors, process failures, operator commands and detours. */
+  /**
+   * The instantaneous events that are marked on a machine's lane: disk errors, process failures, operator
+   * commands and detours.
+   */
   readonly marks: readonly number[];
   /** Events in which programs print, assert or end. */
   readonly logs: readonly number[];

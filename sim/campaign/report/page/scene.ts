@@ -6,7 +6,10 @@ import type { Filter, Selection } from "./selection.ts";
 import type { View } from "./view.ts";
 
 export interface Scene {
-  /** The run's data, with its times converted to positions on the selected axis. It is the same object as `axis.model`. */
+  /**
+   * The run's data, with its times converted to positions on the selected axis. It is the same object as
+   * `axis.model`.
+   */
   readonly model: RunModel;
   readonly axis: Axis;
   /** The events of the chosen counterexample. */

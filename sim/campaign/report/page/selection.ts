@@ -12,7 +12,10 @@ export interface Selection {
   readonly story: PageStory | null;
   /** The selected event's chain of causes, from the first cause to the event itself. */
   readonly chain: readonly number[];
-  /** The indices of the highlighted operations: those of a counterexample, or the one that the selected event belongs to. */
+  /**
+   * The indices of the highlighted operations: those of a counterexample, or the one that the selected event
+   * belongs to.
+   */
   readonly lit: ReadonlySet<number>;
 }
 
@@ -24,7 +27,10 @@ export function chainTo({ cause }: RunModel, event: number): number[] {
   return chain.reverse();
 }
 
-/** The explanation's next or previous step, relative to the selection. A call with several steps is visited only once. */
+/**
+ * The explanation's next or previous step, relative to the selection. A call with several steps is visited
+ * only once.
+ */
 export function nextStep(
   steps: readonly SelectionTarget[],
   now: SelectionTarget,
@@ -80,7 +86,10 @@ export function searchCalls(model: RunModel, filter: Filter, words: string): Sel
     .map(({ id, sentAt }) => ({ call: id, event: sentAt.event }));
 }
 
-/** Finds the event with a number such as `#12`, or the visible events whose kind, operation or description contains the text. */
+/**
+ * Finds the event with a number such as `#12`, or the visible events whose kind, operation or description
+ * contains the text.
+ */
 export function search(model: RunModel, mask: Uint8Array, words: string): number[] {
   const number = /^#(\d+)$/.exec(words)?.[1];
   if (number !== undefined) return Number(number) < model.count ? [Number(number)] : [];

@@ -20,6 +20,8 @@ interface StudyEstimate {
   readonly high: number | null;
   /** The number of runs that never recovered, if there are any. */
   readonly endlessCount?: number;
-  /** For a figure that depends on the CPU cost model: the relative error of a ratio between two such figures. */
+  /**
+   * For a figure that depends on the CPU cost model: the relative error of a ratio between two such figures.
+   */
   readonly model?: { readonly error: number };
 }

@@ -1,7 +1,10 @@
 import { byId, element, svgElement } from "./dom.ts";
 import type { StudyData, StudyPoint } from "./study-data.ts";
 
-/** The chart is drawn at the available width within these limits, rather than scaled, so that its text keeps the normal size. */
+/**
+ * The chart is drawn at the available width within these limits, rather than scaled, so that its text keeps
+ * the normal size.
+ */
 const WIDTH_MIN = 300;
 const WIDTH_MAX = 900;
 const HEIGHT = 380;
@@ -11,7 +14,10 @@ const BOTTOM = 52;
 const LINE_HEIGHT = 14;
 /** The maximum width of one letter in a policy name. */
 const LETTER_WIDTH = 7;
-/** If the names need more than this fraction of the width, the chart shows numbers, and the names are listed below it. */
+/**
+ * If the names need more than this fraction of the width, the chart shows numbers, and the names are listed
+ * below it.
+ */
 const NAMES_SHARE_MAX = 0.4;
 
 /** The chart's x and y measures, as indices into the list of measures. */

@@ -5,7 +5,10 @@ const ROWS = 50;
 
 /** A paged table of the events. It is the accessible alternative to the diagram. */
 export interface TableView {
-  /** Shows the table page that contains the selected event, or the first page if the list of events has changed. */
+  /**
+   * Shows the table page that contains the selected event, or the first page if the list of events has
+   * changed.
+   */
   show(shown: readonly number[], selected: number): void;
 }
 

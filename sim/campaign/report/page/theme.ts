@@ -1,6 +1,9 @@
 import { byId, onClick } from "./dom.ts";
 
-/** Makes the theme button toggle between light and dark. Until it is used, the page follows the system setting. */
+/**
+ * Makes the theme button toggle between light and dark. Until it is used, the page follows the system
+ * setting.
+ */
 export function bindTheme(redraw: () => void = () => undefined): void {
   const { documentElement } = document;
   const systemDark = matchMedia("(prefers-color-scheme: dark)");

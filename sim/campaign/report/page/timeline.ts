@@ -21,17 +21,23 @@ export class Timeline {
   private readonly state: () => TimelineState;
   private readonly onSelect: Select;
   /**
-   * Whether the horizontal axis can show event order instead of time. It cannot for runs of Node.js programs, whose calls happen
-   * between events.
+   * Whether the horizontal axis can show event order instead of time. It cannot for runs of Node.js programs,
+   * whose calls happen between events.
    */
   private readonly hasOrder: boolean;
   private axis: Axis;
-  /** The kind of horizontal axis (time or event order) that the user has picked, or null while it is chosen automatically. */
+  /**
+   * The kind of horizontal axis (time or event order) that the user has picked, or null while it is chosen
+   * automatically.
+   */
   private chosenKind: Axis["kind"] | null = null;
   private focus: ReadonlySet<number> = new Set();
   private layout: Layout;
   private view: View;
-  /** The theme's colours. They are cached until the theme changes, because reading a CSS colour forces a style recalculation. */
+  /**
+   * The theme's colours. They are cached until the theme changes, because reading a CSS colour forces a style
+   * recalculation.
+   */
   private colours: Colours = readColours();
   private bins: Float64Array;
   private isFrameRequested = false;
@@ -83,7 +89,10 @@ export class Timeline {
     this.showPositions(this.axis.positionOf(fromUs), this.axis.positionOf(toUs));
   }
 
-  /** Picks the best axis for a counterexample, unless the user has chosen one. On the event-order axis, also zooms to its events. */
+  /**
+   * Picks the best axis for a counterexample, unless the user has chosen one. On the event-order axis, also
+   * zooms to its events.
+   */
   focusOn(events: ReadonlySet<number>): void {
     this.focus = events;
     this.setAxis(this.chosenKind ?? (this.hasOrder && isHiddenByTime(this.run, events) ? "order" : "time"));

@@ -10,7 +10,9 @@ export interface ViolationsActions {
   readonly select: (operation: PageOperation, violation: PageViolation) => void;
 }
 
-/** The section at the top of the page that shows one violation at a time, with the operations that prove it. */
+/**
+ * The section at the top of the page that shows one violation at a time, with the operations that prove it.
+ */
 export function createViolationsView(
   model: RunModel,
   actions: ViolationsActions,
@@ -66,7 +68,8 @@ export function createViolationsView(
     return [
       element("h2", {}, nameOf(violation), element("span", { class: "badge" }, badge)),
       element("p", {}, summary),
-      // For a race, the notes go right after the steps, because they describe the damage that those steps caused.
+      // For a race, the notes go right after the steps, because they describe the damage that those steps
+      // caused.
       ...(steps === undefined
         ? [...certificate, noteList]
         : [element("pre", { class: "race" }, steps.join("\n")), noteList, ...certificate]),

@@ -20,7 +20,9 @@ const VALUE_LENGTH_MAX = 60;
 const TRANSACTION_LENGTH_MAX = 90;
 const OPERATIONS_SHOWN_MAX = 50;
 
-/** The title of a bug that a search of a service's requests has found, in the default output. Otherwise null. */
+/**
+ * The title of a bug that a search of a service's requests has found, in the default output. Otherwise null.
+ */
 const searchTitleOf = (violation: Violation, { isBrief }: Page): string | null =>
   isBrief === true ? searchTitle(violation.invariant, ownStoryOf(violation)) : null;
 
@@ -198,7 +200,9 @@ export function renderWarning(warning: Violation, page: Page): string[] {
 /** How many elements of a list to show. The last ones are kept, because they are the most informative. */
 const ELEMENTS_SHOWN_MAX = 3;
 
-/** Formats a transaction, as in "read x, append c1:7 to y". Returns null if the input is not a transaction. */
+/**
+ * Formats a transaction, as in "read x, append c1:7 to y". Returns null if the input is not a transaction.
+ */
 function transactionText(input: Data | undefined): string | null {
   if (input === undefined || !isTransaction(input)) return null;
   const parts = transactionOf(input)?.parts ?? [];
@@ -209,7 +213,10 @@ function transactionText(input: Data | undefined): string | null {
     .join(", ");
 }
 
-/** Formats the values that a transaction read, as in "x = [c1:7 c2:4], y = nil". Returns null if the output is not a transaction. */
+/**
+ * Formats the values that a transaction read, as in "x = [c1:7 c2:4], y = nil". Returns null if the output is
+ * not a transaction.
+ */
 function readText(output: Data | undefined): string | null {
   if (output === undefined || !isTransaction(output)) return null;
   const parts = transactionOf(output)?.parts ?? [];

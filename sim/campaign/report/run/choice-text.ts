@@ -1,7 +1,10 @@
 import { instant, time } from "../../../engine/text/time-text.ts";
 import type { ChoiceEffect } from "../../explain/choice-effect.ts";
 
-/** A description of each kind of random choice, matched by its site name. The sites are defined in `sim/engine/world`. */
+/**
+ * A description of each kind of random choice, matched by its site name. The sites are defined in
+ * `sim/engine/world`.
+ */
 const CHOICES: readonly (readonly [place: RegExp, words: string])[] = [
   [/^net\/(.+)>(.+)\/loss$/, "whether a message from $1 to $2 is lost"],
   [/^net\/(.+)>(.+)\/delay$/, "how long a message from $1 to $2 takes"],

@@ -14,7 +14,10 @@ const FIELDS_SHOWN_MAX = 12;
 const PAYLOAD_LENGTH_MAX = 600;
 const CELL_WIDTH_MIN = 12;
 
-/** Renders the point at which two runs of one plan diverge: their last common events, and the first event that differs. */
+/**
+ * Renders the point at which two runs of one plan diverge: their last common events, and the first event that
+ * differs.
+ */
 export function renderDivergence({ commonCount, before, first, second }: Divergence, page: Page): string[] {
   const { style } = page;
   const common =

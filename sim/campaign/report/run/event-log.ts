@@ -55,8 +55,8 @@ function emphasis(kind: string, style: Page["style"]): (text: string) => string 
 }
 
 /**
- * Selects the events that explain a violation: those of its counterexample's operations, and the faults, crashes, boots and
- * process failures during those operations.
+ * Selects the events that explain a violation: those of its counterexample's operations, and the faults,
+ * crashes, boots and process failures during those operations.
  */
 export function eventsAround(events: readonly TraceEvent[], violation: Violation): TraceEvent[] {
   const lastBoots = violation.operations.some(({ machine }) => machine === "none")
@@ -79,8 +79,8 @@ export function eventsAround(events: readonly TraceEvent[], violation: Violation
 }
 
 /**
- * Finds the last boot event of each machine that was down when an operation found no machine running. The events after that boot
- * show why the machine stopped.
+ * Finds the last boot event of each machine that was down when an operation found no machine running. The
+ * events after that boot show why the machine stopped.
  */
 function incarnationStarts(
   events: readonly TraceEvent[],
@@ -99,7 +99,10 @@ function incarnationStarts(
   return new Map([...starts].filter(([machine]) => over.has(machine)));
 }
 
-/** The event at which a violation becomes visible: the wrong response, or else the counterexample's last event, if any. */
+/**
+ * The event at which a violation becomes visible: the wrong response, or else the counterexample's last
+ * event, if any.
+ */
 export function violationEvent({ events, outcome }: Replay, violation: Violation): number | null {
   const wrong = wrongOperation(violation, expiryAllowanceUs(outcome.record));
   const operations = wrong === null ? operationsOf(events, violation) : new Set([wrong.id]);
@@ -108,7 +111,9 @@ export function violationEvent({ events, outcome }: Replay, violation: Violation
   return own?.index ?? null;
 }
 
-/** The ids of a violation's operations. If it names only a key, these are the operations that wrote that key. */
+/**
+ * The ids of a violation's operations. If it names only a key, these are the operations that wrote that key.
+ */
 function operationsOf(events: readonly TraceEvent[], { operations, key }: Violation): ReadonlySet<string> {
   if (operations.length > 0) return new Set(operations.map(({ id }) => id));
   const writes = events.filter(({ kind, data }) => {
@@ -124,8 +129,9 @@ function endUsOf({ data }: TraceEvent): number {
 }
 
 /**
- * Keeps the `eventsMax` most relevant events. In order of priority: client and machine events, delivered or lost messages,
- * journal entries, and sends. If a category does not fit completely, its first and last events are kept.
+ * Keeps the `eventsMax` most relevant events. In order of priority: client and machine events, delivered or
+ * lost messages, journal entries, and sends. If a category does not fit completely, its first and last events
+ * are kept.
  *
  * @param decisive events that get the highest priority, whatever their kind
  */

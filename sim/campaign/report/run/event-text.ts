@@ -11,7 +11,8 @@ type Data = Readonly<Record<string, unknown>>;
 /**
  * Describes a trace event, without its time and machine. Unknown kinds get a generic description.
  *
- * @param asked for a response, the kind of operation that it completes, which the event itself does not record
+ * @param asked for a response, the kind of operation that it completes, which the event itself does not
+ * record
  */
 export function eventText(
   { kind, data }: Pick<TraceEvent, "kind" | "data">,
@@ -26,7 +27,10 @@ export function eventText(
   return words === undefined ? `${visible(kind)} ${dataText(data)}` : words(fields);
 }
 
-/** Rewords the label of a fault's step for display. The label itself cannot change, because it is part of trace hashes. */
+/**
+ * Rewords the label of a fault's step for display. The label itself cannot change, because it is part of
+ * trace hashes.
+ */
 function faultStepText(label: string): string {
   return label.replace(/^has no more patience with (.+)/, "kills $1 if it has not exited since SIGTERM");
 }

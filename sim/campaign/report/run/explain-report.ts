@@ -29,7 +29,10 @@ const NOTATION = [
   [/audit\d*-\S+#\d/, "audit-n1#2 is a final read on n1."],
 ] as const;
 
-/** Renders the first half of an explanation: the violation, and the steps that led to it. @param describe formats the tested system's own events */
+/**
+ * Renders the first half of an explanation: the violation, and the steps that led to it. @param describe
+ * formats the tested system's own events
+ */
 export function renderSteps(
   steps: FailureSteps,
   whyExpected: string | null,
@@ -117,7 +120,10 @@ function storyLines(
   ];
 }
 
-/** The steps that were not printed at first, because only the reruns have shown which operations and faults the failure needs. */
+/**
+ * The steps that were not printed at first, because only the reruns have shown which operations and faults
+ * the failure needs.
+ */
 function furtherStepLines(
   explanation: FailureExplanation,
   printed: FailureSteps,

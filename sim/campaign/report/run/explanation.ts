@@ -20,8 +20,8 @@ export interface Explanation {
   /** How the key and the variables of the policy changed on each replica. */
   readonly replicas?: ReplicaTable | null;
   /**
-   * How often the run still fails when all random choices from virtual time `fromUs` on are redrawn, sorted by `fromUs`. A null
-   * `fromUs` stands for the unchanged run.
+   * How often the run still fails when all random choices from virtual time `fromUs` on are redrawn, sorted
+   * by `fromUs`. A null `fromUs` stands for the unchanged run.
    */
   readonly odds: readonly {
     readonly fromUs: number | null;
@@ -33,14 +33,16 @@ export interface Explanation {
   /** The time at which the failure rate jumps, and the event at that time. Null if there is no such jump. */
   readonly noReturn: { readonly atUs: number; readonly event: number | null } | null;
   /**
-   * The faults, operations and membership changes that the failure needs, as indices into the plan's lists. Removing any one of
-   * them makes the run pass.
+   * The faults, operations and membership changes that the failure needs, as indices into the plan's lists.
+   * Removing any one of them makes the run pass.
    */
   readonly necessary: {
     readonly faults: readonly number[];
     readonly operations: readonly number[];
     readonly changes: readonly number[];
-    /** Descriptions of the rare code paths ("detours") and the fixed random choices that the failure needs. */
+    /**
+     * Descriptions of the rare code paths ("detours") and the fixed random choices that the failure needs.
+     */
     readonly others: readonly string[];
   };
   /** The number of remaining parts, any one of which can be removed without making the run pass. */

@@ -11,8 +11,8 @@ export interface FaultTimes {
 }
 
 /**
- * Finds when a fault happened in a recorded run. The plan does not give that time for a fault that waits for a trigger. Returns
- * null if the trigger never occurred.
+ * Finds when a fault happened in a recorded run. The plan does not give that time for a fault that waits for
+ * a trigger. Returns null if the trigger never occurred.
  */
 export function faultTimes(fault: Fault, events: readonly TraceEvent[]): FaultTimes | null {
   const endUs = fault.endMs * 1000;

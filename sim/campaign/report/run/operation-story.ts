@@ -5,7 +5,10 @@ import { instant } from "../../../engine/text/time-text.ts";
 
 type StaleRead = readonly [old: Operation, newer: Operation, read: Operation];
 
-/** Finds a write, a later write, and a still later read that returned the first value, if the violation is about such a read. */
+/**
+ * Finds a write, a later write, and a still later read that returned the first value, if the violation is
+ * about such a read.
+ */
 export function staleReadIn({ invariant, operations }: Violation): StaleRead | null {
   if (invariant !== "linearizable" && invariant !== "regular") return null;
   const done = operations.filter(({ result }) => result === "ok");

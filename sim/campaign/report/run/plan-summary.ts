@@ -29,7 +29,10 @@ import { hanging, wrapPhrases } from "../text/wrap.ts";
 import { planOperationCount } from "../../../engine/plan/arrivals.ts";
 
 const MACHINES_SHOWN_MAX = 9;
-/** The facts that the default output shows beside the faults. The one about clocks may say that guarantees are waived. */
+/**
+ * The facts that the default output shows beside the faults. The one about clocks may say that guarantees are
+ * waived.
+ */
 const BRIEF_FACTS: ReadonlySet<string> = new Set(["cluster", "clocks"]);
 
 type PlanAndProgress = Pick<RunRecord, "plan" | "progress">;
@@ -214,7 +217,9 @@ export function changesText(changes: NonNullable<Plan["changes"]>): string[] {
   });
 }
 
-/** A fault in a few words, without its times and machines: "clock jump -250 ms", "slow × 4", "lossy link 5 %". */
+/**
+ * A fault in a few words, without its times and machines: "clock jump -250 ms", "slow × 4", "lossy link 5 %".
+ */
 export function faultLabel({ kind, startMs: _start, endMs: _end, ...rest }: Fault): string {
   if ("effect" in rest) return `aimed ${rest.effect}`;
   const values = Object.entries(rest).flatMap(([name, value]) => {
@@ -307,7 +312,10 @@ function canLoseDisk(kind: string): boolean {
   return "disk" in (faultKind(kind)?.specShape ?? {});
 }
 
-/** Describes a fault that targets one step of a program, as in "crash (shop-2), up to 300 ms, when shop sends POST /charges". */
+/**
+ * Describes a fault that targets one step of a program, as in "crash (shop-2), up to 300 ms, when shop sends
+ * POST /charges".
+ */
 function aimedText({
   effect,
   target,
@@ -376,7 +384,8 @@ function partitionText({
   const sides = right.length === 0 ? "" : ` ${shape === "one-way" ? ">" : "|"} ${names(right)}`;
   const both = bridge === undefined ? "" : `, both reach ${bridge}`;
   const period = periodMs === undefined ? "" : `, on and off every ${exactSpan(periodMs)}`;
-  // These two shapes only say how the sides were chosen. A script may leave machines out of both sides, so the names would mislead.
+  // These two shapes only say how the sides were chosen. A script may leave machines out of both sides, so
+  // the names would mislead.
   const label = shape === "isolate-one" || shape === "halves" ? "" : ` ${shape}`;
   return `partition${label}: ${names(left)}${sides}${both}${period}`;
 }

@@ -47,8 +47,8 @@ function atEvent(event: StoryStep | null, plan: Plan, describe: DescribeEvent): 
 }
 
 /**
- * Returns a phrase that names the call whose request or response was affected by the random choice `decisive`, matched by network
- * link and time. Empty if there is none.
+ * Returns a phrase that names the call whose request or response was affected by the random choice
+ * `decisive`, matched by network link and time. Empty if there is none.
  */
 function atCall({ atUs, decisive }: Jump, calls: readonly Call[]): string {
   const isOn = (from: string, to: string): boolean =>

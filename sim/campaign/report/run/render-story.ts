@@ -48,8 +48,9 @@ export function describeStory(
 }
 
 /**
- * Picks the steps to show first, starting with those that have a `priority`. Other steps fill the remaining places, except
- * routine steps and steps after the last one with a priority. A required step takes the place of such a filler, or else is added.
+ * Picks the steps to show first, starting with those that have a `priority`. Other steps fill the remaining
+ * places, except routine steps and steps after the last one with a priority. A required step takes the place
+ * of such a filler, or else is added.
  */
 function decisiveSteps(described: readonly DescribedStep[], story: readonly StoryStep[]): DecisiveStep[] {
   const end = described.findLast(({ step }) => step.priority !== undefined)?.step.event ?? Infinity;
@@ -91,7 +92,10 @@ function decisiveSteps(described: readonly DescribedStep[], story: readonly Stor
     });
 }
 
-/** The step that ends the fault which `start` begins. Undefined for other steps, and if the fault outlasts the story. */
+/**
+ * The step that ends the fault which `start` begins. Undefined for other steps, and if the fault outlasts the
+ * story.
+ */
 function stopOf(start: StoryStep, story: readonly StoryStep[]): StoryStep | undefined {
   if (start.kind !== "fault.start") return undefined;
   const fault = JSON.stringify(start.data);
@@ -148,7 +152,10 @@ export function describeStep(step: StoryStep, plan: Plan, describe: DescribeEven
     : `${step.machine ?? ""} sends to ${String(to)} ${words} (${activityText(step)})`;
 }
 
-/** A message delivered up to this many times is shown each time, because a duplicate delivery may be the cause of the failure. */
+/**
+ * A message delivered up to this many times is shown each time, because a duplicate delivery may be the cause
+ * of the failure.
+ */
 const ARRIVALS_SHOWN_MAX = 2;
 
 /** Collapses a message that is repeatedly lost or repeatedly delivered into a single step. */
@@ -178,7 +185,8 @@ function withoutRepeats(described: readonly DescribedStep[]): DescribedStep[] {
 
 function mostImportant(described: readonly DescribedStep[]): DescribedStep[] {
   const followsData = described.some(({ step }) => step.role !== undefined);
-  // Keep a few messages of each kind, so that a rare exchange, such as a recovery, is not crowded out by later routine messages.
+  // Keep a few messages of each kind, so that a rare exchange, such as a recovery, is not crowded out by
+  // later routine messages.
   const byKind = groupBy(
     described
       .map(({ step }) => step)
@@ -269,7 +277,9 @@ function dataOf({ data }: StoryStep): Readonly<Record<string, unknown>> {
   return (typeof data === "object" && data !== null ? data : {}) as Readonly<Record<string, unknown>>;
 }
 
-/** Describes a response, as in "c2#7 is answered by n2: ok". A timeout is described as the client giving up. */
+/**
+ * Describes a response, as in "c2#7 is answered by n2: ok". A timeout is described as the client giving up.
+ */
 function answerText(step: StoryStep, requests: Requests): string {
   const text = eventText(step, requests.get(step.activity));
   const [by, on] = step.machine === null ? ["", ""] : [` by ${step.machine}`, ` on ${step.machine}`];

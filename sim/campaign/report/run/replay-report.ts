@@ -25,7 +25,9 @@ import { indented, wrap, wrapList } from "../text/wrap.ts";
 
 export type LogKind = "violation" | "all" | "none";
 
-/** With `--log all`, at least this many characters of each event are shown. The trace file has the full text. */
+/**
+ * With `--log all`, at least this many characters of each event are shown. The trace file has the full text.
+ */
 const WHOLE_TEXT_LENGTH_MIN = 300;
 const FRAMES_SHOWN_MAX = 8;
 const CHOICES_SHOWN_MAX = 10;
@@ -220,7 +222,8 @@ function statisticsFacts(statistics: RunStatistics, { trials }: Plan): [string, 
     [held, "held up"],
   ]);
   const messages = [`${count(sent)} sent (${count(bytes)} bytes)`, ...fates];
-  // Omit the crash count for a run of `trials`, which restarts the programs between its test cases only to reset them.
+  // Omit the crash count for a run of `trials`, which restarts the programs between its test cases only to
+  // reset them.
   const crashes =
     crashCount === 0 || trials !== undefined
       ? ""

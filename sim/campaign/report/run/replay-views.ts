@@ -105,8 +105,8 @@ export function renderJournals({ events, outcome }: Replay, page: Page): string[
 }
 
 /**
- * Whether the journal view shows this event. Besides journal entries it shows boots and crashes, because a machine starts a new
- * journal at each boot.
+ * Whether the journal view shows this event. Besides journal entries it shows boots and crashes, because a
+ * machine starts a new journal at each boot.
  */
 function isOfJournal({ kind }: TraceEvent): boolean {
   return kind === "journal" || kind === "machine.boot" || kind === "machine.crash";

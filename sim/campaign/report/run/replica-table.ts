@@ -12,7 +12,10 @@ import type { FailureExplanation } from "../../explain/explain.ts";
 const ROWS_MAX = 30;
 const CELL_WIDTH_MIN = 12;
 
-/** Builds a table with a column per replica and a row per change. If it is too long, the key's latest changes are kept. */
+/**
+ * Builds a table with a column per replica and a row per change. If it is too long, the key's latest changes
+ * are kept.
+ */
 export function replicaTable(
   key: string | null,
   changes: readonly ReplicaChange[] = [],

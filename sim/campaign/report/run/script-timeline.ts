@@ -26,8 +26,8 @@ export const shortText = (text: string): string => visibleAtMost(outputText(text
 const millis = (us: number): string => (us / 1000).toFixed(1);
 
 /**
- * Formats a script's timeline, merging repeated calls. If there are too many rows, it keeps the first and last rows, then the
- * faults, then the failed calls.
+ * Formats a script's timeline, merging repeated calls. If there are too many rows, it keeps the first and
+ * last rows, then the faults, then the failed calls.
  */
 export function timelineCells(rows: readonly TimelineRow[], rowsMax: number): Cells[] {
   const groups: { first: TimelineRow; last: TimelineRow; count: number }[] = [];

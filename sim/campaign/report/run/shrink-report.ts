@@ -109,8 +109,8 @@ function countsText(counts: AttemptCounts): string {
 }
 
 /**
- * The progress line of `shrink`. The fault count can grow, because a fault that hits several steps is split into one fault per
- * step.
+ * The progress line of `shrink`. The fault count can grow, because a fault that hits several steps is split
+ * into one fault per step.
  */
 export function shrinkProgressText(
   { plan, counts, elapsedMs }: ShrinkProgress,

@@ -13,7 +13,10 @@ import { count } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
 import { wrapList } from "../text/wrap.ts";
 
-/** The state of `replay --step`, which maps key presses to events and renders the screen. The caller does all the I/O. */
+/**
+ * The state of `replay --step`, which maps key presses to events and renders the screen. The caller does all
+ * the I/O.
+ */
 export interface Stepper {
   /** Returns the state after a key press, or null if the key quits. */
   press(key: string): Stepper | null;
@@ -98,7 +101,9 @@ function after(walk: Walk, place: Place, key: string): Place {
   return typeof target === "number" ? { ...calm, event: target } : { ...calm, note: target };
 }
 
-/** Creates a move to the nearest event for which `propertyOf` returns the same value as for the current one. */
+/**
+ * Creates a move to the nearest event for which `propertyOf` returns the same value as for the current one.
+ */
 function nearest(step: 1 | -1, propertyOf: (walk: Walk, event: number) => unknown): Move {
   return (walk, from, what) => {
     for (let index = from + step; index >= 0 && index < walk.replay.events.length; index += step) {

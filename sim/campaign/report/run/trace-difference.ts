@@ -56,7 +56,10 @@ export function renderTraceDifference(first: NamedTrace, second: NamedTrace, pag
   ];
 }
 
-/** Reports whether replaying a trace file reproduced its trace. If not, shows the first difference and the likely reason. */
+/**
+ * Reports whether replaying a trace file reproduced its trace. If not, shows the first difference and the
+ * likely reason.
+ */
 export function renderTraceCheck(
   { name, trace }: NamedTrace,
   replayed: Replay,

@@ -33,7 +33,9 @@ export function tableWidth(columns: readonly Column[]): number {
 type Row = readonly (Cell | string)[];
 type Aligns = readonly Column["align"][];
 
-/** Renders rows as a table, with each column as wide as its widest cell. Columns are left-aligned by default. */
+/**
+ * Renders rows as a table, with each column as wide as its widest cell. Columns are left-aligned by default.
+ */
 export function alignedLines(rows: readonly Row[], aligns: Aligns = []): string[] {
   const cells = rows.map((row) => row.map((cell) => (typeof cell === "string" ? { text: cell } : cell)));
   const columns = (cells[0] ?? []).map((_, index): Column => ({

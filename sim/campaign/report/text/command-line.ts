@@ -4,14 +4,18 @@ import type { ReleasePaths } from "../../../engine/contract/release.ts";
 import { type Subject, subjectName } from "../../../engine/contract/subject.ts";
 import { containerFlag } from "../../../engine/files/container.ts";
 
-/** Quotes a command so that it can be pasted into sh, PowerShell or cmd.exe. It may be printed in CI and then run on a laptop. */
+/**
+ * Quotes a command so that it can be pasted into sh, PowerShell or cmd.exe. It may be printed in CI and then
+ * run on a laptop.
+ */
 export function commandLine(words: readonly string[]): string {
   const isOwn = words[0] === "npx" && words[1] === "cache-sim";
   return [...words, ...(isOwn ? containerFlag() : [])].map(shellQuoted).join(" ");
 }
 
 function shellQuoted(word: string): string {
-  // PowerShell reads a comma as a list, and a leading @ as a variable. zsh reads a leading = as the path of a command.
+  // PowerShell reads a comma as a list, and a leading @ as a variable. zsh reads a leading = as the path of a
+  // command.
   if (/^(?![@=])[\w@%+=:./-]+$/.test(word)) return word;
   // Double quotes work in all three shells, unless the word contains a character that is special inside them.
   if (!/["$`!\p{C}\p{Zl}\p{Zp}“”„]|\\(?:\\|$)/u.test(word)) return `"${word}"`;
@@ -87,7 +91,10 @@ export function replayLine(source: string, words: SeedWords): string {
   return commandLine(["npx", "cache-sim", "replay", source, ...run, ...flags]);
 }
 
-/** The command that verifies the finding with this id, or all findings. @param plan any finding's saved plan file */
+/**
+ * The command that verifies the finding with this id, or all findings. @param plan any finding's saved plan
+ * file
+ */
 export function verifyCommand(plan: string, id?: string): string {
   const reports = dirname(dirname(plan));
   const flags = reports === "reports" ? [] : ["--reports", reports];

@@ -5,9 +5,15 @@ export interface Page {
   /** The line width, in characters. */
   readonly width: number;
   readonly style: Style;
-  /** Whether the output must fit one screen, as it does without `--full`. Renderers then omit or cut their less important parts. */
+  /**
+   * Whether the output must fit one screen, as it does without `--full`. Renderers then omit or cut their
+   * less important parts.
+   */
   readonly isBrief?: boolean;
-  /** The one-line description of each check, by name. The default output prints it where it names a violated check. */
+  /**
+   * The one-line description of each check, by name. The default output prints it where it names a violated
+   * check.
+   */
   readonly checkSummaries?: ReadonlyMap<string, string>;
 }
 

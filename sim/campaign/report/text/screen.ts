@@ -28,7 +28,10 @@ export function cuttable(lines: readonly string[], headCount: number, weight: nu
   return section(lines.slice(0, headCount), items, weight, "lines");
 }
 
-/** Renders all of the sections with `--full`, and otherwise as much as fits the page's width and `lineCountMax`. */
+/**
+ * Renders all of the sections with `--full`, and otherwise as much as fits the page's width and
+ * `lineCountMax`.
+ */
 export function screenLines(sections: readonly Section[], lineCountMax: number, page: Page): string[] {
   if (page.isBrief !== true) return sections.flatMap(({ head, items }) => [...head, ...items.flat()]);
   const fold = (lines: readonly string[]): string[] => lines.flatMap((line) => folded(line, page));
@@ -50,7 +53,9 @@ export function nextLines(text: string, command: string, { width, style }: Page)
   return [...wrap(visible(text), width), INDENT + style.command(command)];
 }
 
-/** To fit `lineCountMax`, drops the last items of the sections that are longest for their weight, and says so. */
+/**
+ * To fit `lineCountMax`, drops the last items of the sections that are longest for their weight, and says so.
+ */
 export function fitted(sections: readonly Section[], lineCountMax: number, { style }: Page): string[] {
   // No section can keep more items than the screen has lines, so a list of thousands costs no time.
   const kept = sections.map(({ items }) => items.slice(0, Math.max(0, lineCountMax)));

@@ -1,6 +1,9 @@
 import { styleText } from "node:util";
 
-/** The text styles. Every renderer takes a Style, so that it need not know whether the output supports colours. */
+/**
+ * The text styles. Every renderer takes a Style, so that it need not know whether the output supports
+ * colours.
+ */
 export interface Style {
   readonly strong: Setter;
   readonly faint: Setter;

@@ -1,8 +1,8 @@
 import { shortened } from "../../../engine/text/shortened.ts";
 
 /**
- * Escapes unprintable characters in untrusted text. A control character in a plan's key could otherwise move the cursor, change
- * the window title, or reverse the text direction.
+ * Escapes unprintable characters in untrusted text. A control character in a plan's key could otherwise move
+ * the cursor, change the window title, or reverse the text direction.
  */
 export function visible(text: string): string {
   return text.replaceAll(UNPRINTABLE, (character) => {
@@ -16,8 +16,8 @@ export function visible(text: string): string {
 const SHORT: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\r", "\t": "\\t" };
 
 /**
- * Matches control and format characters (including bidirectional and zero-width ones), line and paragraph separators, private-use
- * and unassigned code points, and lone surrogates.
+ * Matches control and format characters (including bidirectional and zero-width ones), line and paragraph
+ * separators, private-use and unassigned code points, and lone surrogates.
  */
 const UNPRINTABLE = /[\p{C}\p{Zl}\p{Zp}]/gu;
 

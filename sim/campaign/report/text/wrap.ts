@@ -1,7 +1,10 @@
 import type { Page } from "./page.ts";
 import { visible } from "./visible.ts";
 
-/** Wraps text at spaces. A word longer than `width` stays whole so that it can be copied, and a number keeps its unit. */
+/**
+ * Wraps text at spaces. A word longer than `width` stays whole so that it can be copied, and a number keeps
+ * its unit.
+ */
 export function wrap(text: string, width: number): string[] {
   return wrapPhrases(text.split(/ (?!(?:ms|s|%)(?!\w))/), width);
 }
@@ -48,7 +51,9 @@ export function bulleted(text: string, page: Page): string[] {
   return indented(hanging("- ", wrap(visible(text), page.width - 2 * INDENT.length)), INDENT);
 }
 
-/** Renders a hanging indent: `head` precedes the first line, and the other lines align with that line's text. */
+/**
+ * Renders a hanging indent: `head` precedes the first line, and the other lines align with that line's text.
+ */
 export function hanging(
   head: string,
   [first = "", ...others]: readonly string[],

@@ -22,27 +22,42 @@ import { type Silenced, silencedIn } from "./silenced.ts";
 
 /** A campaign compared with its base: an earlier report, runs of the base commit, or both. */
 export interface BaselineComparison {
-  /** Failures that the base does not have in the same place, or has less often or less severely. These fail the build. */
+  /**
+   * Failures that the base does not have in the same place, or has less often or less severely. These fail
+   * the build.
+   */
   readonly news: readonly Finding[];
   /** Failures that the base (the earlier report or the base commit) also has, at about the same rate. */
   readonly known: readonly Finding[];
-  /** Findings of the earlier report that are gone, although their scenario ran again with the same policy or system. */
+  /**
+   * Findings of the earlier report that are gone, although their scenario ran again with the same policy or
+   * system.
+   */
   readonly vanished: readonly Finding[];
   readonly dropped: readonly DroppedCheck[];
   /** Behaviours that occurred in the earlier report's runs, and no longer do. */
   readonly silenced: readonly Silenced[];
   /** Per-run quantities that have changed significantly since the earlier report, most significant first. */
   readonly shifts: readonly Shift[];
-  /** Whether a finding counts as known only because the earlier report has one on the same routes. That may hide a new cause. */
+  /**
+   * Whether a finding counts as known only because the earlier report has one on the same routes. That may
+   * hide a new cause.
+   */
   readonly isKnownByRoute?: boolean;
   readonly baseline?: CampaignDocument;
   /** Whether there was a baseline or base commit to compare with. */
   readonly isCompared?: boolean;
-  /** Set if time ran out before the comparison was decided: the budget that should decide it. `news` then has the open failures. */
+  /**
+   * Set if time ran out before the comparison was decided: the budget that should decide it. `news` then has
+   * the open failures.
+   */
   readonly decidingBudgetMs?: number | undefined;
 }
 
-/** @param baseline the earlier report, or null. If it is null and `experiment` is not given either, all findings count as new */
+/**
+ * @param baseline the earlier report, or null. If it is null and `experiment` is not given either, all
+ * findings count as new
+ */
 export function compareWith(
   document: CampaignDocument,
   baseline: CampaignDocument | null,
@@ -84,8 +99,8 @@ export function compareWith(
   return {
     news: failures(false),
     known,
-    // Do not report trial findings as fixed if the earlier report identifies them by HTTP route. A current finding names only one
-    // example route, so its other routes would wrongly look fixed.
+    // Do not report trial findings as fixed if the earlier report identifies them by HTTP route. A current
+    // finding names only one example route, so its other routes would wrongly look fixed.
     vanished: vanishedIn(document, earlier).filter(({ name }) => !isKnownByRoute || !isTrialCheck(name)),
     dropped: droppedChecks(document, earlier),
     silenced: silencedIn(document, earlier),
@@ -145,7 +160,10 @@ export function judgeFailures(
   });
 }
 
-/** The earlier failures that no longer occur, although their scenario ran to its end and still checks for them. */
+/**
+ * The earlier failures that no longer occur, although their scenario ran to its end and still checks for
+ * them.
+ */
 function vanishedIn(document: CampaignDocument, earlier: CampaignDocument): Finding[] {
   const identities = new Set(unexpected(document).flatMap(identitiesOf).flat());
   const rows = new Map(document.rows.map((row) => [jobName(row), row]));
@@ -154,7 +172,8 @@ function vanishedIn(document: CampaignDocument, earlier: CampaignDocument): Find
     const { kind, name } = finding;
     const row = rows.get(jobName(finding));
     if (row?.isComplete !== true) return false;
-    // With a lower `--monitors` level, the same invariant checks less, so a missing violation does not prove a fix.
+    // With a lower `--monitors` level, the same invariant checks less, so a missing violation does not prove
+    // a fix.
     const checksLess = hasFewerMonitors(row, earlierRows.get(jobName(finding)) ?? row);
     if (kind === "violation" && (checksLess || !wasChecked(row, name))) return false;
     const isChecked = (kind !== "violation" && kind !== "bound") || guaranteesOf(row).includes(name);
@@ -172,8 +191,9 @@ export function knownIn(baseline: CampaignDocument | null): ReadonlySet<string> 
 }
 
 /**
- * Returns the keys by which a finding is matched across campaigns. For a service, they ignore the counterexample, which changes
- * with the seed. They do include an error message, or a cause named by a built-in check.
+ * Returns the keys by which a finding is matched across campaigns. For a service, they ignore the
+ * counterexample, which changes with the seed. They do include an error message, or a cause named by a
+ * built-in check.
  */
 function lastingIdentities(finding: Finding, { rows }: CampaignDocument): string[] {
   const { name, policy, violation } = finding;

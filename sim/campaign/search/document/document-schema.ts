@@ -11,8 +11,8 @@ import { codeSchema, reportedStorySchema, diagnosisSchema } from "../diagnosis.t
 
 const count = z.int().min(0);
 const seed = z.int().min(0);
-// Strings have no length limit, because the simulator must be able to read every report that it writes. Only the file size is
-// limited.
+// Strings have no length limit, because the simulator must be able to read every report that it writes. Only
+// the file size is limited.
 const text = z.string();
 const name = text;
 const seeds = z.strictObject({ first: seed, last: seed }).describe("Both ends belong to the range.");

@@ -30,7 +30,10 @@ export interface CampaignDocument {
   readonly campaign: {
     /** A hash that is equal for campaigns with the same scenarios, policies and seeds. */
     readonly identity: string;
-    /** A digest of each job, used to explain how two campaigns differ. Absent in reports from earlier versions. */
+    /**
+     * A digest of each job, used to explain how two campaigns differ. Absent in reports from earlier
+     * versions.
+     */
     readonly jobs?: readonly JobIdentity[];
     readonly seeds: SeedRange;
     readonly isStrict: boolean;
@@ -45,9 +48,14 @@ export interface CampaignDocument {
   /** The regression and corpus plans that had an unexpected result, which fails the campaign. */
   readonly keptPlans: readonly KeptPlan[];
   readonly rows: readonly DocumentRow[];
-  /** The diagnoses of findings and warnings in services. Like timings, they vary with the computer's speed. */
+  /**
+   * The diagnoses of findings and warnings in services. Like timings, they vary with the computer's speed.
+   */
   readonly diagnoses?: readonly Diagnosis[] | undefined;
-  /** Summaries for programs that read the report. They are recomputed from the rows each time that a report is written. */
+  /**
+   * Summaries for programs that read the report. They are recomputed from the rows each time that a report is
+   * written.
+   */
   readonly findings?: readonly ListedFinding[];
   readonly warnings?: readonly ListedWarning[];
   readonly tested?: readonly ListedTested[];
@@ -65,11 +73,14 @@ export interface DocumentRow extends CampaignRow {
   readonly file: string;
   /** The invariants whose violation is a failure. Violations of other invariants are only counted. */
   readonly mustHold: readonly string[];
-  /** The effective `--monitors` level, whether from a flag, the scenario or the default. Absent if the system has no levels. */
+  /**
+   * The effective `--monitors` level, whether from a flag, the scenario or the default. Absent if the system
+   * has no levels.
+   */
   readonly monitorLevel?: MonitorLevel | undefined;
   /**
-   * The system's invariants that the scenario selects. Set only when services are tested, because their runs do not record which
-   * invariants they checked.
+   * The system's invariants that the scenario selects. Set only when services are tested, because their runs
+   * do not record which invariants they checked.
    */
   readonly invariants?: readonly string[] | undefined;
   /** Every coverage feature that these runs could reach, named as in `Behaviour`. */
@@ -87,7 +98,10 @@ export interface ListedFinding extends Pick<Finding, "kind" | "name" | "policy" 
   readonly seed: number;
   readonly summary: string;
   readonly isKnown: boolean;
-  /** Set if the comparison with the base commit ran out of time before it could tell whether the finding is new. */
+  /**
+   * Set if the comparison with the base commit ran out of time before it could tell whether the finding is
+   * new.
+   */
   readonly isUndecided?: boolean;
   /** The reason why the finding counts as new or known, for each scenario. */
   readonly comparisons?: readonly string[];
@@ -126,12 +140,15 @@ export interface ListedTested {
   /** The operations that never succeeded: those that always failed, and those that no run sent. */
   readonly neverWorked?: readonly string[] | undefined;
   readonly neverSent?: readonly string[] | undefined;
-  /** The number of operations that were seen to write data. `workedWriteCount` is how many of them succeeded at least once. */
+  /**
+   * The number of operations that were seen to write data. `workedWriteCount` is how many of them succeeded
+   * at least once.
+   */
   readonly writeCount: number;
   readonly workedWriteCount: number;
   /**
-   * The number of write operations that a request-pair search (a trial) has checked. `notSearched` names the other write
-   * operations. Both are absent if no trials ran.
+   * The number of write operations that a request-pair search (a trial) has checked. `notSearched` names the
+   * other write operations. Both are absent if no trials ran.
    */
   readonly searchedWriteCount?: number | undefined;
   readonly notSearched?: readonly string[] | undefined;
@@ -141,11 +158,14 @@ export interface ListedTested {
   /** How many request pairs and interleavings the race search tried, and how many exist. */
   readonly races?: Omit<RaceCounts, "ordersExpected"> | undefined;
   /**
-   * Statistics of the search that makes requests fail partway: the injection points, the faults, and the outcomes by request and
-   * fault.
+   * Statistics of the search that makes requests fail partway: the injection points, the faults, and the
+   * outcomes by request and fault.
    */
   readonly faults?: Omit<FaultCounts, "ordersExpected"> | undefined;
-  /** Statistics of the scale-out search. It uses the same fields as the race search, but each "pair" is a sequence of requests. */
+  /**
+   * Statistics of the scale-out search. It uses the same fields as the race search, but each "pair" is a
+   * sequence of requests.
+   */
   readonly scaleOut?: Omit<RaceCounts, "ordersExpected"> | undefined;
   /** The user's own invariants, which may detect any kind of bug. */
   readonly invariants: readonly string[];
@@ -179,8 +199,8 @@ export interface DocumentOptions {
   readonly jobs: readonly NamedJob[];
   readonly isStrict: boolean;
   /**
-   * Whether this is an open-ended bug search (a hunt). It has no last seed, so its shards can be merged whichever seeds each has
-   * reached.
+   * Whether this is an open-ended bug search (a hunt). It has no last seed, so its shards can be merged
+   * whichever seeds each has reached.
    */
   readonly isHunt?: boolean;
   readonly shard: Shard | null;
@@ -265,7 +285,10 @@ export function documentFindings({ rows, campaign, diagnoses }: CampaignDocument
   return [...untestedFindings(rows), ...(rows.some(isSurveyCut) ? withSavedPlans(diagnosed) : diagnosed)];
 }
 
-/** Whether the time budget left routes out. A seed of such a row names another pair of requests in the next command. */
+/**
+ * Whether the time budget left routes out. A seed of such a row names another pair of requests in the next
+ * command.
+ */
 export const isSurveyCut = ({ tally }: DocumentRow): boolean =>
   trialCountsOf(tally)?.skipped?.some(({ why }) => why === UNSURVEYED) === true;
 

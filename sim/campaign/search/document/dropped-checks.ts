@@ -1,4 +1,7 @@
-/** Finds checks that an earlier report had and this one lacks. Removing a check hides its failures without fixing them. */
+/**
+ * Finds checks that an earlier report had and this one lacks. Removing a check hides its failures without
+ * fixing them.
+ */
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import type { CampaignDocument, DocumentRow } from "./document.ts";
 import { jobName, pairRows } from "./paired-rows.ts";
@@ -6,7 +9,10 @@ import { hasFewerMonitors, monitorLevelOf } from "./row-checks.ts";
 
 export interface DroppedCheck {
   readonly policy: string;
-  /** What was dropped. A `guarantee` is an invariant or a performance bound. A `request` used to succeed, and no longer does. */
+  /**
+   * What was dropped. A `guarantee` is an invariant or a performance bound. A `request` used to succeed, and
+   * no longer does.
+   */
   readonly kind: "guarantee" | "scenario" | "request";
   readonly name: string;
 }

@@ -6,8 +6,8 @@ export interface Rate {
 }
 
 /**
- * The one-sided p-value of Fisher's exact test: the probability that `now` would have at least this many failures if all failures
- * were spread randomly over both sides' runs.
+ * The one-sided p-value of Fisher's exact test: the probability that `now` would have at least this many
+ * failures if all failures were spread randomly over both sides' runs.
  */
 export function fisherTest(now: Rate, before: Rate): number {
   const [total, runs] = [now.count + before.count, now.runs + before.runs];
@@ -25,8 +25,8 @@ export function fisherTest(now: Rate, before: Rate): number {
 }
 
 /**
- * The one-sided p-value of McNemar's exact test, from the numbers of seeds that fail on only one side. If a code change only
- * perturbs the runs, each such seed is equally likely to fail on either side.
+ * The one-sided p-value of McNemar's exact test, from the numbers of seeds that fail on only one side. If a
+ * code change only perturbs the runs, each such seed is equally likely to fail on either side.
  */
 export function mcNemarTest(onlyNow: number, onlyBefore: number): number {
   const total = onlyNow + onlyBefore;

@@ -30,8 +30,8 @@ export function identify(jobs: readonly Job[], seeds: SeedRange | null, isStrict
 }
 
 /**
- * Removes the tags that only assign a built-in scenario to a scenario set. They do not affect its runs, so a `hunt` command
- * should still resume after they change.
+ * Removes the tags that only assign a built-in scenario to a scenario set. They do not affect its runs, so a
+ * `hunt` command should still resume after they change.
  */
 function contentOf({ isShipped, ...scenario }: Scenario): Scenario {
   if (isShipped !== true) return scenario;

@@ -1,4 +1,7 @@
-/** Decides whether a failure is known. It is known only if the base fails in the same place, about as often and about as severely. */
+/**
+ * Decides whether a failure is known. It is known only if the base fails in the same place, about as often
+ * and about as severely.
+ */
 import { sumOf } from "../../../engine/kernel/collections.ts";
 import { trialCountsOf } from "../../trials/trial-tally.ts";
 import { judgeExpectation } from "../expectations/judge-expectation.ts";
@@ -14,8 +17,8 @@ import type { JobSamples, JobSample, SamplePair } from "./samples.ts";
 
 export interface FailureJudgement {
   /**
-   * `absent` means that the base does not have this failure in this scenario. `worse` means that it has it less often or less
-   * severely.
+   * `absent` means that the base does not have this failure in this scenario. `worse` means that it has it
+   * less often or less severely.
    */
   readonly verdict: "known" | "absent" | "worse";
   /** The evidence for the verdict, as a phrase for the report. */
@@ -37,22 +40,36 @@ export interface JudgeContext {
 
 /** The significance level, which is divided among a policy's failing scenarios (Bonferroni correction). */
 const LEVEL = 0.01;
-/** A rise is likely if its p-value is below the significance level times this. The comparison is then undecided. */
+/**
+ * A rise is likely if its p-value is below the significance level times this. The comparison is then
+ * undecided.
+ */
 const LIKELY_FACTOR = 5;
 /** The significance level for a fingerprint that the base has never shown. */
 const NEW_FINGERPRINT_LEVEL = 0.05;
-/** The smallest odds ratio that counts as a rise, however significant, because any timing change shifts failure rates a little. */
+/**
+ * The smallest odds ratio that counts as a rise, however significant, because any timing change shifts
+ * failure rates a little.
+ */
 const RATIO_MIN = 1.5;
 /**
- * A second bug is suspected if the seeds that fail only with the change outnumber those that fail only without it by this factor.
- * A new bug adds many failing seeds and removes few.
+ * A second bug is suspected if the seeds that fail only with the change outnumber those that fail only
+ * without it by this factor. A new bug adds many failing seeds and removes few.
  */
 const MATCHED_RATIO_MIN = 4;
-/** The fewest runs for a meaningful statistical test. With fewer, a new fingerprint is never treated as known. */
+/**
+ * The fewest runs for a meaningful statistical test. With fewer, a new fingerprint is never treated as known.
+ */
 const RUNS_MIN = 10;
-/** How many runs to compare if the change affects the runs at all, and the limit if failures seem to have become more frequent. */
+/**
+ * How many runs to compare if the change affects the runs at all, and the limit if failures seem to have
+ * become more frequent.
+ */
 const [RUNS_USUAL, RUNS_MAX] = [100, 2000];
-/** The limit of runs while waiting for `RUNS_USUAL` runs that the base passes. Only those can reveal a second bug. */
+/**
+ * The limit of runs while waiting for `RUNS_USUAL` runs that the base passes. Only those can reveal a second
+ * bug.
+ */
 const MASKED_RUNS_MAX = 400;
 /** The most suspect seeds to examine for a policy, and about how many runs of each side one of them costs. */
 const [SUSPECTS_MAX, SUSPECT_RUNS] = [4, 40];
@@ -97,8 +114,8 @@ function judgeRates(
   const level = LEVEL / Math.max(1, scenarios.filter((each) => each.now.failures.length > 0).length);
   const [rise] = tests.filter(({ ratio }) => ratio >= RATIO_MIN).sort((a, b) => a.p - b.p);
   const runs = Math.min(samples.now.tally.seedCount, samples.before.tally.seedCount);
-  // Keep adding runs until the p-value is below a tenth of the significance level. Testing after every round would otherwise
-  // inflate the false alarm rate.
+  // Keep adding runs until the p-value is below a tenth of the significance level. Testing after every round
+  // would otherwise inflate the false alarm rate.
   const isOpen = runs < RUNS_MAX && (rise?.p ?? 1) >= level / 10;
   const toUsual = Math.max(0, RUNS_USUAL - runs);
   const absent = ({ text, p }: RateTest): FailureJudgement => ({
@@ -130,7 +147,10 @@ function judgeRates(
   return { verdict: "known", reason, needsRuns };
 }
 
-/** Whether the change has left these runs unaffected, judging by equal totals of seeds, events and virtual time. */
+/**
+ * Whether the change has left these runs unaffected, judging by equal totals of seeds, events and virtual
+ * time.
+ */
 function haveSameRuns({ now, before }: SamplePair): boolean {
   return (["seedCount", "eventCount", "virtualUs"] as const).every(
     (sum) => now.tally[sum] === before.tally[sum],
@@ -140,8 +160,8 @@ function haveSameRuns({ now, before }: SamplePair): boolean {
 interface RateTests {
   readonly tests: readonly RateTest[];
   /**
-   * Compares the rates of all similar failures in this scenario. `own` compares only failures with this one's fingerprint, and
-   * `matched` compares seed by seed.
+   * Compares the rates of all similar failures in this scenario. `own` compares only failures with this one's
+   * fingerprint, and `matched` compares seed by seed.
    */
   readonly overall: RateTest;
   readonly own: RateTest;
@@ -157,7 +177,8 @@ function rateTests(failure: Finding, samples: JobSamples, scenarios: readonly Jo
     const rateOf = (side: keyof SamplePair): Rate => {
       const runs = sumOf(pairs, (pair) => runsOf(failure, pair[side]));
       const count = sumOf(pairs, (pair) => sumOf(alikeIn(failure, pair[side]), countOf));
-      // Cap the count, because under --strict one run can be counted twice: for a waived violation and for an ordinary one.
+      // Cap the count, because under --strict one run can be counted twice: for a waived violation and for an
+      // ordinary one.
       return { runs, count: Math.min(runs, count) };
     };
     return testRates(what, rateOf("now"), rateOf("before"));
@@ -218,7 +239,8 @@ function oneSidedSeeds(failure: Finding, pairs: readonly SamplePair[]): Record<k
   const [onlyNow, onlyBefore]: [number[], number[]] = [[], []];
   for (const pair of pairs) {
     const sides = [pair.now, pair.before].map((sample) => alikeIn(failure, sample));
-    // Compare only up to the last listed seed, because a truncated or missing list says nothing about later ones.
+    // Compare only up to the last listed seed, because a truncated or missing list says nothing about later
+    // ones.
     const last = Math.min(
       ...sides
         .flat()
@@ -234,8 +256,8 @@ function oneSidedSeeds(failure: Finding, pairs: readonly SamplePair[]): Record<k
 }
 
 /**
- * Compares the change and its base seed by seed. This can reveal a rare new bug next to a frequent known one, if the change
- * leaves most runs as they were. Returns an empty list unless the seeds suggest a new bug.
+ * Compares the change and its base seed by seed. This can reveal a rare new bug next to a frequent known one,
+ * if the change leaves most runs as they were. Returns an empty list unless the seeds suggest a new bug.
  */
 function testMatchedSeeds(scope: string, failure: Finding, pairs: readonly SamplePair[]): RateTest[] {
   const seeds = oneSidedSeeds(failure, pairs);
@@ -253,8 +275,8 @@ function testMatchedSeeds(scope: string, failure: Finding, pairs: readonly Sampl
 }
 
 /**
- * Returns the verdict "worse" if the changed code misses a limit by clearly more than the base commit does. Failure counts cannot
- * show that, because both may miss the limit in every run.
+ * Returns the verdict "worse" if the changed code misses a limit by clearly more than the base commit does.
+ * Failure counts cannot show that, because both may miss the limit in every run.
  */
 function widerMiss({ name }: Finding, samples: SamplePair): FailureJudgement | null {
   const [now, before] = [samples.now, samples.before].map(({ tally }) => {
@@ -277,8 +299,8 @@ function widerMiss({ name }: Finding, samples: SamplePair): FailureJudgement | n
 }
 
 /**
- * Judges a failure found by trials, which test requests systematically instead of randomly. No statistics are needed: it compares
- * the affected routes with those of the base commit.
+ * Judges a failure found by trials, which test requests systematically instead of randomly. No statistics are
+ * needed: it compares the affected routes with those of the base commit.
  */
 function judgeTrial(failure: Finding, samples: JobSamples): FailureJudgement {
   const { baseFailures } = samples;
@@ -312,7 +334,10 @@ function levelOf(failure: Finding, { damage, impact }: AffectedRoute): number {
   return SEVERITIES.findIndex((each) => each.name === name);
 }
 
-/** Whether more of a route's trials fail than on the base. Used for older reports, which do not list a finding's routes. */
+/**
+ * Whether more of a route's trials fail than on the base. Used for older reports, which do not list a
+ * finding's routes.
+ */
 function failsMoreTrials(route: string, samples: SamplePair): boolean {
   const [now = 0, before = Infinity] = [samples.now, samples.before].map(({ tally }) => {
     const counts = tally.races ?? tally.faults ?? tally.scaleOut;

@@ -48,8 +48,8 @@ export function readDocument(file: string): CampaignDocument {
     const findings = findingsOf(documentSchema, source.value, checked.error.issues);
     throw documentError(problemsOf(file, source, findings));
   }
-  // Use the original data rather than the schema's output, to keep the file's key order. A merged report must not depend on the
-  // schema's order.
+  // Use the original data rather than the schema's output, to keep the file's key order. A merged report must
+  // not depend on the schema's order.
   const document = JSON.parse(JSON.stringify(source.value), reviveNever) as CampaignDocument;
   // Fill in the fields that reports from earlier versions lack.
   const rows = document.rows.map((row) => ({
@@ -60,7 +60,10 @@ export function readDocument(file: string): CampaignDocument {
   return { ...document, keptPlans: document.keptPlans ?? wrongRegressions(document), rows };
 }
 
-/** Builds the failed plans for a report from an earlier version, which only lists the names of failed regressions. */
+/**
+ * Builds the failed plans for a report from an earlier version, which only lists the names of failed
+ * regressions.
+ */
 function wrongRegressions({ regressions }: CampaignDocument): KeptPlan[] {
   return regressions.wrong.map((name) => ({
     from: "regressions",
@@ -73,7 +76,10 @@ function headOf(value: unknown): { kind?: unknown; version?: unknown } {
   return typeof value === "object" && value !== null ? value : {};
 }
 
-/** Whether an unreadable file is missing, empty, or starts like a report. After a power failure it may contain only zeros. */
+/**
+ * Whether an unreadable file is missing, empty, or starts like a report. After a power failure it may contain
+ * only zeros.
+ */
 function isRemnant(file: string): boolean {
   const bytes = readBytes(file, reportFile);
   if (!bytes.ok) return !existsSync(file);

@@ -19,7 +19,8 @@ export function mergeDocuments({ parts, missing }: Pick<Shards, "parts" | "missi
   // A missing shard counts as an interruption, because its machine crashed or its job was cancelled.
   const wasInterrupted = missing.length > 0 || reasons.includes("signal");
   const ranges = documents.map(({ campaign }) => campaign.seeds);
-  // The shards of a long search (`hunt`) may have stopped at different seeds, so take the range that covers them all.
+  // The shards of a long search (`hunt`) may have stopped at different seeds, so take the range that covers
+  // them all.
   const seeds = {
     first: Math.min(...ranges.map((range) => range.first)),
     last: Math.max(...ranges.map((range) => range.last)),
@@ -48,8 +49,8 @@ export function mergeDocuments({ parts, missing }: Pick<Shards, "parts" | "missi
 }
 
 /**
- * Merges the report of a long search (`hunt`) into that of the campaign that preceded it. The result has the search's seed range,
- * on which coverage over time is measured.
+ * Merges the report of a long search (`hunt`) into that of the campaign that preceded it. The result has the
+ * search's seed range, on which coverage over time is measured.
  */
 export function withHunt(campaign: CampaignDocument, hunt: CampaignDocument): CampaignDocument {
   const merged = mergeDocuments({
@@ -76,7 +77,10 @@ interface TimedDocumentRow {
   readonly busyMs: number;
 }
 
-/** Merges the shards' rows, in order of first appearance. A row is incomplete if a shard is missing, or stopped before reaching it. */
+/**
+ * Merges the shards' rows, in order of first appearance. A row is incomplete if a shard is missing, or
+ * stopped before reaching it.
+ */
 function mergeRows(
   documents: readonly CampaignDocument[],
   isShardMissing: boolean,

@@ -2,7 +2,9 @@ import { subjectIdentity } from "../../../engine/contract/subject-text.ts";
 import type { CampaignDocument, DocumentRow } from "./document.ts";
 import { pushTo } from "../../../engine/kernel/collections.ts";
 
-/** A report's row, paired with the earlier report's row for the same scenario, policy and replication factor. */
+/**
+ * A report's row, paired with the earlier report's row for the same scenario, policy and replication factor.
+ */
 export type RowPair = readonly [now: DocumentRow, before: DocumentRow];
 
 /** Pairs up the rows that both reports have, grouped by policy. */

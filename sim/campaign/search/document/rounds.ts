@@ -6,9 +6,9 @@ const FIRST_ROUND_SEEDS = 32;
 const TIME_SHARE = 0.7;
 
 /**
- * The number of seeds in the next round of comparing a change with its base commit, or 0 if there is no time for one. Rounds
- * double in size while they fit into the time, because only a round that both commits finish can be compared seed by seed. No
- * size occurs twice, since `samples.ts` pairs rounds by their size.
+ * The number of seeds in the next round of comparing a change with its base commit, or 0 if there is no time
+ * for one. Rounds double in size while they fit into the time, because only a round that both commits finish
+ * can be compared seed by seed. No size occurs twice, since `samples.ts` pairs rounds by their size.
  * @param affordable how many seeds both commits can run in the time that is left
  */
 export function nextRoundSize(earlier: readonly number[], affordable: number): number {
@@ -18,7 +18,10 @@ export function nextRoundSize(earlier: readonly number[], affordable: number): n
   return size;
 }
 
-/** Returns the failures that need more seeds for a verdict. Known failures are left out once their policy clearly has a new one. */
+/**
+ * Returns the failures that need more seeds for a verdict. Known failures are left out once their policy
+ * clearly has a new one.
+ */
 export function unsettledFailures(judged: readonly JudgedFailure[]): JudgedFailure[] {
   const failed = new Set(
     judged

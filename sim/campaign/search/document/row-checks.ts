@@ -1,10 +1,16 @@
-/** Determines which checks actually ran for a row. `mustHold` only says which violations would have been failures. */
+/**
+ * Determines which checks actually ran for a row. `mustHold` only says which violations would have been
+ * failures.
+ */
 import { isInvariantFile } from "../../../engine/contract/invariant-file.ts";
 import { MONITOR_LEVELS, type MonitorLevel } from "../../../engine/contract/monitor-level.ts";
 import { trialCountsOf } from "../../trials/trial-tally.ts";
 import type { DocumentRow } from "./document.ts";
 
-/** Whether the invariant had a chance to fail. Assumed for trials and older reports, which do not count their checks. */
+/**
+ * Whether the invariant had a chance to fail. Assumed for trials and older reports, which do not count their
+ * checks.
+ */
 export function wasChecked({ tally, invariants }: DocumentRow, invariant: string): boolean {
   if (invariants !== undefined) return invariants.includes(invariant) || isInvariantFile(invariant);
   if (tally.evidence === undefined || trialCountsOf(tally) !== undefined) return true;

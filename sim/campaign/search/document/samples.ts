@@ -11,7 +11,10 @@ import { jobName } from "./paired-rows.ts";
 export interface ExtraRuns {
   /** The base commit's runs with the campaign's seeds. */
   readonly repeated: DocumentRow[];
-  /** The base commit's runs with the seeds that fail after the change. This sample is biased, so no rate includes it. */
+  /**
+   * The base commit's runs with the seeds that fail after the change. This sample is biased, so no rate
+   * includes it.
+   */
   readonly replayed: DocumentRow[];
   /** The runs of both commits with the same additional seeds. */
   readonly added: { readonly now: DocumentRow[]; readonly before: DocumentRow[] };
@@ -19,7 +22,10 @@ export interface ExtraRuns {
   readonly obstacles: Map<string, string>;
   /** The jobs of which a command ran out of time. */
   readonly cutShort: Set<string>;
-  /** The seeds whose variations were compared on both commits, with the evidence of a new bug if they showed one. */
+  /**
+   * The seeds whose variations were compared on both commits, with the evidence of a new bug if they showed
+   * one.
+   */
   readonly examined: { job: string; invariant: string; seed: number; proof: string | null }[];
   /** An estimate of the time budget that would decide the comparison, if this one did not. */
   decidingBudgetMs: number;
@@ -46,9 +52,14 @@ export interface SamplePair {
 }
 
 export interface JobSamples extends SamplePair {
-  /** All known failures of the base commit, including those in runs that are not part of the sample `before`. */
+  /**
+   * All known failures of the base commit, including those in runs that are not part of the sample `before`.
+   */
   readonly baseFailures: readonly Finding[];
-  /** Unbiased, equally sized samples of runs from the changed commit and from its base commit. They can be summed across scenarios. */
+  /**
+   * Unbiased, equally sized samples of runs from the changed commit and from its base commit. They can be
+   * summed across scenarios.
+   */
   readonly balanced: readonly SamplePair[];
   readonly examined: ExtraRuns["examined"];
   /** The parts of the samples in which the changed commit and its base commit ran exactly the same seeds. */
@@ -76,8 +87,8 @@ export function samplesOf(
     baseline?.campaign.seeds.first === seeds.first &&
     baseline.campaign.seeds.last === seeds.last;
   /**
-   * Pairs a report row with the base commit's row from the same round of runs. The seed count identifies the round, since it
-   * differs for every round.
+   * Pairs a report row with the base commit's row from the same round of runs. The seed count identifies the
+   * round, since it differs for every round.
    */
   const match = (now: DocumentRow, candidates: readonly DocumentRow[]): SamplePair[] => {
     const before = candidates.find(
@@ -91,14 +102,14 @@ export function samplesOf(
     document.rows.map((row) => {
       const ofReports = { now: sampleOf([row], isStrict), before: sampleOf(stored(row), wasStrict) };
       const added = { now: sampleOf(addedNow(row), isStrict), before: sampleOf(addedBefore(row), isStrict) };
-      // If the base commit was run again, use those runs instead of the stored baseline report's. The two may have the same
-      // seeds, which must not count twice.
+      // If the base commit was run again, use those runs instead of the stored baseline report's. The two may
+      // have the same seeds, which must not count twice.
       const before =
         repeated(row).length > 0
           ? sampleOf([...repeated(row), ...addedBefore(row)], isStrict)
           : ofReports.before;
-      // For the seeds that were just run on the base commit, use those results instead of the stored baseline report's, which may
-      // be outdated.
+      // For the seeds that were just run on the base commit, use those results instead of the stored baseline
+      // report's, which may be outdated.
       const wasRepeated = ({ seed }: Finding): boolean =>
         repeated(row).some(
           ({ isComplete, tally }) =>

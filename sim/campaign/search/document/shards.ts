@@ -1,4 +1,6 @@
-/** Works out which shards of a campaign the given reports cover, allowing for any order and for duplicates. */
+/**
+ * Works out which shards of a campaign the given reports cover, allowing for any order and for duplicates.
+ */
 import { isDeepStrictEqual } from "node:util";
 import type { CampaignDocument } from "./document.ts";
 import { differenceOf } from "./identity.ts";

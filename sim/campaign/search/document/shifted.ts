@@ -18,8 +18,8 @@ export interface Shift {
 }
 
 /**
- * The significance threshold, in standard deviations. It is high because a report has thousands of quantities, and most code
- * changes perturb many runs.
+ * The significance threshold, in standard deviations. It is high because a report has thousands of
+ * quantities, and most code changes perturb many runs.
  */
 const DEVIATIONS_MIN = 6;
 
@@ -27,7 +27,10 @@ type Measured = Pick<CampaignDocument, "rows"> & {
   readonly campaign: Pick<CampaignDocument["campaign"], "seeds">;
 };
 
-/** Lists the quantities that changed, most significant first. `silencedIn` handles those that no longer occur at all. */
+/**
+ * Lists the quantities that changed, most significant first. `silencedIn` handles those that no longer occur
+ * at all.
+ */
 export function shiftsIn(document: Measured, baseline: Measured): readonly Shift[] {
   const [now, before] = [document.campaign.seeds, baseline.campaign.seeds];
   const haveSameSeeds = now.first === before.first && now.last === before.last;
@@ -52,8 +55,8 @@ function shiftsUnder(subject: string, pairs: readonly RowPair[], haveSameSeeds: 
   }
   return [...all].flatMap(([name, { differences, isPresent }]) => {
     const clearest = differences.reduce((a, b) => (distance(b) > distance(a) ? b : a));
-    // Pool the scenarios only if both reports used the same seeds. A seed makes similar draws in every scenario, so with
-    // different seeds the noise would be correlated.
+    // Pool the scenarios only if both reports used the same seeds. A seed makes similar draws in every
+    // scenario, so with different seeds the noise would be correlated.
     const deviations = Math.max(distance(clearest), haveSameSeeds ? distance(together(differences)) : 0);
     if (!isPresent || deviations < DEVIATIONS_MIN) return [];
     const { scenario, before, now } = clearest;
@@ -108,7 +111,10 @@ function differenceOf(scenario: string, now: SampleMoments, before: SampleMoment
   };
 }
 
-/** The weighted mean of the differences. Many small differences in the same direction can be significant together. */
+/**
+ * The weighted mean of the differences. Many small differences in the same direction can be significant
+ * together.
+ */
 function together(
   differences: readonly Difference[],
 ): Pick<Difference, "difference" | "variance" | "freedom"> {

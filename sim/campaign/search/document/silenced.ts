@@ -10,15 +10,21 @@ export interface Silenced {
   readonly runs: number;
 }
 
-/** The kinds of coverage feature that the system itself produces, as opposed to those that the plan dictates, such as faults. */
+/**
+ * The kinds of coverage feature that the system itself produces, as opposed to those that the plan dictates,
+ * such as faults.
+ */
 const KINDS = /^(?:answered|message|probe|state)\//;
 
-/** A missing feature is reported only if the probability of missing it by chance, at its earlier frequency, is below this. */
+/**
+ * A missing feature is reported only if the probability of missing it by chance, at its earlier frequency, is
+ * below this.
+ */
 const PROBABILITY_MAX = 1e-6;
 
 /**
- * Finds behaviours that no longer occur. A change can disable a mechanism without violating any guarantee: if background repair
- * stops, for example, read repair may hide that.
+ * Finds behaviours that no longer occur. A change can disable a mechanism without violating any guarantee: if
+ * background repair stops, for example, read repair may hide that.
  */
 export function silencedIn(
   document: Pick<CampaignDocument, "rows">,

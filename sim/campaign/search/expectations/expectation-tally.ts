@@ -3,8 +3,8 @@ import type { Outcome } from "../../../engine/run/outcome.ts";
 import { type Bars, barsOf, mergeBars } from "../histogram.ts";
 
 /**
- * The results of many runs for one expected bound. Counts decide whether the bound is met, because they merge exactly: a quantile
- * is below a limit if enough values are. The histogram only supplies the value to print.
+ * The results of many runs for one expected bound. Counts decide whether the bound is met, because they merge
+ * exactly: a quantile is below a limit if enough values are. The histogram only supplies the value to print.
  */
 export interface ExpectationTally {
   /** The bound's text, as written in the scenario. */
@@ -15,19 +15,26 @@ export interface ExpectationTally {
   /** The numerator and denominator, if the measure is a ratio or a mean. */
   readonly part: number;
   readonly whole: number;
-  /** For a quantile: the number of samples, how many are below the limit, and how many are at most the limit. */
+  /**
+   * For a quantile: the number of samples, how many are below the limit, and how many are at most the limit.
+   */
   readonly valueCount: number;
   readonly lessCount: number;
   readonly atMostCount: number;
   /** The histogram of the values, without failures. Times are in microseconds. */
   readonly bars: Bars;
-  /** The run that misses the bound by the most, or comes closest to missing it. Ties go to the lowest seed. */
+  /**
+   * The run that misses the bound by the most, or comes closest to missing it. Ties go to the lowest seed.
+   */
   readonly worst: WorstRun | null;
 }
 
 export interface WorstRun {
   readonly seed: number;
-  /** The value in the measure's unit. `never` if the measured state did not end, or if the quantile falls on a failed operation. */
+  /**
+   * The value in the measure's unit. `never` if the measured state did not end, or if the quantile falls on a
+   * failed operation.
+   */
   readonly value: number | "never";
 }
 

@@ -6,11 +6,14 @@ import { BARS_PER_OCTAVE, type ExpectationTally } from "./expectation-tally.ts";
 /** Whether runs meet an expectation, and the measured value. */
 export interface JudgedExpectation {
   readonly expectation: Expectation;
-  /** The result. `unmeasured` means that no run has a value for the measure, which does not count as meeting the bound. */
+  /**
+   * The result. `unmeasured` means that no run has a value for the measure, which does not count as meeting
+   * the bound.
+   */
   readonly verdict: "met" | "crossed" | "unmeasured";
   /**
-   * The value over all runs, in the measure's unit, or null for a per-run measure. A quantile is accurate to 2%, and is
-   * `Infinity` if it falls among failed operations.
+   * The value over all runs, in the measure's unit, or null for a per-run measure. A quantile is accurate to
+   * 2%, and is `Infinity` if it falls among failed operations.
    */
   readonly value: number | null;
 }
@@ -34,7 +37,8 @@ export function judgeExpectation(tally: ExpectationTally): JudgedExpectation {
     const isMet = meetsByRank(bound, tally, rank);
     return { expectation, verdict: isMet ? "met" : "crossed", value: quantileOf(expectation, bar, isMet) };
   }
-  // A quantile that was measured but has no samples is 0. For example, the age of stale hits is 0 if all hits were fresh.
+  // A quantile that was measured but has no samples is 0. For example, the age of stale hits is 0 if all hits
+  // were fresh.
   const value =
     (tally.whole === 0 ? 0 : tally.part / tally.whole) * (measure.unit === "per thousand" ? 1000 : 1);
   return { expectation, verdict: meets(bound, value) ? "met" : "crossed", value };
@@ -44,7 +48,10 @@ function rankOf(quantile: number, count: number): number {
   return Math.max(1, Math.ceil(quantile * count - 1e-9));
 }
 
-/** Decides a quantile bound from counts alone: the value at `rank` is below the limit exactly if at least `rank` values are. */
+/**
+ * Decides a quantile bound from counts alone: the value at `rank` is below the limit exactly if at least
+ * `rank` values are.
+ */
 function meetsByRank(
   { operator }: Bound,
   { lessCount, atMostCount }: ExpectationTally,
@@ -66,7 +73,10 @@ function meetsByRank(
   }
 }
 
-/** Estimates the quantile from the histogram, choosing the end of its bucket that is consistent with the verdict. */
+/**
+ * Estimates the quantile from the histogram, choosing the end of its bucket that is consistent with the
+ * verdict.
+ */
 function quantileOf({ bound, measure }: Expectation, bar: number, isMet: boolean): number {
   const isUpper = (bound.operator === "<" || bound.operator === "<=") !== isMet;
   const end = (isUpper ? upperEndOf : lowerEndOf)(bar, BARS_PER_OCTAVE);

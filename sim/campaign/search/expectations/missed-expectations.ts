@@ -3,7 +3,9 @@ import type { ProblemKind } from "../tally.ts";
 import type { ExpectationTally, WorstRun } from "./expectation-tally.ts";
 import { type JudgedExpectation, judgeExpectation } from "./judge-expectation.ts";
 
-/** Which bounds can be judged: only per-run bounds ("runs"), or also those over all runs together ("whole"). */
+/**
+ * Which bounds can be judged: only per-run bounds ("runs"), or also those over all runs together ("whole").
+ */
 export type JudgedScope = "runs" | "whole";
 
 /**

@@ -4,16 +4,19 @@ import type { SeedRange } from "../../../engine/registry/job.ts";
 import type { BehaviourTally } from "../behaviour-tally.ts";
 
 /**
- * Chooses the plans of a coverage-guided campaign, where a seed may run a mutation of an earlier plan. Seeds run in batches
- * (generations), and each batch learns only from earlier ones, so the result does not depend on which worker runs which seed, or
- * when.
+ * Chooses the plans of a coverage-guided campaign, where a seed may run a mutation of an earlier plan. Seeds
+ * run in batches (generations), and each batch learns only from earlier ones, so the result does not depend
+ * on which worker runs which seed, or when.
  */
 export interface Guide {
   /** Whether this seed may run yet, which requires the results of all earlier generations of seeds. */
   isOpen(seed: number): boolean;
   /** The last seed of the current generation. */
   readonly last: number;
-  /** Ends the current generation, and starts the next. @param transitions the transitions that all seeds so far have reached */
+  /**
+   * Ends the current generation, and starts the next. @param transitions the transitions that all seeds so
+   * far have reached
+   */
   learn(transitions: BehaviourTally["transitions"]): void;
   /** Returns the generations (batches of seeds) that overlap this range, to pass to {@link guidedSeed}. */
   generationsOf(seeds: SeedRange): readonly Generation[];
@@ -26,9 +29,15 @@ export interface Generation {
   readonly kept: readonly number[];
 }
 
-/** The number of seeds in the first generation. Each later generation is as long as all the earlier ones together. */
+/**
+ * The number of seeds in the first generation. Each later generation is as long as all the earlier ones
+ * together.
+ */
 const FIRST_LENGTH = 16;
-/** The fraction of seeds that mutate an earlier plan. The others generate a fresh plan, as in an unguided campaign. */
+/**
+ * The fraction of seeds that mutate an earlier plan. The others generate a fresh plan, as in an unguided
+ * campaign.
+ */
 const VARIED_SHARE = 0.5;
 
 export function createGuide({ first }: SeedRange): Guide {
@@ -51,8 +60,8 @@ export function createGuide({ first }: SeedRange): Guide {
 }
 
 /**
- * Returns the seed to run in place of `seed`: either `seed` itself, or one that mutates an earlier plan. Plans that were kept
- * later found rarer state transitions, so they are chosen more often.
+ * Returns the seed to run in place of `seed`: either `seed` itself, or one that mutates an earlier plan.
+ * Plans that were kept later found rarer state transitions, so they are chosen more often.
  */
 export function guidedSeed(seed: number, generations: readonly Generation[]): number {
   const kept = generations.find(({ seeds }) => seed <= seeds.last)?.kept ?? [];

@@ -1,6 +1,6 @@
 /**
- * Defines novelty for guided campaigns on Node.js programs. They have no abstract state, so code coverage, calls and assertions
- * replace state transitions.
+ * Defines novelty for guided campaigns on Node.js programs. They have no abstract state, so code coverage,
+ * calls and assertions replace state transitions.
  */
 import { finalize, mixInt, mixString } from "../../../engine/kernel/mix.ts";
 import type { Outcome } from "../../../engine/run/outcome.ts";

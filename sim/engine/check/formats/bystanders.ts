@@ -5,8 +5,8 @@ import type { RecordedOperation } from "./recorded-history.ts";
 import type { Remarks } from "./remarks.ts";
 
 /**
- * Removes bystanders: named (non-numeric) processes whose operations are all unknown to the model and indeterminate (`info`).
- * Such a process is usually the test's nemesis, which kills and partitions machines.
+ * Removes bystanders: named (non-numeric) processes whose operations are all unknown to the model and
+ * indeterminate (`info`). Such a process is usually the test's nemesis, which kills and partitions machines.
  */
 export function withoutBystanders(
   operations: RecordedOperation[],
@@ -22,7 +22,10 @@ export function withoutBystanders(
   return left;
 }
 
-/** The streaming form of `withoutBystanders`. A process's operations are buffered until it turns out to be a client. */
+/**
+ * The streaming form of `withoutBystanders`. A process's operations are buffered until it turns out to be a
+ * client.
+ */
 export async function* streamWithoutBystanders(
   items: AsyncIterable<HistoryItem>,
   model: Model | undefined,
@@ -49,7 +52,10 @@ export async function* streamWithoutBystanders(
   else remarks.nemesisEventCount += 2 * left.length;
 }
 
-/** Whether an operation may come from a nemesis: it is indeterminate, unknown to the model, and its process is not a number. */
+/**
+ * Whether an operation may come from a nemesis: it is indeterminate, unknown to the model, and its process is
+ * not a number.
+ */
 export function mayBeNemesis({ process, f, result }: RecordedOperation, model: Model | undefined): boolean {
   if (result !== "indeterminate" || /^\d+$/.test(process)) return false;
   return !(model === undefined ? isKnownOperation(f) : Object.hasOwn(model.names, f));

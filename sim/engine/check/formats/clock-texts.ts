@@ -4,13 +4,16 @@ import { excerpt, HistoryProblem } from "./history-problem.ts";
 /** Matches integers that may have too many digits for a double. */
 const LONG = /^-?\d{16,}$/;
 
-/** Other field names for the timestamp of an event. Such a field is used only if its value parses as a time. */
+/**
+ * Other field names for the timestamp of an event. Such a field is used only if its value parses as a time.
+ */
 export const OTHER_TIME_NAMES: readonly string[] =
   "timestamp ts at t time-ns time_ns time-ms time_ms wall-time wall_time".split(" ");
 
 /**
- * Creates a parser for timestamps, written as nanoseconds or as a date and time. Nanoseconds since 1970 do not fit in a double,
- * and only differences matter, so such timestamps are returned relative to the first one.
+ * Creates a parser for timestamps, written as nanoseconds or as a date and time. Nanoseconds since 1970 do
+ * not fit in a double, and only differences matter, so such timestamps are returned relative to the first
+ * one.
  */
 export function createClockTexts(name: string): (text: string, line: number) => number | undefined {
   const toNs = createClock();
@@ -45,7 +48,10 @@ export function createEventClock(name: string) {
   };
 }
 
-/** Converts milliseconds to nanoseconds as text, without losing digits. Text that is not a number is returned unchanged. */
+/**
+ * Converts milliseconds to nanoseconds as text, without losing digits. Text that is not a number is returned
+ * unchanged.
+ */
 function nsTextOfMs(text: string): string {
   const [, whole, fraction = ""] = /^"?(\d+)(?:\.(\d*))?[NM"]?$/.exec(text) ?? [];
   if (whole !== undefined) return whole + fraction.padEnd(6, "0").slice(0, 6);
@@ -56,8 +62,8 @@ function nsTextOfMs(text: string): string {
 /** Creates a function that parses a timestamp to nanoseconds, and returns null for any other text. */
 function createClock(): (text: string) => number | null {
   /**
-   * The time that is subtracted from all numeric timestamps. It must be the same for timestamps with many digits and with few, or
-   * they could not be compared.
+   * The time that is subtracted from all numeric timestamps. It must be the same for timestamps with many
+   * digits and with few, or they could not be compared.
    */
   let originNs: bigint | null = null;
   let firstDateNs: bigint | null = null;
@@ -83,7 +89,10 @@ function createClock(): (text: string) => number | null {
 const DATE =
   /^(?:#inst\s*)?"?(\d{4})[-/](\d\d)[-/](\d\d)[T ](\d\d):(\d\d)(?::(\d\d)(?:[.,](\d{1,9}))?)?\s?(?:Z|([+-])(\d\d)(?::?(\d\d))?)?(?:\[[\w/+-]+\])?"?$/;
 
-/** Parses a date and time to nanoseconds since 1970, or returns null. Avoids `Date`, which simulations must not use. */
+/**
+ * Parses a date and time to nanoseconds since 1970, or returns null. Avoids `Date`, which simulations must
+ * not use.
+ */
 function nsOfDate(text: string): bigint | null {
   const parts = DATE.exec(text);
   if (parts === null) return null;

@@ -6,7 +6,9 @@ import type { Data } from "./recorded-history.ts";
 
 export type EtcdFields = Readonly<Record<string, Data>>;
 
-/** Parses a request. Returns null for defragmentation and compaction, which do not affect the checked state. */
+/**
+ * Parses a request. Returns null for defragmentation and compaction, which do not affect the checked state.
+ */
 export function requestIn(input: EtcdFields, line: number): EtcdRequest | null {
   const type = textOf(input["Type"]);
   if (type === "defragment" || type === "compact") return null;
@@ -92,7 +94,10 @@ export function responseIn(output: EtcdFields): EtcdResponse {
   };
 }
 
-/** Returns the pairs that a read found, or the number of deleted keys. A put yields 0, like a delete that found nothing. */
+/**
+ * Returns the pairs that a read found, or the number of deleted keys. A put yields 0, like a delete that
+ * found nothing.
+ */
 function foundOf({ KVs: pairs, Deleted: deleted }: EtcdFields): EtcdResult {
   if (!Array.isArray(pairs)) return numberOf(deleted);
   return pairs.map((pair) => {
@@ -103,7 +108,10 @@ function foundOf({ KVs: pairs, Deleted: deleted }: EtcdFields): EtcdResult {
 
 const HASHED_LENGTH = 20;
 
-/** etcd reports most long values by their hash. We hash the remaining long values too, so that they can be compared. */
+/**
+ * etcd reports most long values by their hash. We hash the remaining long values too, so that they can be
+ * compared.
+ */
 export function valueOf(value: Data | undefined): string {
   if (!isFields(value)) return textOf(value);
   if (numberOf(value["Hash"]) !== 0) return `#${textOf(value["Hash"])}`;

@@ -7,9 +7,10 @@ import type { Data, RecordedOperation } from "./recorded-history.ts";
 import type { Piece } from "./split-lines.ts";
 
 /**
- * Reads the client reports of etcd's robustness tests, which are Porcupine operations with a request as `Input` and a response as
- * `Output`. Defragmentations, compactions and failed reads are skipped, because they carry no information. Watch events
- * (`Responses`) show which of the requests without a response took effect.
+ * Reads the client reports of etcd's robustness tests, which are Porcupine operations with a request as
+ * `Input` and a response as `Output`. Defragmentations, compactions and failed reads are skipped, because
+ * they carry no information. Watch events (`Responses`) show which of the requests without a response took
+ * effect.
  */
 export async function* etcdOperations(pieces: AsyncIterable<Piece>): AsyncGenerator<RecordedOperation> {
   const operations: EtcdOperation[] = [];

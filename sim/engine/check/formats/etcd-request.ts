@@ -11,7 +11,9 @@ export interface EtcdStep {
   readonly limit?: number;
 }
 
-/** A transaction's condition on the revision or version of a key. A value of 0 means that the key is absent. */
+/**
+ * A transaction's condition on the revision or version of a key. A value of 0 means that the key is absent.
+ */
 export interface EtcdCondition {
   readonly key: string;
   readonly revision?: number;
@@ -24,11 +26,16 @@ export interface EtcdRequest {
   readonly else?: readonly EtcdStep[];
   /** The revision at which a historical read is made. */
   readonly at?: number;
-  /** For a request without a response: the revisions that it may have created, inferred from other operations. */
+  /**
+   * For a request without a response: the revisions that it may have created, inferred from other operations.
+   */
   readonly within?: readonly number[] | undefined;
 }
 
-/** The result of a step: the `[key, value, revision]` entries that it read, or the number of keys that it deleted. */
+/**
+ * The result of a step: the `[key, value, revision]` entries that it read, or the number of keys that it
+ * deleted.
+ */
 export type EtcdResult = readonly (readonly [key: string, value: string, revision: number])[] | number;
 
 export interface EtcdResponse {
@@ -56,7 +63,10 @@ export function isEtcdRead({ then, else: otherwise = [] }: EtcdRequest): boolean
   return [...then, ...otherwise].every(({ f }) => f === "get");
 }
 
-/** Converts a request to the `f` and `input` of a history. A single unconditional step is shown as itself, not as a `txn`. */
+/**
+ * Converts a request to the `f` and `input` of a history. A single unconditional step is shown as itself, not
+ * as a `txn`.
+ */
 export function shownRequest(request: EtcdRequest): Pick<RecordedOperation, "f" | "input"> {
   const [only, ...others] = request.then;
   const isSingle = only !== undefined && others.length === 0 && request.if === undefined;

@@ -2,19 +2,23 @@ import { countEach, groupBy } from "../../kernel/collections.ts";
 import type { EtcdChange, EtcdOperation, EtcdRequest, EtcdResponse } from "./etcd-request.ts";
 
 /**
- * Requests without a response are matched to the revisions that no completed request created, but only if there are at most this
- * many of those revisions per request.
+ * Requests without a response are matched to the revisions that no completed request created, but only if
+ * there are at most this many of those revisions per request.
  */
 const FREE_RATIO_MAX = 2;
 
-/** The limit on the total number of candidate revisions (the `within` lists) over all requests without a response. */
+/**
+ * The limit on the total number of candidate revisions (the `within` lists) over all requests without a
+ * response.
+ */
 const TESTS_MAX = 10_000_000;
 const UNREAD = "a value that nobody read";
 
 /**
- * Narrows down the outcome of requests without a response, using the fact that each change creates its own revision. If the
- * request's write was read, the read gives its revision. Otherwise it can only have created a revision that no completed request
- * created. A request that fits no such revision took effect after all completed requests or never, and is dropped.
+ * Narrows down the outcome of requests without a response, using the fact that each change creates its own
+ * revision. If the request's write was read, the read gives its revision. Otherwise it can only have created
+ * a revision that no completed request created. A request that fits no such revision took effect after all
+ * completed requests or never, and is dropped.
  *
  * @param changes the changes that watchers observed
  */
@@ -53,7 +57,10 @@ function mayHaveMade({ then, else: otherwise = [] }: EtcdRequest, changes: reado
   );
 }
 
-/** Replaces values that were never read with a placeholder. This makes requests identical, which shrinks the search. */
+/**
+ * Replaces values that were never read with a placeholder. This makes requests identical, which shrinks the
+ * search.
+ */
 function withoutUnread({ then, ...request }: EtcdRequest, read: ReadonlySet<string>): EtcdRequest {
   const steps = then.map((step) =>
     step.f === "put" && !read.has(nameOf(step.key, step.value)) ? { ...step, value: UNREAD } : step,
@@ -81,8 +88,8 @@ interface Seen {
 }
 
 /**
- * Maps each key-value pair to its first observation. Only pairs written exactly once are included, since they identify their
- * writer.
+ * Maps each key-value pair to its first observation. Only pairs written exactly once are included, since they
+ * identify their writer.
  */
 function findSeen(
   operations: readonly EtcdOperation[],
@@ -115,7 +122,10 @@ function nameOf(key: string, value: string | undefined): string {
   return JSON.stringify([key, value]);
 }
 
-/** If another operation saw the write of a request without a response, the request is treated as completed by that time. */
+/**
+ * If another operation saw the write of a request without a response, the request is treated as completed by
+ * that time.
+ */
 function withSeen(operation: EtcdOperation, seen: ReadonlyMap<string, Seen>): EtcdOperation {
   if (operation.response !== null) return operation;
   for (const { key, value } of operation.request.then) {

@@ -5,7 +5,10 @@ import { eventOf, type EventParser } from "./history-event.ts";
 import { createFieldReader } from "./parse-edn.ts";
 import { parseExactJson } from "./exact-json.ts";
 
-/** Reads events as Jepsen, Knossos and Porcupine write them: `{:process 0, :type :invoke, :f :write, :value 3}`. */
+/**
+ * Reads events as Jepsen, Knossos and Porcupine write them:
+ * `{:process 0, :type :invoke, :f :write, :value 3}`.
+ */
 export function ednEvents(): EventParser {
   const toNs = createEventClock(":time");
   const readFields = createFieldReader();
@@ -27,7 +30,10 @@ export function ednEvents(): EventParser {
   };
 }
 
-/** Reads Jepsen events in JSON, as elle-cli accepts them: `{"process":0,"type":"invoke","f":"write","value":3}`. */
+/**
+ * Reads Jepsen events in JSON, as elle-cli accepts them:
+ * `{"process":0,"type":"invoke","f":"write","value":3}`.
+ */
 export function jsonEvents(): EventParser {
   const toNs = createEventClock("time");
   return ({ text, line }) => {

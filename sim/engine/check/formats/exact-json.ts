@@ -4,14 +4,19 @@ import type { Data } from "./recorded-history.ts";
 /** The prefix that marks a string as the digits of an integer that JSON.parse would round. */
 const MARK = "\u0000";
 
-/** Matches integers of 16 or more digits. Strings are matched too, so that digits inside them can be skipped. */
+/**
+ * Matches integers of 16 or more digits. Strings are matched too, so that digits inside them can be skipped.
+ */
 const TEXTS_AND_LONG = /"(?:[^"\\]|\\.)*"|(?<![\d.])-?\d{16,}(?![\d.eE])/g;
 
 /** A JSON object that was parsed without rounding large integers. */
 export interface ExactFields {
   readonly names: readonly string[];
   has(name: string): boolean;
-  /** Returns null for a missing field. An integer beyond 2^53 becomes a string with the suffix "N" (see exact-number.ts). */
+  /**
+   * Returns null for a missing field. An integer beyond 2^53 becomes a string with the suffix "N" (see
+   * exact-number.ts).
+   */
   value(name: string): Data;
   /** Like `value`, but large integers become strings of digits without a suffix. */
   exact(name: string): Data;

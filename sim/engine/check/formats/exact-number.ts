@@ -1,8 +1,9 @@
 import type { Data } from "./recorded-history.ts";
 
 /**
- * Represents numbers of any size as plain data. A number that fits in a double stays a number. Any other becomes a canonical
- * string in Clojure's notation: "9007199254740993N", "0.10000000000000000001M", "1/3", "##Inf".
+ * Represents numbers of any size as plain data. A number that fits in a double stays a number. Any other
+ * becomes a canonical string in Clojure's notation: "9007199254740993N", "0.10000000000000000001M", "1/3",
+ * "##Inf".
  */
 
 /** A fraction in lowest terms, with a positive denominator. */
@@ -62,7 +63,10 @@ function parseRadix(word: string): Fraction | null {
   return fraction(sign === "-" ? -value : value, 1n);
 }
 
-/** The exact value of a number in a history, or null for other data. A double counts as the decimal that it prints as. */
+/**
+ * The exact value of a number in a history, or null for other data. A double counts as the decimal that it
+ * prints as.
+ */
 export function fractionOf(value: Data): Fraction | null {
   if (Number.isSafeInteger(value)) return { numerator: BigInt(value as number), denominator: 1n };
   if (typeof value === "number") return parseFraction(String(value));

@@ -32,10 +32,15 @@ export const NEMESIS_EVENT = "aside";
 /** The placeholder for an event without a process; see `createUnnamedClients`. */
 export const UNNAMED = "";
 
-/** Parses one piece of a history, and returns null if it is not an event. A parser may keep state between pieces. */
+/**
+ * Parses one piece of a history, and returns null if it is not an event. A parser may keep state between
+ * pieces.
+ */
 export type EventParser = (piece: Piece) => HistoryEvent | typeof NEMESIS_EVENT | null;
 
-/** A call, and the three ways it can end. `info` means that it is unknown whether the operation took effect. */
+/**
+ * A call, and the three ways it can end. `info` means that it is unknown whether the operation took effect.
+ */
 export type EventType = "invoke" | "ok" | "fail" | "info";
 
 const EVENT_TYPES: readonly string[] = ["invoke", "ok", "fail", "info"] satisfies readonly EventType[];
@@ -45,9 +50,10 @@ export function isEventType(text: unknown): text is EventType {
 }
 
 /**
- * Converts a map from Jepsen, Knossos, Elle or Porcupine to an event. Reads `:process`, `:type`, `:f`, `:value`, `:key`, `:time`
- * (in nanoseconds), `:index`, `:error` and `:final?`, and our own `:ttl-ms` and `:found false` (a read that found nothing). Other
- * fields are ignored, and a nemesis event yields `NEMESIS_EVENT`.
+ * Converts a map from Jepsen, Knossos, Elle or Porcupine to an event. Reads `:process`, `:type`, `:f`,
+ * `:value`, `:key`, `:time` (in nanoseconds), `:index`, `:error` and `:final?`, and our own `:ttl-ms` and
+ * `:found false` (a read that found nothing). Other fields are ignored, and a nemesis event yields
+ * `NEMESIS_EVENT`.
  *
  * @throws HistoryProblem if the map is not a valid event
  */
@@ -72,7 +78,8 @@ export function eventOf(fields: EventFields, line: number): HistoryEvent | typeo
   // Elle histories may omit `:f`, because all their operations are transactions.
   const called = name ?? (transactionOf(value) === null ? null : "txn");
   if (typeof called !== "string") throw new HistoryProblem(line, "no :f field (the name of the operation)");
-  // An `info` event without a process is taken to come from the nemesis, unless it names a known client operation.
+  // An `info` event without a process is taken to come from the nemesis, unless it names a known client
+  // operation.
   if (process === null && type === "info" && !isKnownOperation(called) && !isTransaction(value))
     return NEMESIS_EVENT;
 
@@ -110,8 +117,8 @@ export function eventOf(fields: EventFields, line: number): HistoryEvent | typeo
 }
 
 /**
- * Reads the value of an `invoke` or `ok` event. An unparsable result is an error only if the model later needs it, because a
- * write may return an arbitrary driver object.
+ * Reads the value of an `invoke` or `ok` event. An unparsable result is an error only if the model later
+ * needs it, because a write may return an arbitrary driver object.
  */
 function valueOf(
   fields: EventFields,
@@ -137,8 +144,8 @@ function processOf(value: Data): string | null {
 }
 
 /**
- * Jepsen's fault injector is the process `nemesis`. Similar tools have several, such as `nemesis-1`, but such a process counts as
- * a client when it performs a client operation.
+ * Jepsen's fault injector is the process `nemesis`. Similar tools have several, such as `nemesis-1`, but such
+ * a process counts as a client when it performs a client operation.
  */
 function isNemesis(process: string, called: Data): boolean {
   if (!/^:?nemesis(?![a-z])/i.test(process)) return false;

@@ -25,8 +25,8 @@ export interface HistoryFormat {
   /** @throws HistoryProblem */
   read(text: AsyncIterable<string>): Promise<RecordedHistory>;
   /**
-   * Yields the operations one by one. Steps that need the whole history are left out: timestamped operations have no `callAt` and
-   * `returnAt` yet, and keys are not extracted from [key, value] pairs.
+   * Yields the operations one by one. Steps that need the whole history are left out: timestamped operations
+   * have no `callAt` and `returnAt` yet, and keys are not extracted from [key, value] pairs.
    *
    * @throws HistoryProblem
    */
@@ -116,7 +116,10 @@ export function guessFormat(beginning: string): HistoryFormat | null {
   return formatByName(guessName(beginning.replace(/^\uFEFF/, "").trimStart())) ?? null;
 }
 
-/** Matches a quoted name, a colon and a JSON value. The value is needed because in EDN the colon could start a keyword. */
+/**
+ * Matches a quoted name, a colon and a JSON value. The value is needed because in EDN the colon could start a
+ * keyword.
+ */
 const JSON_BEGINNING = /^(?:\[\s*)?\{\s*"[^"]*"\s*:\s*(?:["\d[{-]|(?:true|false|null|NaN|Infinity|None)\b)/;
 
 function guessName(text: string): string {

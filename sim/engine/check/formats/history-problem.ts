@@ -1,6 +1,9 @@
 import { failed, type Loaded } from "../../plan/load/load-problem.ts";
 
-/** An error at a line of a history. Parsers throw it, and `toProblems` converts it to a {@link Problem} with the file name. */
+/**
+ * An error at a line of a history. Parsers throw it, and `toProblems` converts it to a {@link Problem} with
+ * the file name.
+ */
 export class HistoryProblem extends Error {
   override readonly name = "HistoryProblem";
   readonly line: number;

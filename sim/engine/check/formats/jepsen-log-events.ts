@@ -5,8 +5,8 @@ import { createFirstReader, parseEdn } from "./parse-edn.ts";
 import type { Piece } from "./split-lines.ts";
 
 /**
- * Jepsen prints an operation as `3<tab>:ok<tab>:cas<tab>[1 2]`, optionally followed by an error. In a log it follows the logger's
- * name, and in history.txt it is the whole line.
+ * Jepsen prints an operation as `3<tab>:ok<tab>:cas<tab>[1 2]`, optionally followed by an error. In a log it
+ * follows the logger's name, and in history.txt it is the whole line.
  */
 const LOGGER = /jepsen\.(?:util|print)/;
 const LOGGED = /^(?: -|:)?\s+("(?:[^"\\]|\\.)*"|\S+)\s+:(\w+)\s+:(\S+)\s*(.*)$/;
@@ -32,7 +32,8 @@ export function jepsenLogEvents(): EventParser {
     if (rest === "" && isUnended) throw cutOff(text, line);
     const names: Readonly<Record<string, string>> = { type, f };
     const first = readFirst(rest, line);
-    // Text after the value is an error, unless it is `:hint N`, which some Jepsen tests print in that position.
+    // Text after the value is an error, unless it is `:hint N`, which some Jepsen tests print in that
+    // position.
     const hasError = rest !== "" && !/^(?::hint\s+\d+)?$/.test(first.rest());
     mayGoOn = hasError;
     return eventOf(

@@ -8,8 +8,9 @@ import type { Piece } from "./split-lines.ts";
 import { memoized } from "../../kernel/collections.ts";
 
 /**
- * Our own history format: JSON Lines with one operation per line, in any order. Call and return times are in microseconds, and
- * the return is `null` if there was none. An optional header line may declare the clock skew.
+ * Our own history format: JSON Lines with one operation per line, in any order. Call and return times are in
+ * microseconds, and the return is `null` if there was none. An optional header line may declare the clock
+ * skew.
  */
 
 export const HISTORY_FORMAT = "cache-sim/history";
@@ -63,8 +64,8 @@ export async function* jsonlItems(lines: AsyncIterable<Piece>): AsyncGenerator<H
 }
 
 /**
- * Creates a check that each process has only one operation in progress, not counting indeterminate ones. Pass it the operations
- * of each process in call order.
+ * Creates a check that each process has only one operation in progress, not counting indeterminate ones. Pass
+ * it the operations of each process in call order.
  */
 export function createOverlapCheck(): (operation: RecordedOperation) => void {
   const lastOf = new Map<string, RecordedOperation>();

@@ -19,8 +19,8 @@ export interface KeyNotes {
 }
 
 /**
- * In a keyed history, an operation without an argument (a read or a dequeue) is called with a key and nil, so `[1 nil]` is a sure
- * sign of keys. Also, each response then has the same key as its call.
+ * In a keyed history, an operation without an argument (a read or a dequeue) is called with a key and nil, so
+ * `[1 nil]` is a sure sign of keys. Also, each response then has the same key as its call.
  */
 export function createKeyNotes(): KeyNotes {
   let isPossible = true;
@@ -45,8 +45,8 @@ export function createKeyNotes(): KeyNotes {
       const [ownKey, value] = pair;
       const isSwap = isCompareAndSet(f);
       if (value === null && !isSwap) isCertain = true;
-      // The argument of a compare-and-set is a pair, [old, new], even in a history without keys. So it suggests a key only if it
-      // has the form [key, [old, new]] and its first element is not a pair.
+      // The argument of a compare-and-set is a pair, [old, new], even in a history without keys. So it
+      // suggests a key only if it has the form [key, [old, new]] and its first element is not a pair.
       if (isSwap && (!isPair(value) || isPair(ownKey))) isLikely = false;
       if (output !== null && !(isPair(output) && keyText(output[0]) === keyText(ownKey))) isLikely = false;
     },

@@ -9,9 +9,9 @@ interface Moment {
 }
 
 /**
- * Converts operations to a sequence of call and return events in Jepsen's style, where processes are numbered and have one
- * operation in progress at a time. A client that calls while its last operation may still take effect continues as a new process.
- * This preserves exactly which operations were concurrent.
+ * Converts operations to a sequence of call and return events in Jepsen's style, where processes are numbered
+ * and have one operation in progress at a time. A client that calls while its last operation may still take
+ * effect continues as a new process. This preserves exactly which operations were concurrent.
  */
 export function* lineUpEvents({ operations }: RecordedHistory): Generator<HistoryEvent> {
   const processOf = new Map<string, number>();
@@ -48,8 +48,8 @@ export function* lineUpEvents({ operations }: RecordedHistory): Generator<Histor
 }
 
 /**
- * The value for an `ok` event. A write repeats its input, as Jepsen's clients do, because Knossos takes the operation's value
- * from the return event.
+ * The value for an `ok` event. A write repeats its input, as Jepsen's clients do, because Knossos takes the
+ * operation's value from the return event.
  */
 function answerOf({ f, input, output }: RecordedOperation): Data {
   return output === null && isChange(f) ? input : output;

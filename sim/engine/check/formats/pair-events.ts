@@ -16,8 +16,9 @@ const RESULTS: Readonly<Record<Exclude<EventType, "invoke">, ResultKind>> = {
 const JUST_AFTER = 0.5;
 
 /**
- * Pairs a stream of call and return events into operations. Each process has at most one operation in progress. After an `info`
- * event the process may call again, and the indeterminate operation is recorded without a return.
+ * Pairs a stream of call and return events into operations. Each process has at most one operation in
+ * progress. After an `info` event the process may call again, and the indeterminate operation is recorded
+ * without a return.
  */
 export class EventPairing {
   private readonly onComplete: (operation: RecordedOperation) => void;
@@ -135,8 +136,9 @@ export class EventPairing {
   }
 
   /**
-   * Records a transaction that has a response but no invocation, since some tests publish only responses. It is assumed to start
-   * right after the process's previous transaction: the earliest possible start cannot cause a false violation.
+   * Records a transaction that has a response but no invocation, since some tests publish only responses. It
+   * is assumed to start right after the process's previous transaction: the earliest possible start cannot
+   * cause a false violation.
    */
   private addReturnWithoutCall(event: HistoryEvent, type: Exclude<EventType, "invoke">, line: number): void {
     const { remarks, onComplete, lastReturns } = this;
@@ -163,8 +165,9 @@ export class EventPairing {
 }
 
 /**
- * Tracks named processes that log only `info` events and never invoke anything. They are taken for a nemesis. If such a process
- * later makes a call, it is a client whose earlier invocation is missing, and that is an error.
+ * Tracks named processes that log only `info` events and never invoke anything. They are taken for a nemesis.
+ * If such a process later makes a call, it is a client whose earlier invocation is missing, and that is an
+ * error.
  */
 function createBystanders() {
   const callers = new Set<string>();
@@ -187,8 +190,8 @@ function createBystanders() {
 }
 
 /**
- * Checks that events are ordered by timestamp, or by index if they have none. Old Jepsen versions write some lines late, so a
- * decreasing timestamp is only recorded in `remarks`. A decreasing index is an error.
+ * Checks that events are ordered by timestamp, or by index if they have none. Old Jepsen versions write some
+ * lines late, so a decreasing timestamp is only recorded in `remarks`. A decreasing index is an error.
  */
 function createOrderCheck(remarks: Remarks): (event: HistoryEvent, line: number) => void {
   let latestUs = Number.NEGATIVE_INFINITY;

@@ -7,7 +7,10 @@ import type { ReadOptions } from "./remarks.ts";
 import type { Piece } from "./split-lines.ts";
 import { isTransaction } from "./transaction-parts.ts";
 
-/** Pairs call and return events into operations, and yields each as soon as it is complete. Positions follow the line order. */
+/**
+ * Pairs call and return events into operations, and yields each as soon as it is complete. Positions follow
+ * the line order.
+ */
 export async function* pairedEvents(
   pieces: AsyncIterable<Piece>,
   parse: EventParser,
@@ -42,8 +45,8 @@ export async function* pairedEvents(
 }
 
 /**
- * Assigns process names to events that have none. Each call gets a new name, so that no session order is implied. A return is
- * matched with the earliest open call that it fits.
+ * Assigns process names to events that have none. Each call gets a new name, so that no session order is
+ * implied. A return is matched with the earliest open call that it fits.
  */
 function createUnnamedClients(): (event: HistoryEvent) => HistoryEvent {
   const open: HistoryEvent[] = [];
@@ -60,7 +63,10 @@ function createUnnamedClients(): (event: HistoryEvent) => HistoryEvent {
   };
 }
 
-/** Whether `returned` can be the result of a call with `called`: the two are equal, except where either has nil. */
+/**
+ * Whether `returned` can be the result of a call with `called`: the two are equal, except where either has
+ * nil.
+ */
 function isAnswer(called: Data, returned: Data): boolean {
   if (called === null || returned === null) return true;
   if (!Array.isArray(called) || !Array.isArray(returned))

@@ -5,8 +5,9 @@ import type { Data } from "./recorded-history.ts";
 import { keyText } from "./history-event.ts";
 
 /**
- * Parses EDN (https://github.com/edn-format/edn) to plain data. Keywords and symbols become strings without the colon, lists
- * become arrays, and sets become sorted arrays. Tags and `#_` forms are skipped. Numbers stay exact; see exact-number.ts.
+ * Parses EDN (https://github.com/edn-format/edn) to plain data. Keywords and symbols become strings without
+ * the colon, lists become arrays, and sets become sorted arrays. Tags and `#_` forms are skipped. Numbers
+ * stay exact; see exact-number.ts.
  */
 
 const DEPTH_MAX = 64;
@@ -15,7 +16,10 @@ const FEW_NAMES = 16;
 /** Characters that start or end something other than a plain token. */
 const SPECIAL: ReadonlySet<string> = new Set('"#()[]{}\\');
 
-/** Character codes. Whitespace and `#` have lower codes than the comma, which allows a fast path when skipping whitespace. */
+/**
+ * Character codes. Whitespace and `#` have lower codes than the comma, which allows a fast path when skipping
+ * whitespace.
+ */
 const [QUOTE, TAG, COMMA, ZERO, SEMICOLON, BACKSLASH] = [0x22, 0x23, 0x2c, 0x30, 0x3b, 0x5c] as const;
 const DIGITS_FEW = 9;
 
@@ -49,7 +53,10 @@ export interface FirstForm {
   rest(): string;
 }
 
-/** Creates a reader for the first form of a text. Each call overwrites the previous result, to avoid millions of allocations. */
+/**
+ * Creates a reader for the first form of a text. Each call overwrites the previous result, to avoid millions
+ * of allocations.
+ */
 export function createFirstReader(): (text: string, firstLine: number) => FirstForm {
   const reader = new EdnReader();
   let written = "";
@@ -67,7 +74,9 @@ export function createFirstReader(): (text: string, firstLine: number) => FirstF
   };
 }
 
-/** An EDN map whose values are parsed lazily, so that unused fields may contain anything that Clojure prints. */
+/**
+ * An EDN map whose values are parsed lazily, so that unused fields may contain anything that Clojure prints.
+ */
 export interface EdnFields {
   readonly names: readonly string[];
   /**
@@ -174,7 +183,10 @@ class EdnReader {
     }
   }
 
-  /** The fast path for skipping a form that has only brackets, tokens and plain strings. Returns false for any other form. */
+  /**
+   * The fast path for skipping a form that has only brackets, tokens and plain strings. Returns false for any
+   * other form.
+   */
   private skipPlainForm(): boolean {
     const { text } = this;
     let depth = 0;
@@ -194,7 +206,10 @@ class EdnReader {
     return false;
   }
 
-  /** Skips one form without parsing it. This works for everything that Clojure prints, even if it is not valid EDN. */
+  /**
+   * Skips one form without parsing it. This works for everything that Clojure prints, even if it is not valid
+   * EDN.
+   */
   private skipForm(): void {
     const { text } = this;
     this.skipSpace();
@@ -221,7 +236,8 @@ class EdnReader {
         this.at += 2;
         this.token();
       } else {
-        // A tag includes the form that follows it. A var (#'x) or a symbolic number (##Inf) is complete by itself.
+        // A tag includes the form that follows it. A var (#'x) or a symbolic number (##Inf) is complete by
+        // itself.
         isTagged = first === "#" && !/^#['#]/.test(text.slice(this.at, this.at + 2));
         this.at++;
         this.token();
@@ -277,7 +293,10 @@ class EdnReader {
     const { text } = this;
     const from = this.at++;
     const names: string[] = [];
-    /** A set of the keys seen so far. It is built only for large maps, because searching a short array is faster. */
+    /**
+     * A set of the keys seen so far. It is built only for large maps, because searching a short array is
+     * faster.
+     */
     let known: Set<string> | null = null;
     for (this.skipSpace(); text.charAt(this.at) !== "}"; this.skipSpace()) {
       const name = keyText(this.form(depth + 1));
@@ -371,7 +390,10 @@ class EdnReader {
 
 const CUT_OFF = "cut off: the value is not complete";
 
-/** Sorts the members of a set so that equal sets become equal arrays: numbers by value, then the rest by canonical text. */
+/**
+ * Sorts the members of a set so that equal sets become equal arrays: numbers by value, then the rest by
+ * canonical text.
+ */
 function sortedMembers(members: readonly Data[]): Data[] {
   const numbers = members.filter((member) => typeof member === "number").sort((a, b) => a - b);
   const others = members

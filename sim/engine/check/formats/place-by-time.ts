@@ -1,8 +1,8 @@
 import type { RecordedOperation } from "./recorded-history.ts";
 
 /**
- * Assigns `callAt` and `returnAt` from timestamps. At equal times all calls come before all returns, so that operations that
- * touch count as concurrent.
+ * Assigns `callAt` and `returnAt` from timestamps. At equal times all calls come before all returns, so that
+ * operations that touch count as concurrent.
  *
  * @returns the operations in call order
  */

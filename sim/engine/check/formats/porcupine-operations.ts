@@ -6,9 +6,9 @@ import type { Data, RecordedOperation } from "./recorded-history.ts";
 import type { Piece } from "./split-lines.ts";
 
 /**
- * Reads Porcupine operations as Go serializes them to JSON: `ClientId`, `Input`, `Call`, `Output` and `Return`. The shape of
- * `Input` and `Output` depends on the program. We support `{"Op":"put","Key":"x","Value":"3"}` and `{"Value":"4"}`, with field
- * names in any case.
+ * Reads Porcupine operations as Go serializes them to JSON: `ClientId`, `Input`, `Call`, `Output` and
+ * `Return`. The shape of `Input` and `Output` depends on the program. We support
+ * `{"Op":"put","Key":"x","Value":"3"}` and `{"Value":"4"}`, with field names in any case.
  */
 export async function* porcupineOperations(pieces: AsyncIterable<Piece>): AsyncGenerator<RecordedOperation> {
   const toNs = createClockTexts("Call and Return");

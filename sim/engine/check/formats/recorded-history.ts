@@ -1,13 +1,16 @@
 import type { Data, ResultKind } from "../../contract/history.ts";
 
 /**
- * The types of a recorded history of any system, which is the input of `cache-sim check`. A model (`../models`) gives meaning to
- * the operation names and values.
+ * The types of a recorded history of any system, which is the input of `cache-sim check`. A model
+ * (`../models`) gives meaning to the operation names and values.
  */
 
 export type { Data };
 
-/** A result that could not be parsed, such as a printed Clojure object. It is an error only if the model needs the result. */
+/**
+ * A result that could not be parsed, such as a printed Clojure object. It is an error only if the model needs
+ * the result.
+ */
 export interface UnreadValue {
   readonly line: number;
   readonly column: number;
@@ -30,15 +33,17 @@ export interface RecordedOperation {
   /** True if the history explicitly marks a read as a miss, regardless of what null means in its dialect. */
   readonly isAbsent?: boolean;
   readonly result: ResultKind;
-  /** True for a failure that carries an error. Such a failure reveals nothing about the state of the object. */
+  /**
+   * True for a failure that carries an error. Such a failure reveals nothing about the state of the object.
+   */
   readonly hasReason?: boolean;
   /** True for an operation marked `:final?`: the test called it after the system had time to settle. */
   readonly isFinal?: boolean;
   /** Set if the output could not be parsed. */
   readonly unread?: UnreadValue;
   /**
-   * Positions in the sequence of all calls and returns: `a` precedes `b` if and only if `a.returnAt < b.callAt`. `returnAt` is
-   * `Infinity` for an operation without a known end.
+   * Positions in the sequence of all calls and returns: `a` precedes `b` if and only if
+   * `a.returnAt < b.callAt`. `returnAt` is `Infinity` for an operation without a known end.
    */
   readonly callAt: number;
   readonly returnAt: number;

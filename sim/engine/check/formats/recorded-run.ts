@@ -6,7 +6,8 @@ import type { RecordedHistory, RecordedOperation } from "./recorded-history.ts";
 /**
  * Converts the client history of a run to the operations that other checkers understand:
  * - get and set become read and write, and delete becomes a write of nil;
- * - compareAndSet becomes a cas if it set its value, and a read if it found another value. A failed one is dropped, because other
+ * - compareAndSet becomes a cas if it set its value, and a read if it found another value. A failed one is
+ *   dropped, because other
  * checkers take a failed cas as proof of a mismatch;
  * - getOrLoad becomes a read or a write;
  * - touch becomes a read if it found nothing, and is dropped otherwise;
@@ -20,7 +21,8 @@ export function recordedRun(run: Pick<RunRecord, "history" | "plan" | "expiryAll
   const operations = placeByTime(
     history.flatMap((operation, index) => recorded(operation, index, hasTtls) ?? []),
   );
-  // A history can express early expiry only as clock skew, so the whole expiry allowance is converted to that.
+  // A history can express early expiry only as clock skew, so the whole expiry allowance is converted to
+  // that.
   const clockSkewMs = allowanceUs === undefined ? plan.clockSkewMs : allowanceUs / 2000;
   return { operations, ...(clockSkewMs !== undefined && { clockSkewMs }) };
 }
@@ -29,7 +31,8 @@ function recorded(operation: Operation, index: number, hasTtls: boolean): Record
   const { client, kind, key, ttlMs, callUs, returnUs, effect, found = null, expected = null } = operation;
   if (kind === "call") return recordedCall(operation, index);
   const isOnlyLook = readsInsteadOfComparing(operation);
-  // If values can expire, register checkers cannot judge a compare-and-set that expects nil, so it is recorded as a plain write.
+  // If values can expire, register checkers cannot judge a compare-and-set that expects nil, so it is
+  // recorded as a plain write.
   const hasCondition = expected !== null || (!isOnlyLook && !hasTtls);
   const isSwap = kind === "compareAndSet" && effect !== "found" && hasCondition;
   const isRead = kind === "get" || effect === "found" || isOnlyLook;

@@ -30,6 +30,8 @@ export interface ReadOptions {
   /** Whether to sort events by timestamp before pairing them, which requires holding them all in memory. */
   readonly isSorting?: boolean;
   readonly remarks?: Remarks;
-  /** Whether events may omit the process, for checkers that do not need it. Transactions may always omit it. */
+  /**
+   * Whether events may omit the process, for checkers that do not need it. Transactions may always omit it.
+   */
   readonly allowsUnnamed?: boolean;
 }

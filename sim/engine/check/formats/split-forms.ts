@@ -2,7 +2,8 @@ import { HistoryProblem } from "./history-problem.ts";
 import { LINE_LENGTH_MAX, type Piece } from "./split-lines.ts";
 
 /**
- * Splits text into top-level EDN maps or JSON objects, without parsing them. They may span lines, and may be wrapped in one list.
+ * Splits text into top-level EDN maps or JSON objects, without parsing them. They may span lines, and may be
+ * wrapped in one list.
  *
  * @param example a sample form to show in error messages
  * @param lengthMax the maximum length of a form in characters; a longer one is reported as cut off
@@ -17,7 +18,9 @@ export async function* splitForms(
   scan.end();
 }
 
-/** A lookup table of the characters that matter inside a map. The scanner skips all others in a tight loop. */
+/**
+ * A lookup table of the characters that matter inside a map. The scanner skips all others in a tight loop.
+ */
 const SIGNIFICANT = Uint8Array.from({ length: 128 }, (_, code) =>
   Number('"\\;{}()[]\n'.includes(String.fromCharCode(code))),
 );
@@ -39,7 +42,10 @@ function createScan(example: string, lengthMax: number) {
   let isEscaped = false;
   let form = "";
   let formLine = 1;
-  /** Whether the input wraps all its top-level maps in one list, and if so, whether that list has been closed yet. */
+  /**
+   * Whether the input wraps all its top-level maps in one list, and if so, whether that list has been closed
+   * yet.
+   */
   let outer: "none" | "open" | "closed" = "none";
   /** The tag read so far in front of a map, such as `#jepsen.history.Op`. */
   let tag = "";
@@ -83,7 +89,10 @@ function createScan(example: string, lengthMax: number) {
     if (depth > 0) form += chunk.slice(from);
   }
 
-  /** Handles a character between maps: whitespace, a comma, the opening bracket of the outer list, or part of a tag. */
+  /**
+   * Handles a character between maps: whitespace, a comma, the opening bracket of the outer list, or part of
+   * a tag.
+   */
   function between(character: string): void {
     if (/[\s,]/.test(character)) {
       if (tag !== "") endTag();

@@ -2,8 +2,8 @@ import { type Bytes, decodeStream, TextError } from "@phyxius/text";
 import { HistoryProblem } from "./history-problem.ts";
 
 /**
- * The largest history that is checked in memory. Parsed operations take about seven times the size of their text, so this fits a
- * 2 GB heap. A larger file is checked in parts: see large-history.ts.
+ * The largest history that is checked in memory. Parsed operations take about seven times the size of their
+ * text, so this fits a 2 GB heap. A larger file is checked in parts: see large-history.ts.
  */
 export const HISTORY_BYTES_MAX = 268_435_456;
 

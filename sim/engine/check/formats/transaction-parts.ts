@@ -17,7 +17,10 @@ const NAMES: ReadonlyMap<string, Part["f"]> = new Map([
   ["read", "read"],
 ]);
 
-/** Parses one step of a transaction, written as `[:append 5 1]` or as an object. Returns null for anything else. */
+/**
+ * Parses one step of a transaction, written as `[:append 5 1]` or as an object. Returns null for anything
+ * else.
+ */
 function partOf(value: Data): Part | null {
   if (Array.isArray(value)) {
     return value.length === 2 || value.length === 3 ? named(value[0], value[1], value[2]) : null;
@@ -40,8 +43,8 @@ export interface TransactionValue {
 }
 
 /**
- * Parses a list of reads and writes such as `[[:r 5 nil] [:append 6 1]]`, or a pair of a key and such a list. An empty list
- * counts as an empty transaction.
+ * Parses a list of reads and writes such as `[[:r 5 nil] [:append 6 1]]`, or a pair of a key and such a list.
+ * An empty list counts as an empty transaction.
  *
  * @returns null if the value is not a transaction
  */
@@ -70,8 +73,8 @@ export function isTransaction(value: Data): boolean {
 }
 
 /**
- * Whether this is an insert from Jepsen's anti-dependency test. Of the inserts `[5 nil]` and `[nil 6]` at most one may succeed,
- * because each first checks for the other.
+ * Whether this is an insert from Jepsen's anti-dependency test. Of the inserts `[5 nil]` and `[nil 6]` at
+ * most one may succeed, because each first checks for the other.
  */
 export function isGuardedInsert(f: string, input: Data): boolean {
   if (f !== "insert" || !Array.isArray(input) || input.length !== 2) return false;

@@ -41,8 +41,8 @@ function* jsonlLines({ operations, clockSkewMs }: RecordedHistory): Generator<st
 }
 
 /**
- * Writes Jepsen's EDN format, which Knossos reads. Keyed values become [key value] pairs, and times are in nanoseconds. `:ttl-ms`
- * and `:found false` are our own fields, which other tools ignore.
+ * Writes Jepsen's EDN format, which Knossos reads. Keyed values become [key value] pairs, and times are in
+ * nanoseconds. `:ttl-ms` and `:found false` are our own fields, which other tools ignore.
  */
 function* ednLines(history: RecordedHistory): Generator<string> {
   let index = 0;
@@ -83,7 +83,9 @@ function ednText(value: Data): string {
   return `{${entries.join(", ")}}`;
 }
 
-/** Appends ".0" to an integer beyond 2^53, so that it is read back as a double and not as an exact integer. */
+/**
+ * Appends ".0" to an integer beyond 2^53, so that it is read back as a double and not as an exact integer.
+ */
 function numberText(value: number): string {
   const text = String(value);
   return Number.isSafeInteger(value) || !/^-?\d+$/.test(text) ? text : `${text}.0`;

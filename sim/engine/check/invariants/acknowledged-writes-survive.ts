@@ -10,18 +10,20 @@ import { defineInvariant, checkKeys, type Counterexample } from "../counterexamp
 /**
  * Durability: acknowledged writes are still there when the system has recovered.
  *
- * A final read is a successful get that was called after the system must have settled. It is a violation if an acknowledged set
- * `w` of its key ended before the read was called, and both of these hold:
+ * A final read is a successful get that was called after the system must have settled. It is a violation if
+ * an acknowledged set `w` of its key ended before the read was called, and both of these hold:
  * - The write is lost: the read found nothing, or a value whose acknowledged set ended before `w` was called.
- * - No delete (acknowledged or indeterminate) and no expiry may have taken effect between the call of `w` and the end of the
- * read. A delete may take effect from its call on. The value of any set that may have happened may expire from the set's call +
- * ttl on, minus the allowance for clock skew. A delete or set that ended before `w` was called does not count, because `w`
- * replaced it.
+ * - No delete (acknowledged or indeterminate) and no expiry may have taken effect between the call of `w` and
+ *   the end of the
+ * read. A delete may take effect from its call on. The value of any set that may have happened may expire
+ * from the set's call + ttl on, minus the allowance for clock skew. A delete or set that ended before `w` was
+ * called does not count, because `w` replaced it.
  *
- * It is enough to test the last-called set among those that ended before the read: if any set proves a loss, that one does.
+ * It is enough to test the last-called set among those that ended before the read: if any set proves a loss,
+ * that one does.
  *
- * Not reported here: final reads without a response (see `operations-end`), values that were never written (see `linearizable`),
- * and values of indeterminate sets, which may have taken effect after any other set.
+ * Not reported here: final reads without a response (see `operations-end`), values that were never written
+ * (see `linearizable`), and values of indeterminate sets, which may have taken effect after any other set.
  *
  * Reports the first violating read of each key.
  */

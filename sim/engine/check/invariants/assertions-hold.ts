@@ -2,8 +2,8 @@ import { time } from "../../text/time-text.ts";
 import { defineInvariant } from "../counterexample.ts";
 
 /**
- * Reports one violation for each failed assertion, at its first failure. The summary has no quotes around the assertion's
- * message, because quoted text is ignored when failures are grouped.
+ * Reports one violation for each failed assertion, at its first failure. The summary has no quotes around the
+ * assertion's message, because quoted text is ignored when failures are grouped.
  */
 export const assertionsHold = defineInvariant({
   name: "assertions-hold",

@@ -9,11 +9,12 @@ import { pushTo } from "../../kernel/collections.ts";
 const SHOWN_MAX = 3;
 
 /**
- * In the audit log of each incarnation of a machine, every operation has exactly one start, followed by exactly one end. The end
- * may be missing only if the incarnation crashed, or if the run ended before the operation's deadline plus `CLIENT_PATIENCE_MS`.
+ * In the audit log of each incarnation of a machine, every operation has exactly one start, followed by
+ * exactly one end. The end may be missing only if the incarnation crashed, or if the run ended before the
+ * operation's deadline plus `CLIENT_PATIENCE_MS`.
  *
- * Reports one violation per incarnation and kind of failure. The first few operations are listed in its notes and not as a
- * counterexample, because the system's operation ids need not match those of the history.
+ * Reports one violation per incarnation and kind of failure. The first few operations are listed in its notes
+ * and not as a counterexample, because the system's operation ids need not match those of the history.
  */
 export const auditComplete = defineInvariant({
   name: "audit-complete",

@@ -2,8 +2,8 @@ import { time } from "../../text/time-text.ts";
 import { defineInvariant } from "../counterexample.ts";
 
 /**
- * No data structure of a machine grows beyond its bound, whether it holds user data or internal state. Each `Gauge` is sampled
- * when its machine ends an operation, when the machine crashes, and when the run ends.
+ * No data structure of a machine grows beyond its bound, whether it holds user data or internal state. Each
+ * `Gauge` is sampled when its machine ends an operation, when the machine crashes, and when the run ends.
  *
  * Reports one violation per incarnation and bound, with the highest level seen.
  */

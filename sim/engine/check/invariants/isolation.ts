@@ -22,7 +22,8 @@ export function createIsolation(levels: readonly IsolationLevel[], initial: Data
   return levels.map((level) => ({
     name: level.name,
     summary: `Transactions keep ${level.name}.`,
-    // An open transaction may still abort, so a violation in a prefix is final only if the level forbids aborted reads (G1a).
+    // An open transaction may still abort, so a violation in a prefix is final only if the level forbids
+    // aborted reads (G1a).
     isPrefixClosed: level.forbids.includes("G1a"),
     check(run) {
       const { history } = run;

@@ -15,9 +15,9 @@ export class UndecidedError extends Error {
 }
 
 /**
- * Every key is linearizable with respect to a sequential model: each operation can be assigned an instant between its call and
- * its return so that the model explains every response. A failed operation has no effect. An indeterminate one takes effect at
- * any time after its call, or never.
+ * Every key is linearizable with respect to a sequential model: each operation can be assigned an instant
+ * between its call and its return so that the model explains every response. A failed operation has no
+ * effect. An indeterminate one takes effect at any time after its call, or never.
  *
  * @param initial the initial value of each object; defaults to that of the model
  */

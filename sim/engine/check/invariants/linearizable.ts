@@ -26,7 +26,8 @@ export interface LinearizableOptions {
  * - An indeterminate write happened at any time after its call, or never.
  * - A delete writes a unique tombstone, so a deleted value that comes back is detected.
  * - A hit of a value that should have expired is not judged here, but by `no-expired-hit`.
- * - A call in the microsecond of a response follows it if `tieRanks` says so. Otherwise the two are concurrent.
+ * - A call in the microsecond of a response follows it if `tieRanks` says so. Otherwise the two are
+ *   concurrent.
  * - If the plan lets clocks differ, a value may expire early by twice the allowed skew.
  *
  * Exact for hits; for misses see register-misses.ts. Never a false alarm. At most one violation per key: the
@@ -53,8 +54,8 @@ export function createLinearizable({ misses = "strict" }: LinearizableOptions = 
       const allowanceUs = expiryAllowanceUs(run);
       const violations = checkKeys(run.history, (operations, key) => {
         const ordered = breakTies(operations, run.tieRanks);
-        // `breakTies` moves calls by up to a microsecond, and expiry times move with them. So the second check allows one more
-        // microsecond.
+        // `breakTies` moves calls by up to a microsecond, and expiry times move with them. So the second
+        // check allows one more microsecond.
         const conflict =
           findRegisterConflict(operations, misses, allowanceUs) ??
           (ordered && findRegisterConflict(ordered, misses, allowanceUs + 1));
@@ -150,8 +151,8 @@ function describeRemoval(source: Operation): string {
 }
 
 /**
- * Describes the time interval in which the key must have held the value of a `Cluster`, which is a write together with the reads
- * that returned its value.
+ * Describes the time interval in which the key must have held the value of a `Cluster`, which is a write
+ * together with the reads that returned its value.
  */
 function describeZone(cluster: Cluster): string {
   const { write, earliestEnd, earliestEndUs, latestCall, latestCallUs } = cluster;
@@ -161,8 +162,8 @@ function describeZone(cluster: Cluster): string {
       `to the call of ${named(latestCall)}.`
     );
   }
-  // If the last operation to be called is a read, mention that read instead of the write, because the write may have taken effect
-  // before the interval began.
+  // If the last operation to be called is a read, mention that read instead of the write, because the write
+  // may have taken effect before the interval began.
   const event =
     cluster.links === undefined && latestCallUs > write.callUs
       ? `the key held ${content(write)}, which ${named(latestCall)} read`

@@ -11,11 +11,12 @@ import { listed } from "../wording.ts";
 import { defineInvariant } from "../counterexample.ts";
 
 /**
- * When the run ends, all members agree on the membership, it is the one that the plan's changes requested, and no change is left
- * half done. An abandoned change must be applied completely or not at all. A member that was replaced and is now a standby is not
- * expected to rejoin.
+ * When the run ends, all members agree on the membership, it is the one that the plan's changes requested,
+ * and no change is left half done. An abandoned change must be applied completely or not at all. A member
+ * that was replaced and is now a standby is not expected to rejoin.
  *
- * Former members are not checked, because they may have missed later changes. Reports one violation per machine.
+ * Former members are not checked, because they may have missed later changes. Reports one violation per
+ * machine.
  */
 export const membersAgree = defineInvariant({
   name: "members-agree",
@@ -69,7 +70,8 @@ function mayResult(plan: Plan, members: readonly string[]): boolean {
   return (
     plan.cluster.machines.every((machine) => isAsWanted(machine) || named.flat().includes(machine)) &&
     named.every((machines) => {
-      // Skip machines that other changes also name, since their final state does not depend on this change alone.
+      // Skip machines that other changes also name, since their final state does not depend on this change
+      // alone.
       const alone = machines.filter((machine) => timesNamed(machine) === 1);
       return alone.every(isAsWanted) || !alone.some(isAsWanted);
     })

@@ -11,20 +11,22 @@ import { defineInvariant, checkKeys, type Counterexample } from "../counterexamp
 
 export interface NoExpiredHitOptions {
   /**
-   * The name of an operation that reads locally cached copies, and returns a value or null. A copy expires by the monotonic clock
-   * of its machine, so it may live longer if that clock runs slow.
+   * The name of an operation that reads locally cached copies, and returns a value or null. A copy expires by
+   * the monotonic clock of its machine, so it may live longer if that clock runs slow.
    */
   readonly copies?: string;
 }
 
 /**
- * No get returns a value that has certainly expired. A hit is a violation if it was called after the end of the value's write
- * plus its TTL, because the end of the write is the latest instant from which a correct system can count the TTL.
+ * No get returns a value that has certainly expired. A hit is a violation if it was called after the end of
+ * the value's write plus its TTL, because the end of the write is the latest instant from which a correct
+ * system can count the TTL.
  *
- * An indeterminate write ends when its client gave up, or when a busy machine began to process it if that was later: a system
- * fixes the expiry when it accepts the request, not when a replica receives the value. A write that is still open at the end of
- * the run never expires. A touch that may have applied to the value extends it in the same way, from its own end. Values that no
- * successful or indeterminate write wrote are left to `linearizable`.
+ * An indeterminate write ends when its client gave up, or when a busy machine began to process it if that was
+ * later: a system fixes the expiry when it accepts the request, not when a replica receives the value. A
+ * write that is still open at the end of the run never expires. A touch that may have applied to the value
+ * extends it in the same way, from its own end. Values that no successful or indeterminate write wrote are
+ * left to `linearizable`.
  *
  * Reports the first expired hit of each key.
  */

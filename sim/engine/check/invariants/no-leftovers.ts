@@ -4,8 +4,9 @@ import { time } from "../../text/time-text.ts";
 import { defineInvariant, type Counterexample } from "../counterexample.ts";
 
 /**
- * An idle machine holds no state of finished work, such as requests that still wait for a response. Such a leak is small in a
- * run, but would accumulate in a server that runs for months. Machines are inspected before the final reads and at the end.
+ * An idle machine holds no state of finished work, such as requests that still wait for a response. Such a
+ * leak is small in a run, but would accumulate in a server that runs for months. Machines are inspected
+ * before the final reads and at the end.
  *
  * Reports one violation per machine and kind of leaked item.
  */
@@ -25,8 +26,8 @@ export const noLeftovers = defineInvariant({
 const RECENT_US = 3_000_000;
 
 /**
- * The operations that ended shortly before the run did. Each may still have one piece of state on a machine, such as a pending
- * request, if the run did not wait for the system to become idle.
+ * The operations that ended shortly before the run did. Each may still have one piece of state on a machine,
+ * such as a pending request, if the run did not wait for the system to become idle.
  */
 function recentIn({ history, endUs }: RunRecord): History {
   return history.filter(({ returnUs }) => returnUs > endUs - RECENT_US);

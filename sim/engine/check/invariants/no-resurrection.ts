@@ -8,8 +8,9 @@ import { defineInvariant, checkKeys, type Counterexample } from "../counterexamp
 import { lastCalledOf } from "../register/running-best.ts";
 
 /**
- * A deleted value never comes back. A get is a violation if the set of its value ended before some delete was called, and that
- * delete was acknowledged before the get was called. It is enough to test the last-called such delete.
+ * A deleted value never comes back. A get is a violation if the set of its value ended before some delete was
+ * called, and that delete was acknowledged before the get was called. It is enough to test the last-called
+ * such delete.
  *
  * Reports the first violating get of each key.
  */
@@ -17,7 +18,8 @@ export const noResurrection = defineInvariant({
   name: "no-resurrection",
   evidence: countingReads("afterDelete"),
   summary: "Once a delete is acknowledged, no get returns a value that was written before that delete.",
-  // Clocks matter because a tombstone is dropped after a grace period, which each machine measures by its own clock.
+  // Clocks matter because a tombstone is dropped after a grace period, which each machine measures by its own
+  // clock.
   dependsOnClocks: "indirectly",
   check: ({ history }) => checkKeys(history, findResurrection),
 });

@@ -7,8 +7,8 @@ import { named, placed, quoted } from "../wording.ts";
 import { defineInvariant, checkKeys, type Counterexample } from "../counterexample.ts";
 
 /**
- * Every value that a get returns was written to that key by a set that did not fail and was called before the get ended. This is
- * the weakest guarantee that a store can give.
+ * Every value that a get returns was written to that key by a set that did not fail and was called before the
+ * get ended. This is the weakest guarantee that a store can give.
  *
  * Reports the first violating get of each key.
  */

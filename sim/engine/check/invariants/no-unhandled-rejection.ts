@@ -3,8 +3,9 @@ import { defineInvariant } from "../counterexample.ts";
 import { groupBy } from "../../kernel/collections.ts";
 
 /**
- * There is no unhandled promise rejection and no uncaught exception, since either may end a production process. An unexpected
- * error that the system reports and survives also counts. Reports one violation per machine and message.
+ * There is no unhandled promise rejection and no uncaught exception, since either may end a production
+ * process. An unexpected error that the system reports and survives also counts. Reports one violation per
+ * machine and message.
  */
 export const noUnhandledRejection = defineInvariant({
   name: "no-unhandled-rejection",

@@ -20,11 +20,13 @@ const ALLOWANCE_US = CLIENT_PATIENCE_MS * 1000;
 
 /**
  * Liveness, in two rules:
- * 1. Response: every operation gets some response by its deadline plus `ALLOWANCE_US`. It is a violation if the operation was
- * still open when the run ended, its client gave up, or the response came later. Only the time in which the machine ran counts,
- * not the time in which it was down, paused or busy. With `Recovery.queuesByKey`, the time starts when the earlier operations on
- * the key have ended.
- * 2. Progress: the clients of a healed quorum, and the final reads, retry each operation until it succeeds. The last attempt must
+ * 1. Response: every operation gets some response by its deadline plus `ALLOWANCE_US`. It is a violation if
+ *    the operation was
+ * still open when the run ended, its client gave up, or the response came later. Only the time in which the
+ * machine ran counts, not the time in which it was down, paused or busy. With `Recovery.queuesByKey`, the
+ * time starts when the earlier operations on the key have ended.
+ * 2. Progress: the clients of a healed quorum, and the final reads, retry each operation until it succeeds.
+ *    The last attempt must
  * end `ok`, unless the policy does not support the operation. All other operations may have any result.
  *
  * Reports one violation per machine and kind of failure, with the first few operations as the counterexample.
@@ -62,8 +64,8 @@ export const operationsEnd: Invariant = defineInvariant({
 });
 
 /**
- * If the system has one fixed deadline, extends shorter client deadlines to that length, because machines never learn of the
- * shorter ones.
+ * If the system has one fixed deadline, extends shorter client deadlines to that length, because machines
+ * never learn of the shorter ones.
  */
 function withKnownDeadlines({ history, plan, recovery }: RunRecord): Operation[] {
   if (recovery?.hasOneDeadline !== true) return [...history];
@@ -75,15 +77,18 @@ function withKnownDeadlines({ history, plan, recovery }: RunRecord): Operation[]
   });
 }
 
-/** Creates a function that returns when an operation reaches the head of its machine's queue for the key. Use it in call order. */
+/**
+ * Creates a function that returns when an operation reaches the head of its machine's queue for the key. Use
+ * it in call order.
+ */
 function createTurns({ lateAnswersUs }: RunRecord): (operation: Operation) => number {
   const busyUntilUs = new Map<string, number>();
   return (operation) => {
     const { id, machine, key, callUs, returnUs, deadlineUs, error } = operation;
     const queue = `${machine} ${key}`;
     const turnUs = Math.max(callUs, busyUntilUs.get(queue) ?? 0);
-    // A machine keeps working on an operation after its client gives up. So if no response ever comes, assume that the operation
-    // blocks the key's queue for its full timeout.
+    // A machine keeps working on an operation after its client gives up. So if no response ever comes, assume
+    // that the operation blocks the key's queue for its full timeout.
     const hasNoAnswer = error === "deadline" || returnUs === Number.POSITIVE_INFINITY;
     const endUs = lateAnswersUs?.get(id) ?? (hasNoAnswer ? turnUs + deadlineUs - callUs : returnUs);
     busyUntilUs.set(queue, Math.max(turnUs, endUs));
@@ -91,7 +96,10 @@ function createTurns({ lateAnswersUs }: RunRecord): (operation: Operation) => nu
   };
 }
 
-/** Describes a missing or late response, to complete "n1 left 3 operations ...". Returns null if the response was in time. */
+/**
+ * Describes a missing or late response, to complete "n1 left 3 operations ...". Returns null if the response
+ * was in time.
+ */
 function failureOf(operation: Operation, ownTimeUs: (untilUs: number) => number): string | null {
   const { returnUs, deadlineUs, callUs } = operation;
   const grantedUs = deadlineUs - callUs;
@@ -119,8 +127,9 @@ function shortfallOf(operation: Operation, run: RunRecord): string | null {
 }
 
 /**
- * Whether an operation is required to succeed. In a plan without a `progress` field, that applies to each operation that starts
- * after the settle phase, unless the network delayed a message for a long time while the operation ran.
+ * Whether an operation is required to succeed. In a plan without a `progress` field, that applies to each
+ * operation that starts after the settle phase, unless the network delayed a message for a long time while
+ * the operation ran.
  */
 function isDemanded(
   { id, callUs, returnUs }: Operation,
@@ -170,14 +179,18 @@ function describe(kind: string, operations: readonly Operation[], run: RunRecord
   return {
     summary: `${place}${placed(first)}${subject}, due by ${time(first.deadlineUs)}${programTroubles(run, first)}`,
     ...certificate,
-    // Set a distinct `cause`, so that shrinking cannot replace this failure by an unrelated operation that got no response.
+    // Set a distinct `cause`, so that shrinking cannot replace this failure by an unrelated operation that
+    // got no response.
     ...(!isPlanned(first) &&
       isDemanded(first, run) && { cause: `no ${first.f ?? first.kind} succeeds in a healed quorum` }),
     notes: [...attemptNotes(first, run), ...certificate.notes],
   };
 }
 
-/** Returns notes for the violation report that say how long the client retried and which fault was still active. */
+/**
+ * Returns notes for the violation report that say how long the client retried and which fault was still
+ * active.
+ */
 function attemptNotes(last: Operation, { history, progress }: RunRecord): string[] {
   if (progress?.demanded.has(last.id) !== true) return [];
   const nameOf = ({ id }: Operation): string => id.replace(ATTEMPT, "");

@@ -12,8 +12,9 @@ type Troubled = Pick<RunRecord, "endings" | "unreachable"> & {
 };
 
 /**
- * Explains a failed operation by programs that had exited, or were waiting for something that does not exist. A program that
- * cannot start makes others fail, and only its own output shows why. The result is appended to another sentence.
+ * Explains a failed operation by programs that had exited, or were waiting for something that does not exist.
+ * A program that cannot start makes others fail, and only its own output shows why. The result is appended to
+ * another sentence.
  */
 export function programTroubles(run: Troubled, operation: Pick<Operation, "callUs" | "returnUs">): string {
   const ended = endedPrograms(run, operation);

@@ -13,21 +13,24 @@ import { named, placed, quoted } from "../wording.ts";
 import { defineInvariant, checkKeys, type Counterexample } from "../counterexample.ts";
 
 /**
- * Every key behaves as a regular register: a get returns the last value written before it, or the value of a concurrent write.
- * For each get separately, there must be an order of the writes that respects real time and in which the value found is the last
- * one before the get. (L. Lamport, "On interprocess communication", 1986. With several writers this is MWRegWeak of C. Shao, J.
- * Welch, E. Pierce, H. Lee, "Multiwriter consistency conditions for shared memory registers", SIAM J. Computing 40(1), 2011.)
- * Unlike with `linearizable`, two gets may disagree on the order, so a newer value may be read before an older one.
+ * Every key behaves as a regular register: a get returns the last value written before it, or the value of a
+ * concurrent write. For each get separately, there must be an order of the writes that respects real time and
+ * in which the value found is the last one before the get. (L. Lamport, "On interprocess
+ * communication", 1986. With several writers this is MWRegWeak of C. Shao, J. Welch, E. Pierce, H. Lee,
+ * "Multiwriter consistency conditions for shared memory registers", SIAM J. Computing 40(1), 2011.) Unlike
+ * with `linearizable`, two gets may disagree on the order, so a newer value may be read before an older one.
  *
  * A get is a violation if and only if one of these holds:
  * - Thin air: its value was never written, or only by a failed write.
  * - Read before write: it ended before the write of its value was called.
- * - Stale: an acknowledged write w ended before the get was called, and the write of the value found ended before w was called. A
- * miss is stale if all its possible sources are: the initial state, each delete that may have happened, and each set whose value
- * may have expired when the get ended.
+ * - Stale: an acknowledged write w ended before the get was called, and the write of the value found ended
+ *   before w was called. A
+ * miss is stale if all its possible sources are: the initial state, each delete that may have happened, and
+ * each set whose value may have expired when the get ended.
  *
- * It is enough to test as w the last-called acknowledged write that ended before the get, and for a miss the source that ends
- * last. So the check is exact and takes O(n log n). Written values must be unique. Expired hits are left to `no-expired-hit`.
+ * It is enough to test as w the last-called acknowledged write that ended before the get, and for a miss the
+ * source that ends last. So the check is exact and takes O(n log n). Written values must be unique. Expired
+ * hits are left to `no-expired-hit`.
  *
  * Reports the first violating get of each key.
  */

@@ -12,19 +12,20 @@ import { survivingWrites } from "./replication-factor.ts";
 /**
  * When the run ends, the running machines agree on every key.
  *
- * If the policy assigns owners to a key, all its running owners must hold equal records, and a missing record differs even from a
- * tombstone. If `owners` returns null, all machines that hold a record of the key must hold equal ones. Records are compared by
- * fingerprint.
+ * If the policy assigns owners to a key, all its running owners must hold equal records, and a missing record
+ * differs even from a tombstone. If `owners` returns null, all machines that hold a record of the key must
+ * hold equal ones. Records are compared by fingerprint.
  *
- * A value that may have expired by any machine's clock counts as no record, because each machine removes expired values at its
- * own time. For example, if n1 still holds an expired value and n2 has removed it, they agree; if n2 holds an older, live value,
- * they do not. The same applies to a tombstone at the end of its grace period.
+ * A value that may have expired by any machine's clock counts as no record, because each machine removes
+ * expired values at its own time. For example, if n1 still holds an expired value and n2 has removed it, they
+ * agree; if n2 holds an older, live value, they do not. The same applies to a tombstone at the end of its
+ * grace period.
  *
- * A full machine may lack a key. A key that was written after the settle phase is skipped, because that write may still be in
- * flight.
+ * A full machine may lack a key. A key that was written after the settle phase is skipped, because that write
+ * may still be in flight.
  *
- * The final reads may repair replicas that would not have converged by themselves. So the check also applies at the end of the
- * settle phase, to the keys that were not written during it.
+ * The final reads may repair replicas that would not have converged by themselves. So the check also applies
+ * at the end of the settle phase, to the keys that were not written during it.
  *
  * Reports one violation per key, with the writes of the differing values as the counterexample.
  */
@@ -63,8 +64,8 @@ const HIDDEN_DATA =
   "reads return values, but no node shows a copy of their keys. A policy that keeps its data outside kit.store needs copyOf(key)";
 
 /**
- * Counts the written keys on which the replicas were compared. If no machine exposes any data, none counts, because the machines
- * then agree trivially.
+ * Counts the written keys on which the replicas were compared. If no machine exposes any data, none counts,
+ * because the machines then agree trivially.
  */
 function countComparedKeys(run: RunRecord, isWaived: IsWaived): Evidence {
   const isCompared = ({ key }: Operation): boolean => run.owners(key)?.length !== 0;
@@ -110,7 +111,8 @@ function differencesIn(
     if (agree(statesOf(copies, holders, replicas))) continue;
     history ??= byKey(run.history);
     const operations = history.get(key) ?? [];
-    // If no operation names the key, assume that any operation of the generic kind `call` may have written it.
+    // If no operation names the key, assume that any operation of the generic kind `call` may have written
+    // it.
     const writers = operations.length > 0 ? operations : run.history.filter(({ kind }) => kind === "call");
     if (writers.some((operation) => mayWriteAfter(writtenUntilUs, operation))) continue;
     const sets = operations.filter(({ kind }) => kind === "set");
@@ -151,8 +153,8 @@ function agree(states: readonly State[]): boolean {
 }
 
 /**
- * Drops the copies of a key that may have expired by `atUs`. If the last write may have expired, tombstones are dropped too: a
- * machine that missed the value stores only a tombstone when it learns of the expiry.
+ * Drops the copies of a key that may have expired by `atUs`. If the last write may have expired, tombstones
+ * are dropped too: a machine that missed the value stores only a tombstone when it learns of the expiry.
  */
 function withoutExpired(
   copies: ReadonlyMap<string, ReplicaEntry>,

@@ -7,10 +7,12 @@ import { listed, placed, quoted } from "../wording.ts";
 import { defineInvariant, checkKeys, type Counterexample } from "../counterexample.ts";
 
 /**
- * When the run ends, each key is stored on all its running owners. If the policy has no fixed owners, it is stored on as many
- * running machines as the plan's replication factor. The contents of the copies are left to `replicas-converge`.
+ * When the run ends, each key is stored on all its running owners. If the policy has no fixed owners, it is
+ * stored on as many running machines as the plan's replication factor. The contents of the copies are left to
+ * `replicas-converge`.
  *
- * Only keys that certainly have a value are checked: no delete or expiry may have followed their last-called acknowledged set.
+ * Only keys that certainly have a value are checked: no delete or expiry may have followed their last-called
+ * acknowledged set.
  */
 export const replicationFactor = defineInvariant({
   name: "replication-factor",
@@ -53,7 +55,10 @@ function holdersByKey({ machines }: RunRecord): ReadonlyMap<string, ReadonlySet<
   return holders;
 }
 
-/** Returns the last-called acknowledged set, or null if a delete or an expiry may have removed the value since. */
+/**
+ * Returns the last-called acknowledged set, or null if a delete or an expiry may have removed the value
+ * since.
+ */
 function certainWrite(
   operations: readonly Operation[],
   endUs: number,

@@ -4,8 +4,8 @@ import { listed, quoted } from "../wording.ts";
 import { defineInvariant } from "../counterexample.ts";
 
 /**
- * The owners of a key are spread over as many zones as possible, so that losing one zone does not lose the key. This must hold
- * regardless of faults and of the key's value.
+ * The owners of a key are spread over as many zones as possible, so that losing one zone does not lose the
+ * key. This must hold regardless of faults and of the key's value.
  */
 export const spreadOverZones = defineInvariant({
   name: "spread-over-zones",

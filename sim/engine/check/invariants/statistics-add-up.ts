@@ -9,11 +9,12 @@ import { groupBy } from "../../kernel/collections.ts";
 /**
  * Each counter that a machine reports (see `Tally`) must match two independent sources:
  * 1. Its audit log: in each incarnation, the counter equals the number of entries of the types that it names.
- * 2. Its clients: summed over all incarnations, the counter equals the number of matching responses. Operations without a
+ * 2. Its clients: summed over all incarnations, the counter equals the number of matching responses.
+ *    Operations without a
  * response (the client gave up, the machine crashed, or the run ended) may or may not be counted.
  *
- * Counters are read when an incarnation crashes or the run ends. Reports one violation per wrong counter. There is no
- * counterexample, because a count does not show which operations are missing.
+ * Counters are read when an incarnation crashes or the run ends. Reports one violation per wrong counter.
+ * There is no counterexample, because a count does not show which operations are missing.
  */
 export const statisticsAddUp = defineInvariant({
   name: "statistics-add-up",

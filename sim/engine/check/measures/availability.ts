@@ -35,7 +35,9 @@ export function faultAvailability({ record }: Outcome): Figure {
   return answeredOf(workloadOperations(record).filter(isFaulty));
 }
 
-/** The availability of the operations sent to one side of a partition. Two equal halves are both minorities. */
+/**
+ * The availability of the operations sent to one side of a partition. Two equal halves are both minorities.
+ */
 export function sideAvailability(side: Side): (outcome: Outcome) => Figure {
   return ({ record }) => answeredOf(onSide(record.plan, workloadOperations(record), side));
 }
@@ -91,11 +93,14 @@ function answeredOf(operations: readonly Operation[]): Figure {
 export function hitRatio({ record }: Outcome): Figure {
   const reads = workloadOperations(record).filter(isRead);
   const answered = reads.filter(isAnswered);
-  // With an origin, failed reads count too. Misses fail first under overload, so omitting failures would raise the hit ratio.
+  // With an origin, failed reads count too. Misses fail first under overload, so omitting failures would
+  // raise the hit ratio.
   return ratio(answered.filter(isHit).length, (record.plan.origin === undefined ? answered : reads).length);
 }
 
-/** Milliseconds from the due time to the response. A failure is `Infinity`, so it ranks above every success. */
+/**
+ * Milliseconds from the due time to the response. A failure is `Infinity`, so it ranks above every success.
+ */
 export function readLatency({ record }: Outcome): Figure {
   return latency(workloadOperations(record).filter(isRead));
 }

@@ -2,7 +2,10 @@ import { alternatives, unknownName } from "../../text/suggest.ts";
 import { BYTES_PER_UNIT } from "../../world/quantities/byte-quantity.ts";
 import { measureByName, measures } from "./index.ts";
 
-/** A limit on a measure, such as "read-p99 < 20ms", from the `bounds` of a study or the `expect` of a scenario. */
+/**
+ * A limit on a measure, such as "read-p99 < 20ms", from the `bounds` of a study or the `expect` of a
+ * scenario.
+ */
 export interface Bound {
   readonly text: string;
   readonly measure: string;
@@ -79,8 +82,9 @@ function factorsOf(unit: string): Readonly<Record<string, number>> {
 }
 
 /**
- * Returns an error message if the limit on a share is implausible, and null otherwise. A user who writes `stale-hits < 5` means a
- * count or a percentage, but would get a bound that always holds. `parseBound` accepts it, so that saved results still load.
+ * Returns an error message if the limit on a share is implausible, and null otherwise. A user who writes
+ * `stale-hits < 5` means a count or a percentage, but would get a bound that always holds. `parseBound`
+ * accepts it, so that saved results still load.
  */
 export function shareProblem({ text, measure, operator, limit }: Bound): string | null {
   if (measureByName(measure)?.unit !== "share" || limit < 1) return null;
@@ -110,15 +114,18 @@ export function meets({ operator, limit }: Bound, value: number | null): boolean
 }
 
 /**
- * The end of a confidence interval that is least favorable to the bound. An "=" bound uses the observed value, because no number
- * of runs shrinks the interval to a point.
+ * The end of a confidence interval that is least favorable to the bound. An "=" bound uses the observed
+ * value, because no number of runs shrinks the interval to a point.
  */
 export function worstOf({ operator }: Bound, value: number, low: number, high: number): number {
   if (operator === "<" || operator === "<=") return high;
   return operator === "=" ? value : low;
 }
 
-/** The end of a confidence interval that is most favorable to the bound. If even that end fails, the bound is violated. */
+/**
+ * The end of a confidence interval that is most favorable to the bound. If even that end fails, the bound is
+ * violated.
+ */
 export function bestOf({ operator }: Bound, value: number, low: number, high: number): number {
   if (operator === "<" || operator === "<=") return low;
   return operator === "=" ? value : high;

@@ -1,6 +1,7 @@
 /**
- * Four things cannot be measured in a workload's own run: the loss of a write that is later overwritten or expires, t-visibility,
- * the cost of an idle cluster, and the performance without faults. Each is measured in a companion run with the same seed.
+ * Four things cannot be measured in a workload's own run: the loss of a write that is later overwritten or
+ * expires, t-visibility, the cost of an idle cluster, and the performance without faults. Each is measured in
+ * a companion run with the same seed.
  */
 import { type Plan, withFixedPhases } from "../../contract/plan.ts";
 import type { Outcome } from "../../run/outcome.ts";
@@ -35,8 +36,8 @@ export async function withCompanionRuns(
   const delayed = delaysMs.length > 0 ? visibilityPlan(withoutApplication(outcome), system, delaysMs) : null;
   const isCompared =
     needs("control") || (needs("control-with-origin") && outcome.record.origin !== undefined);
-  // Recovery time is measured against a control run with the same seed and no faults. That comparison can only shorten the time,
-  // so skip the control run if it is already 0.
+  // Recovery time is measured against a control run with the same seed and no faults. That comparison can
+  // only shorten the time, so skip the control run if it is already 0.
   const control = isCompared && (timeToRecoverUs(outcome) ?? 0) > 0 ? controlPlan(outcome, source) : null;
   return {
     ...outcome,
@@ -54,8 +55,8 @@ function controlPlan({ plan, rateChanges = [] }: Outcome, source: PlanSource | u
 }
 
 /**
- * Replaces the plan's simulated application with an explicit list of the calls that it made in this run, so that a further run
- * can test whether those writes get lost.
+ * Replaces the plan's simulated application with an explicit list of the calls that it made in this run, so
+ * that a further run can test whether those writes get lost.
  */
 function withoutApplication(outcome: Outcome): Outcome {
   const { application, ...plan } = outcome.plan;
@@ -66,8 +67,8 @@ function withoutApplication(outcome: Outcome): Outcome {
 }
 
 /**
- * The run that measures an idle cluster first performs this many operations, because a policy may start its background work only
- * when it has data. It then stays idle for `lastsMs`.
+ * The run that measures an idle cluster first performs this many operations, because a policy may start its
+ * background work only when it has data. It then stays idle for `lastsMs`.
  */
 const IDLE = { operations: 100, lastsMs: 30_000 };
 

@@ -37,8 +37,8 @@ function workOf({
 }
 
 /**
- * Builds a measure that divides the total cost in the measurement window by the number of successful operations. The total
- * includes background work and failed operations.
+ * Builds a measure that divides the total cost in the measurement window by the number of successful
+ * operations. The total includes background work and failed operations.
  */
 export function costPerSuccess(cost: Cost): (outcome: Outcome) => Figure {
   return (outcome) => {
@@ -56,12 +56,18 @@ export function idleCostPerSecond(cost: "messages" | "bytes"): (outcome: Outcome
   return ({ idle }) => ratio(idle?.[cost] ?? 0, (idle?.durationUs ?? 0) / 1_000_000);
 }
 
-/** The number of messages that the busiest machine received, divided by the mean. 1 means an even load; null means no messages. */
+/**
+ * The number of messages that the busiest machine received, divided by the mean. 1 means an even load; null
+ * means no messages.
+ */
 export function loadSkew(outcome: Outcome): Figure {
   return skewOf(workOf(outcome).arrivals);
 }
 
-/** The most records, tombstones included, that any machine held at any time. Null if no machine reports its record count. */
+/**
+ * The most records, tombstones included, that any machine held at any time. Null if no machine reports its
+ * record count.
+ */
 export function recordsPeak({ record: { accounts } }: Outcome): Figure {
   const levels = accounts.flatMap(({ peaks }) =>
     peaks.filter(({ name }) => name === "records").map(({ level }) => level),
@@ -76,7 +82,10 @@ export function recordsHeld({ record: { machines } }: Outcome): Figure {
   return ratio(count, up.length);
 }
 
-/** Successful operations per second, measured from the scheduled start of the first operation to the end of the last. */
+/**
+ * Successful operations per second, measured from the scheduled start of the first operation to the end of
+ * the last.
+ */
 export function throughput({ record }: Outcome): Figure {
   const operations = workloadOperations(record);
   const fromUs = operations.reduce((first, each) => Math.min(first, dueUsOf(each)), record.endUs);

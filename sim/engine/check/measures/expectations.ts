@@ -10,8 +10,8 @@ import { CRASHES, hasTriggers } from "./triggers.ts";
 export type Measured = Pick<Scenario, "faults" | "policies" | "workload" | "cpu" | "origin">;
 
 /**
- * Validates one bound of a scenario, and returns an error message or null. A bound on something that no run can measure is an
- * error, because it would always pass.
+ * Validates one bound of a scenario, and returns an error message or null. A bound on something that no run
+ * can measure is an error, because it would always pass.
  *
  * @param subjects the names of all known policies
  */
@@ -45,8 +45,8 @@ export interface Expectation {
 }
 
 /**
- * Returns the bounds of a scenario that apply to a policy. The bounds of a shipped scenario assume the policy's default
- * parameters.
+ * Returns the bounds of a scenario that apply to a policy. The bounds of a shipped scenario assume the
+ * policy's default parameters.
  *
  * @throws RangeError if a bound cannot be parsed
  */
@@ -73,8 +73,8 @@ export function expectationOf(text: string): Expectation {
 }
 
 /**
- * Measures one run against a bound. The value is null if the run has nothing to measure. It is "never" if the measured state did
- * not end, or if the quantile falls on a failed operation.
+ * Measures one run against a bound. The value is null if the run has nothing to measure. It is "never" if the
+ * measured state did not end, or if the quantile falls on a failed operation.
  */
 export function measureRun(
   { bound, measure }: Expectation,

@@ -1,6 +1,6 @@
 /**
- * Compresses a run's measurements into histograms. A study keeps and resamples the measurements of all its runs, which would
- * otherwise take unbounded memory and time.
+ * Compresses a run's measurements into histograms. A study keeps and resamples the measurements of all its
+ * runs, which would otherwise take unbounded memory and time.
  */
 import type { Figure } from "./measure.ts";
 
@@ -8,8 +8,9 @@ const EXACT_COUNT_MAX = 10_000;
 const BUCKET_RATIO = 1.001;
 
 /**
- * Merges the samples of a long run into buckets that are 0.1% wide. Each bucket is represented by its largest value, so a
- * quantile is still an observed value, and never too low. Zeros and failures have buckets of their own.
+ * Merges the samples of a long run into buckets that are 0.1% wide. Each bucket is represented by its largest
+ * value, so a quantile is still an observed value, and never too low. Zeros and failures have buckets of
+ * their own.
  */
 export function asHistogram(figure: Figure): Figure {
   if (figure.kind !== "samples" || figure.counts !== undefined || figure.values.length <= EXACT_COUNT_MAX)

@@ -84,7 +84,9 @@ const LATENCIES_AND_AVAILABILITY: readonly Definition[] = [
   ),
 ];
 
-/** All measures that policies can be compared by and that bounds can refer to. Register a new measure here. */
+/**
+ * All measures that policies can be compared by and that bounds can refer to. Register a new measure here.
+ */
 const DEFINITIONS: readonly Definition[] = [
   ...LATENCIES_AND_AVAILABILITY.map((each): Definition => ({ ...each, countsFailures: true })),
   share(
@@ -318,7 +320,9 @@ export const measures: readonly Measure[] = withSampling(
   DEFINITIONS.map((each) => ({ better: "less", ...each })),
 );
 
-/** Finds a measure of `measures`, or t-visibility for any other time below 100 s, such as `t-visibility-25ms`. */
+/**
+ * Finds a measure of `measures`, or t-visibility for any other time below 100 s, such as `t-visibility-25ms`.
+ */
 export function measureByName(name: string): Measure | undefined {
   const [, ms] = /^t-visibility-((?:0|[1-9]\d{0,4})(?:\.\d{0,2}[1-9])?)ms$/.exec(name) ?? [];
   const listed = measures.find((measure) => measure.name === name);

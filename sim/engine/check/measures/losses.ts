@@ -8,10 +8,12 @@ import { type Figure, ratio } from "./measure.ts";
 import { isGet, withoutCalls } from "./workload-operations.ts";
 
 /**
- * The share of acknowledged writes that are lost, as measured by the extra test writes (probes) of `write-probes.ts`. The last
- * writes of the workload's own keys are checked too, since a probe does not repeat the whole history of its key.
+ * The share of acknowledged writes that are lost, as measured by the extra test writes (probes) of
+ * `write-probes.ts`. The last writes of the workload's own keys are checked too, since a probe does not
+ * repeat the whole history of its key.
  *
- * Without probes, only the last write of a key can be checked. Finding no loss is then evidence only if no write went unchecked.
+ * Without probes, only the last write of a key can be checked. Finding no loss is then evidence only if no
+ * write went unchecked.
  */
 export function lostWrites({ record: whole, probedWrites }: Outcome): Figure {
   const record = withoutCalls(whole);
@@ -34,7 +36,9 @@ export function lostWrites({ record: whole, probedWrites }: Outcome): Figure {
   return ratio(lostKeys.size, lostKeys.size > 0 || checked === acknowledged ? checked : 0);
 }
 
-/** The number of keys that had both a successful write and a successful read. Other keys provide no evidence. */
+/**
+ * The number of keys that had both a successful write and a successful read. Other keys provide no evidence.
+ */
 function testedKeyCount(history: History): number {
   return [...byKey(history.filter(({ result }) => result === "ok")).values()].filter(
     (operations) => operations.some(isGet) && !operations.every(isGet),

@@ -1,13 +1,17 @@
 import type { Outcome } from "../../run/outcome.ts";
 
 /**
- * The result of one run for one measure, in a form that can be pooled with other runs. Averaging would be wrong: the overall
- * share is not the mean of the runs' shares, and an overall quantile is not the mean of their quantiles.
+ * The result of one run for one measure, in a form that can be pooled with other runs. Averaging would be
+ * wrong: the overall share is not the mean of the runs' shares, and an overall quantile is not the mean of
+ * their quantiles.
  */
 export type Figure =
   /** The fraction `part / whole`. Runs are pooled by summing both fields. */
   | { readonly kind: "ratio"; readonly part: number; readonly whole: number }
-  /** Samples of equal weight in ascending order, with `Infinity` for a failed operation. Runs are pooled by merging them. */
+  /**
+   * Samples of equal weight in ascending order, with `Infinity` for a failed operation. Runs are pooled by
+   * merging them.
+   */
   | {
       readonly kind: "samples";
       readonly values: readonly number[];
@@ -15,8 +19,8 @@ export type Figure =
       readonly counts?: readonly number[];
     }
   /**
-   * A single value, or null if the run gave no evidence. Runs are pooled by averaging the non-null values. Studies set
-   * `isEndless` if the value is missing because the measured period never ended.
+   * A single value, or null if the run gave no evidence. Runs are pooled by averaging the non-null values.
+   * Studies set `isEndless` if the value is missing because the measured period never ended.
    */
   | { readonly kind: "value"; readonly value: number | null; readonly isEndless?: true };
 
@@ -32,7 +36,10 @@ export function value(each: number | null): Figure {
   return { kind: "value", value: each };
 }
 
-/** Builds the measure of a duration, from a function that returns microseconds: null without evidence, and `Infinity` without an end. */
+/**
+ * Builds the measure of a duration, from a function that returns microseconds: null without evidence, and
+ * `Infinity` without an end.
+ */
 export function durationBy(usOf: (outcome: Outcome) => number | null): Pick<Measure, "figure" | "isEndless"> {
   return {
     figure(outcome) {
@@ -67,7 +74,10 @@ export interface Measure {
   readonly unit: Unit;
   /** Whether lower or higher values are better. */
   readonly better: "less" | "more";
-  /** Computes the figure of a run, and must be pure. Measures that share this function compute it only once per run. */
+  /**
+   * Computes the figure of a run, and must be pure. Measures that share this function compute it only once
+   * per run.
+   */
   readonly figure: (outcome: Outcome) => Figure;
   /** For a figure of samples, the quantile to report, in [0, 1]. */
   readonly quantile?: number;
@@ -77,7 +87,10 @@ export interface Measure {
   readonly countsFailures?: true;
   /** The features that a scenario must have for this measure to apply. */
   readonly needs?: readonly Need[];
-  /** @deprecated No measure sets this any more. A measure that has no value never counts as meeting a requirement. */
+  /**
+   * @deprecated No measure sets this any more. A measure that has no value never counts as meeting a
+   * requirement.
+   */
   readonly isBestUnmeasured?: true;
   /** The kind of extra run that is needed to compute this measure, if any. See `withCompanionRuns`. */
   readonly companion?: "probed-writes" | "idle" | "control" | "control-with-origin";
@@ -90,7 +103,10 @@ export interface Measure {
 export type Need =
   "operations" | "faults" | "triggers" | "crashes" | "partitions" | "reads" | "writes" | "cpu" | "origin";
 
-/** Pools the figures of one or more runs into a value in the measure's unit. Returns null if they hold no evidence. */
+/**
+ * Pools the figures of one or more runs into a value in the measure's unit. Returns null if they hold no
+ * evidence.
+ */
 export function estimate(measure: Measure, figures: readonly Figure[]): number | null {
   return quantilesOf(figures, [measure.quantile ?? 0.5])[0] ?? pooledMean(measure, figures);
 }
@@ -152,7 +168,8 @@ export function rankOf(quantile: number, count: number): number {
 }
 
 /**
- * The nearest-rank quantile, which is always an observed value and never interpolated. Null if there are no values.
+ * The nearest-rank quantile, which is always an observed value and never interpolated. Null if there are no
+ * values.
  *
  * @param sorted values in ascending order
  */

@@ -19,7 +19,10 @@ export function goodput({ record }: Outcome): Figure {
   return ratio(workloadOperations(record).filter(isAnswered).length, windowOf(record).seconds);
 }
 
-/** How many queries had arrived at the origin at a time. A sampled run lists millions, so this uses a binary search. */
+/**
+ * How many queries had arrived at the origin at a time. A sampled run lists millions, so this uses a binary
+ * search.
+ */
 export function queriesUntil({ origin }: RunRecord, untilUs: number): number {
   return countWhile(origin?.arrivalsUs ?? [], (atUs) => atUs <= untilUs);
 }

@@ -15,7 +15,10 @@ import {
   workloadOperations,
 } from "./workload-operations.ts";
 
-/** The operations in the measurement window, sorted by due time, without those that the policy does not support. */
+/**
+ * The operations in the measurement window, sorted by due time, without those that the policy does not
+ * support.
+ */
 function attemptsOf({ record }: Outcome): History {
   return workloadOperations(record)
     .filter(({ error }) => error !== REFUSED)
@@ -27,8 +30,9 @@ function healUsOf({ record }: Outcome): number {
 }
 
 /**
- * The longest time from the end of a fault (or of a rate change) to the last failure before the next fault. Null if there was no
- * such trigger or no operation after it, and `Infinity` if operations still failed at the end of the window.
+ * The longest time from the end of a fault (or of a rate change) to the last failure before the next fault.
+ * Null if there was no such trigger or no operation after it, and `Infinity` if operations still failed at
+ * the end of the window.
  */
 export function recoveryUs(outcome: Outcome): number | null {
   const attempts = attemptsOf(outcome);
@@ -37,7 +41,8 @@ export function recoveryUs(outcome: Outcome): number | null {
   const periods = recoveryPeriods(outcome, dueUsOf(last));
   const healUs = outcome.plan.faults.length > 0 ? healUsOf(outcome) : periods[0]?.fromUs;
   if (healUs === undefined || dueUsOf(last) < healUs) return null;
-  // With an origin, the last request may succeed as a hit while the origin is still overloaded, so check `neverRecovers` too.
+  // With an origin, the last request may succeed as a hit while the origin is still overloaded, so check
+  // `neverRecovers` too.
   if (!isAnswered(last) || (outcome.record.origin !== undefined && neverRecovers(outcome))) return Infinity;
   return attempts
     .filter((each) => !isAnswered(each))
@@ -49,9 +54,9 @@ export function recoveryUs(outcome: Outcome): number | null {
 }
 
 /**
- * The time in milliseconds from the end of the last fault to the call of the last stale hit, or 0 if there was none. Null if
- * there were no faults, or no hits after them. This is convergence as clients see it, so its resolution is the time between
- * reads.
+ * The time in milliseconds from the end of the last fault to the call of the last stale hit, or 0 if there
+ * was none. Null if there were no faults, or no hits after them. This is convergence as clients see it, so
+ * its resolution is the time between reads.
  */
 export function convergenceTime(outcome: Outcome): Figure {
   const { record, plan } = outcome;
@@ -62,24 +67,26 @@ export function convergenceTime(outcome: Outcome): Figure {
   for (const operations of byKey(history).values()) {
     for (const { read } of staleReads(operations)) lastUs = Math.max(lastUs, read.callUs);
   }
-  // Report a time only if there is evidence after the faults: a stale read, or a hit of the normal workload. An up-to-date read
-  // in the final check is no evidence, because it does not show when the replicas converged.
+  // Report a time only if there is evidence after the faults: a stale read, or a hit of the normal workload.
+  // An up-to-date read in the final check is no evidence, because it does not show when the replicas
+  // converged.
   const isObserved =
     lastUs > healUs || attemptsOf(outcome).some((each) => isHit(each) && each.callUs >= healUs);
   return value(isObserved ? (lastUs - healUs) / 1000 : null);
 }
 
 /**
- * The longest period after the start of a fault in which the counted operations were attempted and did not succeed, in
- * milliseconds. Null if none was attempted during a fault.
+ * The longest period after the start of a fault in which the counted operations were attempted and did not
+ * succeed, in milliseconds. Null if none was attempted during a fault.
  *
- * A failed operation is evidence of an outage from its due time until it ends, or until a later operation on its key succeeds.
- * The gap until the next failure counts too, if the key had no success in between and both failures are within one deadline or
- * one fault.
+ * A failed operation is evidence of an outage from its due time until it ends, or until a later operation on
+ * its key succeeds. The gap until the next failure counts too, if the key had no success in between and both
+ * failures are within one deadline or one fault.
  */
 export function longestOutage(outcome: Outcome, counts: (operation: Operation) => boolean): Figure {
   const { plan, crashedAtUs, endUs } = outcome.record;
-  // Take the start times of crashes from the run instead of the plan, because a planned crash may happen late or never.
+  // Take the start times of crashes from the run instead of the plan, because a planned crash may happen late
+  // or never.
   const others = plan.faults.filter(({ kind }) => !CRASHES.has(kind));
   const startsUs = [...crashedAtUs.values(), ...others.map(({ startMs }) => Math.round(startMs * 1000))];
   const firstStartUs = Math.min(...startsUs);
@@ -121,17 +128,18 @@ function failuresOf(attempts: History): { operation: Operation; nextSuccessUs: n
 }
 
 /**
- * The failover gap: after a fault begins, the time from the first write of a key until any write of it is acknowledged. A write
- * that is under way counts from the start of the fault. Unlike an outage, a gap includes writes that wait and then succeed, so a
- * harmless fault gives the latency of one write. Clients must write often, since a gap begins only when one of them tries.
- * Returns the longest of all faults and keys: `-Infinity` if no write follows a fault, and `Infinity` if a gap never ends.
+ * The failover gap: after a fault begins, the time from the first write of a key until any write of it is
+ * acknowledged. A write that is under way counts from the start of the fault. Unlike an outage, a gap
+ * includes writes that wait and then succeed, so a harmless fault gives the latency of one write. Clients
+ * must write often, since a gap begins only when one of them tries. Returns the longest of all faults and
+ * keys: `-Infinity` if no write follows a fault, and `Infinity` if a gap never ends.
  */
 export function longestGapUs(outcome: Outcome): number {
   const { record, plan } = outcome;
   const attempts = attemptsOf(outcome).filter(isWrite);
   const lastSuccess = attempts.findLast(isAnswered);
-  // A key counts as never writable again only if a write of it still failed after this time. If its last write failed earlier, it
-  // was simply never retried.
+  // A key counts as never writable again only if a write of it still failed after this time. If its last
+  // write failed earlier, it was simply never retried.
   const endlessFromUs = Math.min(healUsOf(outcome), lastSuccess === undefined ? 0 : dueUsOf(lastSuccess));
   const startsUs = new Set([
     ...plan.faults.map(({ startMs }) => Math.round(startMs * 1000)),
@@ -140,8 +148,8 @@ export function longestGapUs(outcome: Outcome): number {
   let longestUs = -Infinity;
   for (const writes of byKey(attempts).values()) {
     for (const startUs of startsUs) {
-      // A write that was in flight when the fault began may succeed before the fault affects it. So also measure the gap using
-      // only the writes that were called later.
+      // A write that was in flight when the fault began may succeed before the fault affects it. So also
+      // measure the gap using only the writes that were called later.
       const open = writes.filter(({ returnUs }) => returnUs >= startUs);
       const later = open.filter(({ callUs }) => callUs >= startUs);
       longestUs = Math.max(
@@ -155,8 +163,9 @@ export function longestGapUs(outcome: Outcome): number {
 }
 
 /**
- * The time from the first write of a key after a fault until any write of it is acknowledged. Pauses between attempts that are
- * longer than a write's timeout are subtracted, since the key may have been writable during them.
+ * The time from the first write of a key after a fault until any write of it is acknowledged. Pauses between
+ * attempts that are longer than a write's timeout are subtracted, since the key may have been writable during
+ * them.
  */
 function gapUs(writes: History, startUs: number, endlessFromUs: number): number {
   const [first, last] = [writes[0], writes.at(-1)];

@@ -3,7 +3,10 @@ import { memoized } from "../../kernel/collections.ts";
 import { type Figure, type Measure, ratio, samples, value } from "./measure.ts";
 import { TOLERANCES } from "./tolerance.ts";
 
-/** Measures that need no correction, because all sampled requests have the same weight, and the origin records unsampled counts. */
+/**
+ * Measures that need no correction, because all sampled requests have the same weight, and the origin records
+ * unsampled counts.
+ */
 const UNCHANGED: ReadonlySet<string> = new Set([
   ...["", "read-", "write-", "fault-", "majority-", "minority-"].map((kind) => `${kind}availability`),
   "hit-ratio",
@@ -14,12 +17,13 @@ const UNCHANGED: ReadonlySet<string> = new Set([
 const SCALED: ReadonlySet<string> = new Set(["goodput", "throughput"]);
 
 /**
- * Wraps the measures for sampled runs: `UNCHANGED` ones stay, and `SCALED` ones are multiplied by the sampling factor. All others
- * give no evidence, because they depend on extremes, on races for hot keys, on messages that delay each other, or on background
- * work that does not shrink with the sample.
+ * Wraps the measures for sampled runs: `UNCHANGED` ones stay, and `SCALED` ones are multiplied by the
+ * sampling factor. All others give no evidence, because they depend on extremes, on races for hot keys, on
+ * messages that delay each other, or on background work that does not shrink with the sample.
  */
 export function withSampling(measures: readonly Measure[]): Measure[] {
-  // Memoizes the wrappers, so that measures that share a `figure` function still share one, and it is computed once per run.
+  // Memoizes the wrappers, so that measures that share a `figure` function still share one, and it is
+  // computed once per run.
   const blanked = new Map<Measure["figure"], Measure["figure"]>();
   return measures.map((measure): Measure => {
     const { name, figure, isEndless } = measure;

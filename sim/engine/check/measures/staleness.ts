@@ -6,8 +6,9 @@ import { type Figure, ratio, samples, value } from "./measure.ts";
 import { isGet, withoutCalls, systemOperations } from "./workload-operations.ts";
 
 /**
- * The share of hits that are stale. A hit is stale if its value had certainly been replaced before the read was called, by a
- * write that began after the value's own write had ended. Misses are covered by the hit ratio and `lostWrites`.
+ * The share of hits that are stale. A hit is stale if its value had certainly been replaced before the read
+ * was called, by a write that began after the value's own write had ended. Misses are covered by the hit
+ * ratio and `lostWrites`.
  */
 export function staleHits(outcome: Outcome): Figure {
   const hits = systemOperations(outcome.record).filter(isHit);
@@ -27,7 +28,9 @@ export function versionsBehind(outcome: Outcome): Figure {
   return samples([...Array.from({ length: hitCount - behind.length }, () => 0), ...behind]);
 }
 
-/** The share of hits that are at least `versionCount` versions behind (k-staleness; Bailis et al., VLDB 2012). */
+/**
+ * The share of hits that are at least `versionCount` versions behind (k-staleness; Bailis et al., VLDB 2012).
+ */
 export function behindBy(versionCount: number): (outcome: Outcome) => Figure {
   return (outcome) => {
     const behind = staleOf(outcome).filter(({ versions }) => versions >= versionCount);
@@ -43,7 +46,10 @@ export function staleAfter(ms: number): (outcome: Outcome) => Figure {
   };
 }
 
-/** The age of the stalest hit of a run in milliseconds. 0 if all hits were fresh, and null if there were no hits. */
+/**
+ * The age of the stalest hit of a run in milliseconds. 0 if all hits were fresh, and null if there were no
+ * hits.
+ */
 export function oldestHit(outcome: Outcome): Figure {
   if (!hasHits(outcome)) return value(null);
   return value(staleOf(outcome).reduce((most, { byUs }) => Math.max(most, byUs / 1000), 0));

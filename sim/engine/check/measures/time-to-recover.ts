@@ -1,6 +1,7 @@
 /**
- * A system has recovered when it does about as well as in the control run, which has the same seed but no trigger. Reads, writes
- * and the origin's queue are judged separately, because hits can keep the overall success rate high while the origin is dead.
+ * A system has recovered when it does about as well as in the control run, which has the same seed but no
+ * trigger. Reads, writes and the origin's queue are judged separately, because hits can keep the overall
+ * success rate high while the origin is dead.
  */
 import type { Operation } from "../../contract/history.ts";
 import type { RunRecord } from "../../contract/invariant.ts";
@@ -21,7 +22,10 @@ import type { TimeSpan } from "../../kernel/time-span.ts";
 const TOLERANCE = 0.05;
 /** The share at the end of a period that must stay healthy for the recovery to count as lasting. */
 const FINAL_SHARE = 0.1;
-/** A control run with a higher failure rate is itself considered down, and the system is compared with zero failures instead. */
+/**
+ * A control run with a higher failure rate is itself considered down, and the system is compared with zero
+ * failures instead.
+ */
 const CONTROL_FAILURES_MAX = 0.2;
 /** Failures within this many standard deviations of the control run's rate are attributed to chance. */
 const DEVIATIONS = 4;
@@ -41,7 +45,10 @@ export function neverRecovers(outcome: Outcome): boolean {
   return timeToRecoverUs(outcome) === Infinity;
 }
 
-/** The slowest recovery of reads, writes and the origin's queue, after any trigger. Null if there was no trigger, or no request after it. */
+/**
+ * The slowest recovery of reads, writes and the origin's queue, after any trigger. Null if there was no
+ * trigger, or no request after it.
+ */
 export function timeToRecoverUs(outcome: Outcome): number | null {
   const { record, control = FLAWLESS } = outcome;
   const requests = workloadOperations(record).toSorted((a, b) => dueUsOf(a) - dueUsOf(b));
@@ -71,8 +78,8 @@ export function timeToRecoverUs(outcome: Outcome): number | null {
 }
 
 /**
- * Shortens a period to exclude failed requests that were still in progress at the next trigger, which may have caused their
- * failure.
+ * Shortens a period to exclude failed requests that were still in progress at the next trigger, which may
+ * have caused their failure.
  */
 function beforeNextTrigger({ fromUs, untilUs }: TimeSpan, requests: readonly Operation[]): TimeSpan {
   const open = requests.find((each) => !isAnswered(each) && receivedUsOf(each) >= untilUs);
@@ -80,9 +87,10 @@ function beforeNextTrigger({ fromUs, untilUs }: TimeSpan, requests: readonly Ope
 }
 
 /**
- * Returns the time from the start of the period until the system has recovered for good. The system has recovered at the first
- * observation from which the share of bad observations, counted up to any later point, is never excessive. This definition needs
- * no time buckets, and ignores a stray failure long after the recovery. Returns null if nothing was tried after a failure.
+ * Returns the time from the start of the period until the system has recovered for good. The system has
+ * recovered at the first observation from which the share of bad observations, counted up to any later point,
+ * is never excessive. This definition needs no time buckets, and ignores a stray failure long after the
+ * recovery. Returns null if nothing was tried after a failure.
  *
  * @param usualShare the share of bad observations in the control run
  */
@@ -115,8 +123,9 @@ function observe(request: Operation): Observation {
 }
 
 /**
- * An interval is bad if a query in the queue has waited far longer than in the control run, or if far more queries are rejected.
- * The queue is observed by time and not by query, because a system that has refilled may send no further queries.
+ * An interval is bad if a query in the queue has waited far longer than in the control run, or if far more
+ * queries are rejected. The queue is observed by time and not by query, because a system that has refilled
+ * may send no further queries.
  */
 function observeQueue({ origin, plan }: RunRecord, control: ControlLevels, lastDueUs: number): Observation[] {
   if (origin === undefined || plan.application === undefined) return [];
@@ -142,7 +151,10 @@ function observeQueue({ origin, plan }: RunRecord, control: ControlLevels, lastD
   });
 }
 
-/** How well a control run did. Only the second half of its requests counts, since a cold start is not the usual state. */
+/**
+ * How well a control run did. Only the second half of its requests counts, since a cold start is not the
+ * usual state.
+ */
 export function controlLevelsOf({ record }: Outcome): ControlLevels {
   const all = workloadOperations(record).toSorted((a, b) => dueUsOf(a) - dueUsOf(b));
   const requests = all.slice(Math.floor(all.length / 2));

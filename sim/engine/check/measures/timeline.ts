@@ -11,13 +11,19 @@ import {
   workloadOperations,
 } from "./workload-operations.ts";
 
-/** The counts of one run, in intervals of equal length from time 0. An operation counts in the interval in which it was due. */
+/**
+ * The counts of one run, in intervals of equal length from time 0. An operation counts in the interval in
+ * which it was due.
+ */
 export interface TimeCounts {
   readonly intervalMs: number;
   readonly intervals: readonly IntervalCounts[];
   /** The origin's capacity in queries per second, if the run has an origin. */
   readonly originCapacity?: number;
-  /** If set, the counts are scaled from a sample by this factor, and the latencies are not those of the real traffic. */
+  /**
+   * If set, the counts are scaled from a sample by this factor, and the latencies are not those of the real
+   * traffic.
+   */
   readonly samplingFactor?: number;
 }
 

@@ -1,4 +1,7 @@
-/** How many machines or zones may fail while every key stays readable or writable. These follow from the policy's declared quorums. */
+/**
+ * How many machines or zones may fail while every key stays readable or writable. These follow from the
+ * policy's declared quorums.
+ */
 import { sumOf } from "../../kernel/collections.ts";
 import type { Outcome } from "../../run/outcome.ts";
 import { type Figure, type Measure, value } from "./measure.ts";
@@ -24,7 +27,8 @@ function tolerance(kind: "read" | "write", domain: "node" | "zone", { record }: 
     .map((members) => members.filter((machine) => !spares.includes(machine)).length)
     .filter((size) => size > 0)
     .sort((a, b) => b - a);
-  // A key has a replica in as many zones as possible. At worst, all its further replicas are in the failed zones.
+  // A key has a replica in as many zones as possible. At worst, all its further replicas are in the failed
+  // zones.
   const further = Math.max(0, replication - sizes.length);
   const lostWith = (failed: number): number =>
     Math.min(failed + further, sumOf(sizes.slice(0, failed), Number));

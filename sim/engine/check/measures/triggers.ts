@@ -53,8 +53,9 @@ export function withoutTriggers(scenario: Scenario): Scenario {
 }
 
 /**
- * The periods in which the system can recover, in time order. Each lasts until the next trigger. They begin whenever all faults
- * have ended, after each fall of the rate, and after its last change. So a harmless late trigger cannot hide a slow recovery.
+ * The periods in which the system can recover, in time order. Each lasts until the next trigger. They begin
+ * whenever all faults have ended, after each fall of the rate, and after its last change. So a harmless late
+ * trigger cannot hide a slow recovery.
  *
  * @param lastDueUs the end of the traffic
  */

@@ -1,10 +1,12 @@
 /**
- * Measures t-visibility: the probability that a read which starts t after an acknowledged write returns that write (Bailis et
- * al., "Probabilistically Bounded Staleness", VLDB 2012). The workload's own reads cannot show this, because hardly any of them
- * starts at that moment. So a second run, with the same seed and faults, replaces some of the workload by probes.
+ * Measures t-visibility: the probability that a read which starts t after an acknowledged write returns that
+ * write (Bailis et al., "Probabilistically Bounded Staleness", VLDB 2012). The workload's own reads cannot
+ * show this, because hardly any of them starts at that moment. So a second run, with the same seed and
+ * faults, replaces some of the workload by probes.
  *
- * Each probe has its own key, because the read of one probe could repair the replicas for another. The key first gets an old
- * value, which the reader reads once. Otherwise a policy that keeps copies, or asks its peers on a miss, would never look stale.
+ * Each probe has its own key, because the read of one probe could repair the replicas for another. The key
+ * first gets an old value, which the reader reads once. Otherwise a policy that keeps copies, or asks its
+ * peers on a miss, would never look stale.
  */
 import { type Plan, type PlanOperation, withFixedPhases } from "../../contract/plan.ts";
 import type { System } from "../../contract/system.ts";
@@ -15,7 +17,10 @@ import { type Figure, ratio } from "./measure.ts";
 import { isRead, systemOperations } from "./workload-operations.ts";
 import { asDrawn, probeKey, withoutCapacityLimits } from "./write-probes.ts";
 
-/** The delays of the curve in reports. They share half of the probes, and the delays that measures name share the other half. */
+/**
+ * The delays of the curve in reports. They share half of the probes, and the delays that measures name share
+ * the other half.
+ */
 const CURVE_MS = [0, 1, 2, 5, 10, 20, 50, 100, 200, 500, 1000];
 const PROBES_MAX = 500;
 /** The operations of one probe. */
@@ -30,7 +35,10 @@ export function visibilityAfter(ms: number): (outcome: Outcome) => Figure {
   };
 }
 
-/** Builds the plan of the second run. Returns null if the system does not support probes, or the run lacks reads or writes. */
+/**
+ * Builds the plan of the second run. Returns null if the system does not support probes, or the run lacks
+ * reads or writes.
+ */
 export function visibilityPlan(outcome: Outcome, system: System, delaysMs: readonly number[]): Plan | null {
   const { plan, record } = outcome;
   const { durabilityProbe, audit: read } = system.workload;
@@ -44,7 +52,8 @@ export function visibilityPlan(outcome: Outcome, system: System, delaysMs: reado
   const { measuredFromMs: fromMs = 0, deadlineMs } = plan;
   const count = Math.min(PROBES_MAX, Math.floor(calls.length / STEPS));
   const clients = [...plan.clients];
-  // Remove as many operations as the probes add, evenly, so that the load stays about the same. The final reads are not needed.
+  // Remove as many operations as the probes add, evenly, so that the load stays about the same. The final
+  // reads are not needed.
   const isKept = (index: number): boolean => (index * count * STEPS) % calls.length >= count * STEPS;
   const operations = plan.operations.filter(
     ({ atMs }, index) => atMs < fromMs || (atMs < plan.phases.settleMs && isKept(index)),
@@ -90,7 +99,8 @@ export function countVisible({ plan, record }: Outcome): VisibilityPoint[] {
       if (id !== `${key}/probe` || after === undefined) return [];
       const [old, write, read] = [byId.get(`${key}/old`), byId.get(after.operation), byId.get(id)];
       if (write?.result !== "ok" || read?.result !== "ok") return [];
-      // An old value whose write timed out may legally take effect later, and an equal one cannot be told from the new value.
+      // An old value whose write timed out may legally take effect later, and an equal one cannot be told
+      // from the new value.
       if (old?.result === "indeterminate" || old?.value === write.value) return [];
       return { afterMs: after.delayMs, probeCount: 1, visibleCount: Number(read.value === write.value) };
     }),

@@ -2,8 +2,8 @@ import { type Operation, isPlanned, REFUSED } from "../../contract/history.ts";
 import type { RunRecord } from "../../contract/invariant.ts";
 
 /**
- * Returns the client operations in the measurement window. If the run simulates an application with a backing data source
- * (`origin`), these are the requests to that application.
+ * Returns the client operations in the measurement window. If the run simulates an application with a backing
+ * data source (`origin`), these are the requests to that application.
  */
 export function workloadOperations({ origin, history, plan }: RunRecord): readonly Operation[] {
   return inWindow(origin?.requests ?? history, plan);
@@ -14,7 +14,10 @@ export function systemOperations({ history, plan }: RunRecord): readonly Operati
   return inWindow(history, plan);
 }
 
-/** The operations that were due in the measurement window: after the boot and the warm-up, and before the final reads. */
+/**
+ * The operations that were due in the measurement window: after the boot and the warm-up, and before the
+ * final reads.
+ */
 export function inWindow<Each extends Operation>(history: readonly Each[], plan: RunRecord["plan"]): Each[] {
   const settleUs = Math.round(plan.phases.settleMs * 1000);
   const fromUs = Math.round((plan.measuredFromMs ?? 0) * 1000);
@@ -22,8 +25,8 @@ export function inWindow<Each extends Operation>(history: readonly Each[], plan:
 }
 
 /**
- * Removes the operations of kind `call` from a run's history. They are specific to a user's system, so only that system's own
- * model can check them.
+ * Removes the operations of kind `call` from a run's history. They are specific to a user's system, so only
+ * that system's own model can check them.
  */
 export function withoutCalls(record: RunRecord): RunRecord {
   const isRegister = ({ kind }: Operation): boolean => kind !== "call";

@@ -1,15 +1,16 @@
 /**
- * Finds out, for each write of a run, whether it would have survived if nothing had replaced it. A second run repeats the write
- * at the same time and under the same faults, as the last write of a probe key that never expires and is read at the end.
+ * Finds out, for each write of a run, whether it would have survived if nothing had replaced it. A second run
+ * repeats the write at the same time and under the same faults, as the last write of a probe key that never
+ * expires and is read at the end.
  *
- * A key that is written only once is not enough, because policies lose writes in conflicts, and some fail over only the keys that
- * are in use. So a probe key also gets the earlier writes from other machines, the last write before the next fault, and a read
- * during that fault.
+ * A key that is written only once is not enough, because policies lose writes in conflicts, and some fail
+ * over only the keys that are in use. So a probe key also gets the earlier writes from other machines, the
+ * last write before the next fault, and a read during that fault.
  *
- * A new primary may also lack a write and then overwrite or delete its key, which discards the write for good. So if another
- * machine overwrote the key during a fault, the probe reads on that machine instead, to see whether it had the write. The
- * overwrite must itself survive. If it has no probe, because it is a delete or was not sampled, it gets a witness: a probe that
- * is not counted.
+ * A new primary may also lack a write and then overwrite or delete its key, which discards the write for
+ * good. So if another machine overwrote the key during a fault, the probe reads on that machine instead, to
+ * see whether it had the write. The overwrite must itself survive. If it has no probe, because it is a delete
+ * or was not sampled, it gets a witness: a probe that is not counted.
  */
 import { type Operation, REFUSED } from "../../contract/history.ts";
 import { membersAtLast } from "../../contract/members.ts";
@@ -34,8 +35,8 @@ const PROBES_MAX = 2000;
 const READ_BACK = { msPerKey: 2, limitMs: 5000 };
 
 /**
- * Builds the plan for a second run that repeats each write on a separate key, to find out which writes are lost. Returns null if
- * the system does not support this, or the first run has no writes.
+ * Builds the plan for a second run that repeats each write on a separate key, to find out which writes are
+ * lost. Returns null if the system does not support this, or the first run has no writes.
  */
 export function probedPlan(outcome: Outcome, system: System): Plan | null {
   const { plan: given, record } = outcome;
@@ -52,8 +53,8 @@ export function probedPlan(outcome: Outcome, system: System): Plan | null {
   const writes = attempts.filter((each) => writeOf(each) !== null);
   if (writes.length === 0) return null;
 
-  // If CPU time could become scarce, the second run must have about the same load as the first. So it repeats fewer of the
-  // writes, and keeps the original reads.
+  // If CPU time could become scarce, the second run must have about the same load as the first. So it repeats
+  // fewer of the writes, and keeps the original reads.
   const isBusy = plan.cpu !== undefined && (outcome.statistics.window?.utilisation ?? 1) > 0.15;
   const stride = Math.max(isBusy ? EARLIER_WRITES_MAX + 1 : 1, Math.ceil(writes.length / PROBES_MAX));
   const repeated = (
@@ -118,7 +119,8 @@ export function probedPlan(outcome: Outcome, system: System): Plan | null {
       ...(overwrite === undefined ? [] : [repeated(overwrite, null, key, OVERWRITE + key)]),
     );
   }
-  // Use the phases as they actually ran, which may be longer than planned, because the repeated operations are timed by that run.
+  // Use the phases as they actually ran, which may be longer than planned, because the repeated operations
+  // are timed by that run.
   const { phases } = record.plan;
   return withFinalReads(
     { ...withoutCapacityLimits(plan, durabilityProbe.capacityLimits), operations, phases },
@@ -133,13 +135,18 @@ export function withoutCapacityLimits(plan: Plan, limits: readonly string[]): Pl
   return { ...plan, thresholds: Object.fromEntries(thresholds), nodeOptions: undefined };
 }
 
-/** Reconstructs a plan operation from the history, which records overlapping and background calls of c1 under names such as c1+1. */
+/**
+ * Reconstructs a plan operation from the history, which records overlapping and background calls of c1 under
+ * names such as c1+1.
+ */
 export function asDrawn(operation: Operation): PlanOperation {
   const { id, client, kind, f = kind, key, input } = operation;
   return { id, client: client.replace(/[+#].*/, ""), atMs: dueUsOf(operation) / 1000, f, key, input };
 }
 
-/** The number of probe key names to try. It is enough to find any order of three replicas among five machines. */
+/**
+ * The number of probe key names to try. It is enough to find any order of three replicas among five machines.
+ */
 const NAME_TRIES = 400;
 
 /** Returns a key that begins with `name` and has the replicas of `original`, or at least its primary. */
@@ -153,8 +160,8 @@ export function probeKey(name: string, original: string, { plan, record }: Outco
 }
 
 /**
- * Returns the last write that completed before both `write` and the next fault, if any. Other replicas still hold its value if
- * the fault blocks `write`, so a failover may bring that value back.
+ * Returns the last write that completed before both `write` and the next fault, if any. Other replicas still
+ * hold its value if the fault blocks `write`, so a failover may bring that value back.
  */
 function lastBeforeNextFault(write: Operation, writes: readonly Operation[], { faults }: Plan): Operation[] {
   const next = faults.find(({ endMs }) => endMs * 1000 > write.callUs);
@@ -163,7 +170,10 @@ function lastBeforeNextFault(write: Operation, writes: readonly Operation[], { f
   return writes.filter(({ returnUs }) => returnUs < untilUs).slice(-1);
 }
 
-/** Finds the last operation that ran on another machine after `write` returned and before the next fault ended. */
+/**
+ * Finds the last operation that ran on another machine after `write` returned and before the next fault
+ * ended.
+ */
 function lastInNextFault(
   write: Operation,
   operations: readonly Operation[],
@@ -177,7 +187,10 @@ function lastInNextFault(
   );
 }
 
-/** Finds a later write on another machine during a fault. It must come at least one deadline later, to give replication time. */
+/**
+ * Finds a later write on another machine during a fault. It must come at least one deadline later, to give
+ * replication time.
+ */
 function overwriteInFault(write: Operation, writes: readonly Operation[], plan: Plan): Operation | undefined {
   const last = lastInNextFault(write, writes, plan);
   if (last === undefined || last.callUs < write.returnUs + plan.deadlineMs * 1000) return undefined;
@@ -186,8 +199,8 @@ function overwriteInFault(write: Operation, writes: readonly Operation[], plan: 
 }
 
 /**
- * Where the original run overwrote a key, the second run reads it instead. Returns that read if it missed the `probe` write, by
- * finding nothing or an older value.
+ * Where the original run overwrote a key, the second run reads it instead. Returns that read if it missed the
+ * `probe` write, by finding nothing or an older value.
  */
 function blindOverwriteOf(probe: Operation, succeeded: readonly Operation[]): Operation | undefined {
   const read = succeeded.find(({ id }) => id === OVERWRITE + probe.key);
@@ -219,7 +232,10 @@ function withFinalReads(plan: Plan, keys: readonly string[], read: string): Plan
   };
 }
 
-/** An acknowledged write is lost if a final read or the overwriting machine does not find it, or if no machine can read its key at all. */
+/**
+ * An acknowledged write is lost if a final read or the overwriting machine does not find it, or if no machine
+ * can read its key at all.
+ */
 export function countLosses({ record }: Outcome): NonNullable<Outcome["probedWrites"]> {
   const settleUs = Math.round(record.plan.phases.settleMs * 1000);
   const succeeded = record.history.filter(({ result }) => result === "ok");
@@ -232,8 +248,8 @@ export function countLosses({ record }: Outcome): NonNullable<Outcome["probedWri
   const witnesses = succeeded.filter(({ id }) => id.startsWith(WITNESS));
   const momentOf = ({ machine, callUs }: Operation): string => `${machine} ${callUs}`;
   const lasting = new Set([...found, ...witnesses.filter(survives)].map(momentOf));
-  // A write also counts as lost if another machine overwrote it without having seen it. That applies only if the overwrite itself
-  // survived, which one made by a deposed primary may not.
+  // A write also counts as lost if another machine overwrote it without having seen it. That applies only if
+  // the overwrite itself survived, which one made by a deposed primary may not.
   const discarded = found.filter((probe) => {
     const overwrite = blindOverwriteOf(probe, ofKey.get(probe.key) ?? []);
     return overwrite !== undefined && lasting.has(momentOf(overwrite));

@@ -1,7 +1,10 @@
 import { type Call, canonicalText } from "../models/call.ts";
 import { ENTRY_BYTES, OBJECT_BYTES, stringBytes, tableBytes } from "./held-bytes.ts";
 
-/** A sequential model whose states and calls are numbered. Transitions are memoized, so a search handles only integers. */
+/**
+ * A sequential model whose states and calls are numbered. Transitions are memoized, so a search handles only
+ * integers.
+ */
 export interface Automaton {
   readonly initial: number;
   /** Interns a call: equal calls get the same number. */
@@ -43,7 +46,8 @@ export function createAutomaton<State>(
     const known = stateNumbers.get(identity);
     if (known !== undefined) return known;
     stateNumbers.set(identity, states.length);
-    // Estimate the size of a state from the length of its identity string, assuming one pointer per few characters.
+    // Estimate the size of a state from the length of its identity string, assuming one pointer per few
+    // characters.
     bytes += ENTRY_BYTES + 2 * OBJECT_BYTES + stringBytes(identity.length) + 4 * identity.length;
     return states.push(state) - 1;
   }

@@ -10,8 +10,8 @@ export type Decision = (
       /** Which search budget ran out. */
       readonly lacks: "steps" | "memory";
       /**
-       * The operation whose return the search had reached when it gave up. `frontierSize` is how many candidate linearizations it
-       * held then.
+       * The operation whose return the search had reached when it gave up. `frontierSize` is how many
+       * candidate linearizations it held then.
        */
       readonly operation: number;
       readonly frontierSize: number;
@@ -35,9 +35,9 @@ export interface SearchBudget {
 }
 
 /**
- * Decides whether the history of one object is linearizable. Two search algorithms take turns of doubling length, so the total
- * cost is a small multiple of the faster one's. Budgets are in steps and estimated bytes, never in time, so the verdict is the
- * same on every machine.
+ * Decides whether the history of one object is linearizable. Two search algorithms take turns of doubling
+ * length, so the total cost is a small multiple of the faster one's. Budgets are in steps and estimated
+ * bytes, never in time, so the verdict is the same on every machine.
  *
  * When the memory budget is exceeded, the search that holds more is abandoned and the other continues alone.
  */
@@ -64,7 +64,8 @@ export function decide(
       if (left <= 0) return unknown("steps");
       const outcome = search.advance(Math.min(turn, left), isFull);
       if (outcome !== null) return { ...outcome, steps: steps() };
-      // Of the searches that take turns, report only the progress of the first, because it is the better indicator.
+      // Of the searches that take turns, report only the progress of the first, because it is the better
+      // indicator.
       if (index === 0) ({ progress } = search);
       if (heldBytes() <= bytesMax) continue;
       const [heavier, other] = [...searches].sort((a, b) => b.heldBytes() - a.heldBytes());

@@ -21,14 +21,18 @@ interface Entry {
 }
 
 export interface DepthFirstSearch extends Search {
-  /** The operations linearized so far, in order. This is a complete linearization once the outcome is `linearizable`. */
+  /**
+   * The operations linearized so far, in order. This is a complete linearization once the outcome is
+   * `linearizable`.
+   */
   readonly order: () => readonly number[];
 }
 
 /**
- * Linearizes one operation after another while that is legal, and backtracks when it reaches the return of an operation that is
- * not linearized yet. This is Wing and Gong's search (JPDC 17, 1993) with Lowe's table of visited configurations (Concurrency and
- * Computation 29(4), 2017), as Porcupine implements it. It is fast if many orders are valid, but exhaustive if none is.
+ * Linearizes one operation after another while that is legal, and backtracks when it reaches the return of an
+ * operation that is not linearized yet. This is Wing and Gong's search (JPDC 17, 1993) with Lowe's table of
+ * visited configurations (Concurrency and Computation 29(4), 2017), as Porcupine implements it. It is fast if
+ * many orders are valid, but exhaustive if none is.
  */
 export function createDepthFirstSearch({ automaton, operations }: SearchProblem): DepthFirstSearch {
   const head = listOf(operations);
@@ -159,8 +163,9 @@ function link(entry: Entry): void {
 const BITS_PER_CHARACTER = 16;
 
 /**
- * Tracks the set of linearized operations, and stores the visited pairs of set and state. A set is encoded as the bits between
- * the first unlinearized and the last linearized operation, which stays short even in a long history.
+ * Tracks the set of linearized operations, and stores the visited pairs of set and state. A set is encoded as
+ * the bits between the first unlinearized and the last linearized operation, which stays short even in a long
+ * history.
  */
 function createMemory(operations: readonly SearchedOperation[], kindCount: number) {
   const isDone = new Uint8Array(operations.length);
@@ -199,8 +204,8 @@ function createMemory(operations: readonly SearchedOperation[], kindCount: numbe
       while (last >= 0 && isDone[last] === 0) last--;
     },
     /**
-     * The extra search steps that are charged for storing the set of linearized operations. Its encoding keeps growing as long as
-     * an early operation is not linearized.
+     * The extra search steps that are charged for storing the set of linearized operations. Its encoding
+     * keeps growing as long as an early operation is not linearized.
      */
     cost: (): number => Math.max(0, last - first) >>> 8,
     isNew(state: number): boolean {

@@ -13,7 +13,10 @@ import {
 /** One way in which the history so far may have been linearized. */
 interface Configuration {
   readonly state: number;
-  /** A bit mask with one bit per slot (the place of an open operation). The bit is set if that operation has taken effect. */
+  /**
+   * A bit mask with one bit per slot (the place of an open operation). The bit is set if that operation has
+   * taken effect.
+   */
   readonly done: bigint;
   readonly uses: OptionalCounts;
 }
@@ -25,13 +28,15 @@ interface Event {
 }
 
 /**
- * Just-in-time linearization: walks through the calls and returns in time order, and keeps all possible configurations. An
- * operation takes effect only when it must: at its own return, or before the return of another that depends on it. So only the
- * frontier is held in memory, however long the history. (Gavin Lowe, "Testing for linearizability", Concurrency and Computation
- * 29(4), 2017; the configurations are those of Wing and Gong, JPDC 17, 1993.)
+ * Just-in-time linearization: walks through the calls and returns in time order, and keeps all possible
+ * configurations. An operation takes effect only when it must: at its own return, or before the return of
+ * another that depends on it. So only the frontier is held in memory, however long the history. (Gavin Lowe,
+ * "Testing for linearizability", Concurrency and Computation 29(4), 2017; the configurations are those of
+ * Wing and Gong, JPDC 17, 1993.)
  *
  * Three optimizations keep the frontier small without changing the verdict:
- * - An open query takes effect as soon as it is legal, since it changes nothing. This does not extend to a write that happens to
+ * - An open query takes effect as soon as it is legal, since it changes nothing. This does not extend to a
+ *   write that happens to
  * change nothing, which may be needed later (add 1 and remove 1 concurrently, then read nothing).
  * - Indeterminate operations with the same call are counted instead of being tracked separately.
  * - Among configurations that differ only in those counts, only the minimal ones are kept.
@@ -177,10 +182,16 @@ function eventsOf(operations: readonly SearchedOperation[]): Event[] {
   return events.sort((a, b) => a.at - b.at);
 }
 
-/** The work list for one return event: it expands configurations until the returning operation has taken effect. */
+/**
+ * The work list for one return event: it expands configurations until the returning operation has taken
+ * effect.
+ */
 interface WorkList {
   add(configuration: Configuration): void;
-  /** Removes a configuration that still needs expanding, preferring those that used the fewest indeterminate operations. */
+  /**
+   * Removes a configuration that still needs expanding, preferring those that used the fewest indeterminate
+   * operations.
+   */
   take(): Configuration | undefined;
   /** The configurations in which the returning operation has taken effect. */
   readonly finished: readonly Configuration[];
@@ -244,8 +255,8 @@ function total(uses: OptionalCounts): number {
 export type OptionalCounts = readonly number[];
 
 /**
- * Filters configurations that differ only in how many indeterminate operations they used. One that used no more of any kind can
- * do everything that the other can, so only the minimal ones are kept.
+ * Filters configurations that differ only in how many indeterminate operations they used. One that used no
+ * more of any kind can do everything that the other can, so only the minimal ones are kept.
  */
 class MinimalCounts {
   private readonly known = new Map<string, OptionalCounts[]>();
@@ -255,7 +266,9 @@ class MinimalCounts {
     return tableBytes(this.known.size, this.bytes);
   }
 
-  /** Records the counts for a configuration's key. Returns false if counts at least as low are already known. */
+  /**
+   * Records the counts for a configuration's key. Returns false if counts at least as low are already known.
+   */
   add(name: string, uses: OptionalCounts): boolean {
     const others = this.known.get(name);
     if (others === undefined) {

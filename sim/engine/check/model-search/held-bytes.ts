@@ -1,6 +1,6 @@
 /**
- * The memory of a search is estimated instead of measured, so that the verdict is the same on every machine. `npm run bench`
- * compares the estimate with the real usage.
+ * The memory of a search is estimated instead of measured, so that the verdict is the same on every machine.
+ * `npm run bench` compares the estimate with the real usage.
  */
 
 /** The default memory budget: about a quarter of Node's heap limit on a machine with 4 GB or more. */

@@ -11,8 +11,8 @@ export interface SearchedOperation {
   readonly call: number;
   readonly callAt: number;
   /**
-   * The position of the return. `Infinity` for an indeterminate operation, which may take effect at any time after its call, or
-   * never.
+   * The position of the return. `Infinity` for an indeterminate operation, which may take effect at any time
+   * after its call, or never.
    */
   readonly returnAt: number;
 }
@@ -23,7 +23,10 @@ export type SearchOutcome =
       readonly kind: "violation";
       /** The operation that cannot be linearized: no order of those before its return makes it legal. */
       readonly operation: number;
-      /** Some of the states that the object may have been in before that operation, in the order in which they were found. */
+      /**
+       * Some of the states that the object may have been in before that operation, in the order in which they
+       * were found.
+       */
       readonly states: readonly number[];
       readonly stateCount: number;
     };
@@ -31,11 +34,17 @@ export type SearchOutcome =
 /** A deterministic search that can be paused and resumed. */
 export interface Search {
   readonly steps: number;
-  /** How far the search has come: the operation whose return it has reached, and how many candidate linearizations it holds. */
+  /**
+   * How far the search has come: the operation whose return it has reached, and how many candidate
+   * linearizations it holds.
+   */
   readonly progress: { readonly operation: number; readonly size: number };
   /** The estimated memory of the search, without that of the automaton; see held-bytes.ts. */
   heldBytes(): number;
-  /** Continues until the outcome is known. Returns null if it takes about `stepsMax` more steps first, or `isFull` returns true. */
+  /**
+   * Continues until the outcome is known. Returns null if it takes about `stepsMax` more steps first, or
+   * `isFull` returns true.
+   */
   advance(stepsMax: number, isFull?: () => boolean): SearchOutcome | null;
 }
 
@@ -46,8 +55,8 @@ export function isOptional({ returnAt }: SearchedOperation): boolean {
 }
 
 /**
- * Groups the indeterminate operations into kinds, one for each distinct call. Those of one kind are interchangeable once they
- * have been called, so a search only needs to count how many took effect.
+ * Groups the indeterminate operations into kinds, one for each distinct call. Those of one kind are
+ * interchangeable once they have been called, so a search only needs to count how many took effect.
  *
  * @returns the kind of each operation, or -1 for a completed one
  */

@@ -13,7 +13,10 @@ import { defineModel, type Model } from "./model.ts";
 
 const SIGNS: Readonly<Record<string, number>> = { add: 1, increment: 1, decrement: -1 };
 
-/** The sum is tracked both exactly and in floating point, because 0.1 + 0.2 differs between the two, and a system may use either. */
+/**
+ * The sum is tracked both exactly and in floating point, because 0.1 + 0.2 differs between the two, and a
+ * system may use either.
+ */
 interface State {
   readonly exact: Fraction;
   readonly float: number;

@@ -13,7 +13,10 @@ import { defineModel, type Model } from "./model.ts";
 
 interface Entry {
   readonly value: string;
-  /** The store's revision at the key's last write. The field `version` counts the writes since the key was created. */
+  /**
+   * The store's revision at the key's last write. The field `version` counts the writes since the key was
+   * created.
+   */
   readonly revision: number;
   readonly version: number;
   readonly lease: string | undefined;
@@ -26,7 +29,10 @@ interface State {
   readonly leases: ReadonlySet<string>;
 }
 
-/** Models all keys of etcd as one object, because every response carries the store's revision, and transactions span keys. */
+/**
+ * Models all keys of etcd as one object, because every response carries the store's revision, and
+ * transactions span keys.
+ */
 export const etcd: Model = defineModel<State>({
   name: "etcd",
   summary: "The keys, revisions and leases of etcd.",

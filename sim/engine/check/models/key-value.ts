@@ -7,7 +7,10 @@ import { defineModel, type Model } from "./model.ts";
 /** The key's string, or null if it is unset. An unset key may be read as null or as the empty string. */
 type State = string | null;
 
-/** A placeholder for all strings with which no read result begins. No read can tell such strings apart before the next put. */
+/**
+ * A placeholder for all strings with which no read result begins. No read can tell such strings apart before
+ * the next put.
+ */
 const UNREAD = "\0unread";
 
 export const keyValue: Model = defineModel<State>({
@@ -45,7 +48,8 @@ export const keyValue: Model = defineModel<State>({
       f === "get" && typeof output === "string" ? [output] : [],
     );
     found.sort();
-    // In sorted order, the strings that start with `state` come directly after it, so one binary search is enough.
+    // In sorted order, the strings that start with `state` come directly after it, so one binary search is
+    // enough.
     return (state) =>
       state === null || found[countBelow(found, state)]?.startsWith(state) === true ? state : UNREAD;
   },

@@ -22,7 +22,10 @@ export interface GivenModel {
   readonly initial?: Data | undefined;
 }
 
-/** Operations are tested against the models in batches of this size. Testing them one by one would cost more than the check. */
+/**
+ * Operations are tested against the models in batches of this size. Testing them one by one would cost more
+ * than the check.
+ */
 const NOTED_MAX = 1000;
 
 const TRANSACTIONS =
@@ -60,7 +63,8 @@ export function createModelGuess(): ModelGuess {
       if (noted.push(operation) === NOTED_MAX) sift();
     },
     choose({ model, initial } = {}) {
-      // A user's own model may define transactions itself, so histories with transactions are not rejected for it.
+      // A user's own model may define transactions itself, so histories with transactions are not rejected
+      // for it.
       const isOwn = model !== undefined && !models.includes(model);
       if (transactionLine !== null && !isOwn) throw new HistoryProblem(transactionLine, TRANSACTIONS);
       if (model !== undefined) return model;
@@ -102,7 +106,10 @@ function unknownOperations(lineOf: ReadonlyMap<string, number>): HistoryProblem 
   );
 }
 
-/** The structure of a value. Maps with different keys have different shapes, which exposes writes that update only part of a map. */
+/**
+ * The structure of a value. Maps with different keys have different shapes, which exposes writes that update
+ * only part of a map.
+ */
 type Shape = "list" | "single" | `map ${string}`;
 
 const READS: ReadonlySet<string> = new Set(["read", "get"]);
@@ -113,7 +120,10 @@ const UNWRITTEN_MAP =
   "a read returns a map, and nobody writes one with the same names: perhaps balances of accounts, or other rows that " +
   "change together, which are not judged here; say --model register if it is one value";
 
-/** Detects reads that return a list or map that nobody writes, which suggests that the object is not a register. */
+/**
+ * Detects reads that return a list or map that nobody writes, which suggests that the object is not a
+ * register.
+ */
 class UnwrittenShapes {
   private readonly written = new Set<Shape>();
   private readonly read = new Map<Shape, number>();

@@ -5,8 +5,8 @@ import { type Automaton, createAutomaton } from "../model-search/automaton.ts";
 import { type Call, callOf } from "./call.ts";
 
 /**
- * The sequential specification of one object. If operations have keys, each key is a separate object, because linearizability is
- * local (Herlihy and Wing 1990).
+ * The sequential specification of one object. If operations have keys, each key is a separate object, because
+ * linearizability is local (Herlihy and Wing 1990).
  */
 export interface ModelSpec<State> {
   readonly name: string;
@@ -21,25 +21,32 @@ export interface ModelSpec<State> {
   /** @param given the initial value that the user supplied, or undefined for the default */
   initial(given: Data | undefined): State;
   /**
-   * Converts an operation to a call, or returns null to drop it. By default, failed operations are dropped and all others are
-   * taken as recorded.
+   * Converts an operation to a call, or returns null to drop it. By default, failed operations are dropped
+   * and all others are taken as recorded.
    */
   prepare?(operation: RecordedOperation, f: string, dialect: Dialect): Call | null;
   /** Returns the state after the call, or undefined if the call or its output is impossible in this state. */
   step(state: State, call: Call): State | undefined;
   /**
-   * Returns a function that merges states which no call of this history can ever distinguish, to shrink the search.
+   * Returns a function that merges states which no call of this history can ever distinguish, to shrink the
+   * search.
    *
    * @param calls all calls in the history
    */
   condense?(calls: readonly Call[]): (state: State) => State;
   /** A short, readable string that is equal for two states if and only if they are equal. */
   identify(state: State): string;
-  /** When the model is guessed: whether the values in a history with matching operation names also fit this model. */
+  /**
+   * When the model is guessed: whether the values in a history with matching operation names also fit this
+   * model.
+   */
   fits?(operations: readonly RecordedOperation[]): boolean;
   /** The value that a call observed, if any. It is used to suggest an initial value after a violation. */
   found?(call: Call): Data | undefined;
-  /** Finds a response that is wrong in every order, such as a value that nobody wrote. If this returns null, a search decides. */
+  /**
+   * Finds a response that is wrong in every order, such as a value that nobody wrote. If this returns null, a
+   * search decides.
+   */
   findFlaw?(calls: readonly PlacedCall[], initial: State): Flaw | null;
 }
 
@@ -53,7 +60,9 @@ export interface PlacedCall {
 export interface Flaw {
   /** The index of the offending call. */
   readonly call: number;
-  /** What is wrong with the call, as a phrase to print after the call's description, such as "lists 5 twice". */
+  /**
+   * What is wrong with the call, as a phrase to print after the call's description, such as "lists 5 twice".
+   */
   readonly what: string;
 }
 

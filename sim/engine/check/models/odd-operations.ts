@@ -4,8 +4,8 @@ import { canonicalText } from "./call.ts";
 import type { Model } from "./model.ts";
 
 /**
- * Detects operations with arguments or results that the guessed model would ignore. Checking them anyway would give a verdict on
- * a different history than the recorded one.
+ * Detects operations with arguments or results that the guessed model would ignore. Checking them anyway
+ * would give a verdict on a different history than the recorded one.
  */
 export interface OddOperations {
   note(operation: RecordedOperation): void;
@@ -17,7 +17,9 @@ type Oddity = "question" | "refusal" | "number" | "answers" | "rows";
 
 /** Operations that return a value and take no argument. */
 const ASKING: ReadonlySet<string> = new Set(["read", "get", "dequeue"]);
-/** Operations whose result `false` means that the item was absent, and not that the operation was rejected. */
+/**
+ * Operations whose result `false` means that the item was absent, and not that the operation was rejected.
+ */
 const REPEATABLE: ReadonlySet<string> = new Set(["delete", "remove", "contains"]);
 
 export function createOddOperations(): OddOperations {

@@ -67,8 +67,8 @@ function findQueueFlaw(calls: readonly PlacedCall[], initial: State): Flaw | nul
 }
 
 /**
- * Marks an indeterminate dequeue in the state of an unordered queue. It may have removed any entry before the marker. The entries
- * between two markers are kept sorted.
+ * Marks an indeterminate dequeue in the state of an unordered queue. It may have removed any entry before the
+ * marker. The entries between two markers are kept sorted.
  */
 const TAKEN = "?";
 
@@ -79,12 +79,12 @@ export const unorderedQueue: Model = defineModel<State>({
   initial: (given) => [...listOf(given ?? [])].sort(),
   step(state, { f, input, output, isAnswered }) {
     if (f === "enqueue") return withEntry(state, canonicalText(input));
-    // A dequeue without a response may have removed an entry, which a `TAKEN` marker records. The marker is redundant if the
-    // queue may already be empty.
+    // A dequeue without a response may have removed an entry, which a `TAKEN` marker records. The marker is
+    // redundant if the queue may already be empty.
     if (!isAnswered) return mayBeEmpty(state) ? state : [...state, TAKEN];
     if (output === null) return mayBeEmpty(state) ? [] : undefined;
-    // Of several equal entries, remove the last. The earlier ones precede more `TAKEN` markers, so they are more likely to be
-    // gone already.
+    // Of several equal entries, remove the last. The earlier ones precede more `TAKEN` markers, so they are
+    // more likely to be gone already.
     const at = state.lastIndexOf(canonicalText(output));
     return at === -1 ? undefined : state.toSpliced(at, 1);
   },

@@ -33,7 +33,8 @@ const spec = {
     return isExpected ? canonicalText(to) : undefined;
   },
   identify: (state: string) => state,
-  // Reject histories that `put` strings. They probably belong to the `kv` model, in which an unset key equals the empty string.
+  // Reject histories that `put` strings. They probably belong to the `kv` model, in which an unset key equals
+  // the empty string.
   fits: (operations) => operations.every(({ f, input }) => f !== "put" || typeof input !== "string"),
   found({ f, input, output, isAnswered }): Data | undefined {
     if (!isAnswered || f === "cas-mismatch") return undefined;

@@ -9,8 +9,8 @@ type State = readonly string[];
 export const set: Model = defineModel<State>({
   name: "set",
   summary: "Members that are added and removed; read lists them all, contains asks for one.",
-  // `write` is an alias of `add` only if the user selects this model explicitly. `fits` prevents the model from being chosen
-  // automatically for a history that uses `write`.
+  // `write` is an alias of `add` only if the user selects this model explicitly. `fits` prevents the model
+  // from being chosen automatically for a history that uses `write`.
   names: {
     add: "add",
     broadcast: "add",

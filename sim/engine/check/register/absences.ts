@@ -7,21 +7,24 @@ import { runningBest } from "./running-best.ts";
 import { countBelow } from "./sorted-search.ts";
 import type { TimeSpan } from "../../kernel/time-span.ts";
 
-/** An index of when one key may be absent; see register-misses.ts. It takes O(n log n) to build and O(log n) to query. */
+/**
+ * An index of when one key may be absent; see register-misses.ts. It takes O(n log n) to build and O(log n)
+ * to query.
+ */
 export interface Absences {
   /**
-   * The writes that can make the key absent. Each may do so at any one instant of its span at which no value is known to be
-   * present.
+   * The writes that can make the key absent. Each may do so at any one instant of its span at which no value
+   * is known to be present.
    */
   readonly sources: readonly AbsenceSource[];
   /**
-   * The interval in which one of `sources` must have removed the value for this read to miss. Null if the initial state or an
-   * expiry explains the miss.
+   * The interval in which one of `sources` must have removed the value for this read to miss. Null if the
+   * initial state or an expiry explains the miss.
    */
   windowOf(miss: Operation): MissWindow | null;
   /**
-   * Given a cluster (a write and the reads of its value), returns the cluster whose write overwrites that value, if this happens
-   * as late as possible. Null if no write has to follow.
+   * Given a cluster (a write and the reads of its value), returns the cluster whose write overwrites that
+   * value, if this happens as late as possible. Null if no write has to follow.
    */
   replacementOf(cluster: Cluster): Cluster | null;
 }
@@ -33,30 +36,34 @@ export interface AbsenceSource extends TimeSpan {
 
 export interface MissWindow extends TimeSpan {
   readonly miss: Operation;
-  /** The write of the value before the miss, with its reads. Whatever removed the value must come after them. */
+  /**
+   * The write of the value before the miss, with its reads. Whatever removed the value must come after them.
+   */
   readonly follows: Cluster;
 }
 
 /**
  * Determines when one key can have been absent.
- * @param clusters the key's writes, each grouped with the reads that returned its value. Their zones must not conflict.
- * @param allowanceUs how long before its TTL ends a read may miss a value. If it is above zero, or the TTL was changed, the value
- * may be found again after a miss; see register-misses.ts.
+ * @param clusters the key's writes, each grouped with the reads that returned its value. Their zones must not
+ * conflict.
+ * @param allowanceUs how long before its TTL ends a read may miss a value. If it is above zero, or the TTL
+ * was changed, the value may be found again after a miss; see register-misses.ts.
  */
 export function createAbsences(clusters: readonly Cluster[], allowanceUs: number): Absences {
   const zones = layForwardZones(clusters);
   const { sources, blips } = sortBackwardZones(clusters, zones, allowanceUs);
   const values = [...blips, ...zones.all];
 
-  // A value that was certainly stored before a read missed must have been removed or have expired by then. Among such values, the
-  // one whose write or read was called last gives the earliest time at which the key can be absent.
+  // A value that was certainly stored before a read missed must have been removed or have expired by then.
+  // Among such values, the one whose write or read was called last gives the earliest time at which the key
+  // can be absent.
   const lastToRemove = runningBest(
     values,
     ({ earliestEndUs }) => earliestEndUs,
     ({ latestCallUs }) => latestCallUs,
   );
-  // Finds, among the clusters in `blips` whose latest call is after a given time, the one that ends first. The times are negated
-  // because `runningBest` searches below a limit.
+  // Finds, among the clusters in `blips` whose latest call is after a given time, the one that ends first.
+  // The times are negated because `runningBest` searches below a limit.
   const firstToEnd = runningBest(
     blips,
     ({ latestCallUs }) => -latestCallUs,
@@ -104,7 +111,10 @@ function lastOf({ write, last = write }: Cluster): RegisterOperation {
 
 interface ForwardZones {
   readonly all: readonly Cluster[];
-  /** The first forward zone (an interval in which the key must have held one value) that begins at `us` or later. */
+  /**
+   * The first forward zone (an interval in which the key must have held one value) that begins at `us` or
+   * later.
+   */
   firstFrom(us: number): Cluster | null;
   /** Returns the beginning of the zone that strictly contains `us`, or `us` if there is none. */
   beginOrSame(us: number): number;
@@ -135,8 +145,8 @@ function layForwardZones(clusters: readonly Cluster[]): ForwardZones {
 }
 
 /**
- * Takes the clusters (a write and its reads) whose operations can all take effect at one instant. Splits them into `sources`,
- * which make the key absent, and `blips`, which store a value.
+ * Takes the clusters (a write and its reads) whose operations can all take effect at one instant. Splits them
+ * into `sources`, which make the key absent, and `blips`, which store a value.
  */
 function sortBackwardZones(clusters: readonly Cluster[], zones: ForwardZones, allowanceUs: number) {
   const sources: AbsenceSource[] = [];
@@ -147,8 +157,8 @@ function sortBackwardZones(clusters: readonly Cluster[], zones: ForwardZones, al
     const expiry = expiryOf(lastOf(cluster), allowanceUs);
     const isDelete = write.kind === "delete";
     const absentFromUs = isDelete ? write.callUs : expiry.fromUs;
-    // If machines expire the value at different times, hits may follow its first miss, so the absence may begin before the last
-    // hit.
+    // If machines expire the value at different times, hits may follow its first miss, so the absence may
+    // begin before the last hit.
     const fromUs = zones.endOrSame(
       isDelete || expiry.isFinal ? Math.max(latestCallUs, absentFromUs) : absentFromUs,
     );

@@ -2,7 +2,8 @@ import type { TieRanks } from "../../contract/history.ts";
 import type { RegisterOperation } from "./register-operation.ts";
 
 /**
- * Moves calls and responses by fractions of a microsecond, so that their times show the order in which they really happened.
+ * Moves calls and responses by fractions of a microsecond, so that their times show the order in which they
+ * really happened.
  *
  * @returns null if no call followed a response within one microsecond
  */
@@ -21,8 +22,8 @@ export function breakTies(
 }
 
 /**
- * Converts an event's rank within its microsecond to a fraction of a microsecond. The fraction grows with the rank, but is too
- * small to change a printed time.
+ * Converts an event's rank within its microsecond to a fraction of a microsecond. The fraction grows with the
+ * rank, but is too small to change a printed time.
  */
 function fractionUs(rank = 0): number {
   return rank / (rank + 1) / 4;

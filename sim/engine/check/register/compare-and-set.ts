@@ -3,16 +3,17 @@ import type { RegisterOperation } from "./register-operation.ts";
 import type { BrokenCondition, Cluster, RegisterConflict } from "./cluster.ts";
 
 /**
- * Supports compare-and-set in a register with unique written values. If a set of b replaced a, the cluster of b must directly
- * follow that of a. A chain of such replacements is therefore one uninterrupted block of the linearization, and is merged into a
- * single cluster.
+ * Supports compare-and-set in a register with unique written values. If a set of b replaced a, the cluster of
+ * b must directly follow that of a. A chain of such replacements is therefore one uninterrupted block of the
+ * linearization, and is merged into a single cluster.
  *
  * The order within a chain is fixed, so a chain can be wrong in three ways:
  * - `replaced-twice`: two sets replaced the same value;
  * - `replaced-in-a-circle`: sets replaced each other's values, so that none can have been first;
  * - `replaced-too-early`: an operation ended before an operation of an earlier cluster was called.
  *
- * The zone algorithm finds all other violations. An indeterminate set is part of a chain only if its value was seen.
+ * The zone algorithm finds all other violations. An indeterminate set is part of a chain only if its value
+ * was seen.
  */
 export function joinChains(
   clusters: readonly Cluster[],
@@ -78,7 +79,10 @@ function joinChain(chain: readonly Cluster[]): Cluster | RegisterConflict {
   };
 }
 
-/** Reports compare-and-sets that replaced each other's values in a cycle, starting from one write in that cycle. */
+/**
+ * Reports compare-and-sets that replaced each other's values in a cycle, starting from one write in that
+ * cycle.
+ */
 function circle(start: Cluster, nextOf: ReadonlyMap<Cluster, Cluster>): RegisterConflict {
   const writes = [start.write];
   for (let at = nextOf.get(start); at !== undefined && at !== start; at = nextOf.get(at))

@@ -43,8 +43,8 @@ export function stalenessNotes(
   if ("condition" in measured || measured.mostBehind === null) return [];
   const { deltaUs, mostBehind } = measured;
   return [
-    // Report how stale the reads are in time only if the history has timestamps. Otherwise the figure would be a count of events,
-    // which means little to the reader.
+    // Report how stale the reads are in time only if the history has timestamps. Otherwise the figure would
+    // be a count of events, which means little to the reader.
     ...(hasTimes
       ? [`These operations would be linearizable if every read had been called ${time(deltaUs)} earlier.`]
       : []),
@@ -77,8 +77,8 @@ export function explainConflict(
 }
 
 /**
- * Completes a counterexample. An indeterminate compare-and-set is known to have happened only because another operation read or
- * replaced its value, so that operation is added too.
+ * Completes a counterexample. An indeterminate compare-and-set is known to have happened only because another
+ * operation read or replaced its value, so that operation is added too.
  */
 export function withEvidence(
   certificate: readonly RecordedOperation[],
@@ -95,8 +95,8 @@ export function withEvidence(
       if (call.f === "read") return canonicalText(call.output) === value;
       return call.f === "cas" && canonicalText(pairOf(call.input, recorded.line)[0]) === value;
     });
-    // Prefer a successful operation as evidence that the value was seen. One with an unknown outcome needs evidence of its own,
-    // which a later iteration adds.
+    // Prefer a successful operation as evidence that the value was seen. One with an unknown outcome needs
+    // evidence of its own, which a later iteration adds.
     const witness = witnesses.find(({ recorded }) => recorded.result === "ok") ?? witnesses[0];
     if (witness !== undefined) shown.add(witness.recorded);
   }

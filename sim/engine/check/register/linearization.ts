@@ -3,15 +3,16 @@ import { expiryOf, mayExpire } from "../operation-times.ts";
 import type { RegisterOperation } from "./register-operation.ts";
 
 /**
- * A possible order of the operations on one register, for display: a full linearization, or else the longest prefix of one and
- * the operations that cannot follow it. The verdict comes from `linearizable`, so this search is bounded and may be inconclusive.
+ * A possible order of the operations on one register, for display: a full linearization, or else the longest
+ * prefix of one and the operations that cannot follow it. The verdict comes from `linearizable`, so this
+ * search is bounded and may be inconclusive.
  *
- * The algorithm is that of J. Wing and C. Gong, "Testing and verifying concurrent objects", JPDC 17, 1993, with the state table
- * of G. Lowe, "Testing for linearizability", 2017. An operation may come next if no remaining one ended before it was called, and
- * takes effect at the earliest possible time.
+ * The algorithm is that of J. Wing and C. Gong, "Testing and verifying concurrent objects", JPDC 17, 1993,
+ * with the state table of G. Lowe, "Testing for linearizability", 2017. An operation may come next if no
+ * remaining one ended before it was called, and takes effect at the earliest possible time.
  *
- * A miss is legal before the first write, after a delete, or once the value may have expired. With clock skew (`allowanceUs` >
- * 0), misses and hits of such a value may alternate.
+ * A miss is legal before the first write, after a delete, or once the value may have expired. With clock skew
+ * (`allowanceUs` > 0), misses and hits of such a value may alternate.
  */
 export interface Linearization {
   readonly verdict: "order" | "stuck" | "unknown";
@@ -103,7 +104,10 @@ export function findLinearization(
     };
   }
 
-  /** Whether the search has already reached the same set of operations and the same value, at this time or earlier. */
+  /**
+   * Whether the search has already reached the same set of operations and the same value, at this time or
+   * earlier.
+   */
   function isKnown(node: Node): boolean {
     const name = `${[...done].sort((a, b) => a - b).join(",")}/${node.held?.id ?? ""}`;
     const others = seen.get(name);
@@ -124,7 +128,10 @@ export function findLinearization(
   };
 }
 
-/** @param limitUs the latest time at which the operation may take effect: the first end among the remaining operations */
+/**
+ * @param limitUs the latest time at which the operation may take effect: the first end among the remaining
+ * operations
+ */
 function perform(
   operation: RegisterOperation,
   node: Node,

@@ -7,14 +7,15 @@ import type { RegisterOperation } from "./register-operation.ts";
  * How to interpret a miss:
  * - `strict`: the key was absent, which only the initial state, a delete or an expiry can explain;
  * - `evictable`: the key was absent, perhaps through eviction, and stays absent until the next write;
- * - `uninformative`: a miss proves nothing, as in a store whose tiers miss independently. A store that always misses passes in
+ * - `uninformative`: a miss proves nothing, as in a store whose tiers miss independently. A store that always
+ *   misses passes in
  * this mode, so require a hit ratio too.
  */
 export type MissMode = "strict" | "evictable" | "uninformative";
 
 /**
- * Checks one register with unique written values in O(n log n): hits and compare-and-sets by the zone algorithm, and misses
- * according to `mode`.
+ * Checks one register with unique written values in O(n log n): hits and compare-and-sets by the zone
+ * algorithm, and misses according to `mode`.
  *
  * @param allowanceUs how much earlier than its TTL a value may be missed
  * @throws if two writes have the same value

@@ -19,11 +19,12 @@ export interface RegisterHistory {
 const NOTHING = canonicalText(null);
 
 /**
- * Converts a recorded history for the zone algorithm. Returns null if it needs a search instead, because a value is written twice
- * or a compare-and-set failed.
+ * Converts a recorded history for the zone algorithm. Returns null if it needs a search instead, because a
+ * value is written twice or a compare-and-set failed.
  *
- * If a compare-and-set expects nil, nil is treated as an ordinary value, which nothing may write again. But if values may be
- * lost, such a compare-and-set is a plain write, since any value may have been evicted just before it.
+ * If a compare-and-set expects nil, nil is treated as an ordinary value, which nothing may write again. But
+ * if values may be lost, such a compare-and-set is a plain write, since any value may have been evicted just
+ * before it.
  *
  * @param initial the initial value
  * @param mayLose whether a value may disappear at any time
@@ -83,8 +84,9 @@ export function toRegisterHistory(
 }
 
 /**
- * Returns the first conflicting operation that saw nil at a time when a value may have expired. Such a conflict is no proof of a
- * violation: when nil is treated as an ordinary value, the algorithm allows it only as the initial value.
+ * Returns the first conflicting operation that saw nil at a time when a value may have expired. Such a
+ * conflict is no proof of a violation: when nil is treated as an ordinary value, the algorithm allows it only
+ * as the initial value.
  */
 export function findPerhapsExpired(
   { operations, recordedOf }: RegisterHistory,
@@ -137,8 +139,8 @@ interface Times {
 }
 
 /**
- * Returns the timestamps of the operations, delaying those that contradict the order of the calls and returns. That order is
- * authoritative, and timestamps are used only to decide what may have expired.
+ * Returns the timestamps of the operations, delaying those that contradict the order of the calls and
+ * returns. That order is authoritative, and timestamps are used only to decide what may have expired.
  */
 function timesInOrder(prepared: readonly PreparedOperation[]): ReadonlyMap<RecordedOperation, Times> {
   const times = new Map<RecordedOperation, Times>();
@@ -171,8 +173,9 @@ function baseOf(
 ): Omit<Operation, "kind"> {
   const { process, key, line, result, ttlMs } = recorded;
   const own = times?.get(recorded);
-  // If `timesInOrder` moved the call to a later time, the TTL is shortened by the same amount. Without timestamps, any amount of
-  // time may pass between two lines of the history, so the value may expire at once.
+  // If `timesInOrder` moved the call to a later time, the TTL is shortened by the same amount. Without
+  // timestamps, any amount of time may pass between two lines of the history, so the value may expire at
+  // once.
   const lateMs =
     own === undefined ? Number.POSITIVE_INFINITY : Math.ceil(own.callUs - (recorded.callUs ?? 0)) / 1000;
   return {

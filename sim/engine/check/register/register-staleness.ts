@@ -11,8 +11,8 @@ import { countBelow } from "./sorted-search.ts";
 /** How far the hits of one register are from being linearizable. Misses are ignored. */
 export interface Staleness {
   /**
-   * The smallest Δ, in whole microseconds, for which the history would be linearizable if every get had been called Δ earlier
-   * (Δ-atomicity; Golab, Li and Shah, PODC 2011). 0 for a linearizable history.
+   * The smallest Δ, in whole microseconds, for which the history would be linearizable if every get had been
+   * called Δ earlier (Δ-atomicity; Golab, Li and Shah, PODC 2011). 0 for a linearizable history.
    */
   readonly deltaUs: number;
   /** The get whose value had been replaced for the longest time, or null if no get is certainly stale. */
@@ -29,15 +29,19 @@ export interface StaleRead {
   readonly replacedBy: Operation;
   /** The time from the end of `replacedBy` to the call of the get. */
   readonly byUs: number;
-  /** The number of newer writes that had ended when the get was called. In k-staleness terms, k is this number plus 1. */
+  /**
+   * The number of newer writes that had ended when the get was called. In k-staleness terms, k is this number
+   * plus 1.
+   */
   readonly versions: number;
 }
 
 /**
- * Measures the staleness of one register, by a binary search over Δ with about 40 checks of O(n log n). Compare-and-sets count as
- * plain sets.
+ * Measures the staleness of one register, by a binary search over Δ with about 40 checks of O(n log n).
+ * Compare-and-sets count as plain sets.
  *
- * @returns a conflict if no Δ would help: a value that nobody wrote, or that was read before its write was called
+ * @returns a conflict if no Δ would help: a value that nobody wrote, or that was read before its write was
+ * called
  */
 export function measureStaleness(operations: readonly RegisterOperation[]): Staleness | RegisterConflict {
   const plain = withoutConditions(operations);
@@ -57,8 +61,9 @@ export function measureStaleness(operations: readonly RegisterOperation[]): Stal
 }
 
 /**
- * Finds the smallest Δ, in microseconds, such that the history has no conflict if every read is called Δ earlier. Binary search
- * works because a larger Δ never adds a conflict, and the age of the oldest value read is an upper bound.
+ * Finds the smallest Δ, in microseconds, such that the history has no conflict if every read is called Δ
+ * earlier. Binary search works because a larger Δ never adds a conflict, and the age of the oldest value read
+ * is an upper bound.
  */
 function smallestDelta(clusters: readonly Cluster[]): number {
   // The initial value's write has no finite time, so clamp ages to the first time in the history.
@@ -85,8 +90,8 @@ export function staleReads(operations: readonly Operation[]): StaleRead[] {
   const writes = operations.filter(({ kind, result }) => kind !== "get" && result !== "fail");
   const writeOf = new Map<string | null, Operation>();
   for (const write of writes) if (write.kind === "set") writeOf.set(write.value, write);
-  // Finds the write that ended first among those called after a given time. `runningBest` finds a maximum below a limit, so both
-  // times are negated.
+  // Finds the write that ended first among those called after a given time. `runningBest` finds a maximum
+  // below a limit, so both times are negated.
   const firstToEnd = runningBest(
     writes,
     ({ callUs }) => -callUs,
@@ -113,8 +118,8 @@ export interface Point {
 }
 
 /**
- * For each limit, counts the points that are strictly below it in both coordinates. Sweeps by x and keeps the counts by y in a
- * binary indexed tree (Fenwick 1994), in O(n log n).
+ * For each limit, counts the points that are strictly below it in both coordinates. Sweeps by x and keeps the
+ * counts by y in a binary indexed tree (Fenwick 1994), in O(n log n).
  */
 export function countDominated(points: readonly Point[], limits: readonly Point[]): number[] {
   const heights = points.map(({ y }) => y).sort((a, b) => a - b);

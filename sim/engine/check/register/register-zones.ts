@@ -9,16 +9,17 @@ import type { BrokenCondition, Cluster, RegisterConflict } from "./cluster.ts";
 import type { Mutable } from "../../kernel/collections.ts";
 
 /**
- * The zone algorithm: decides exactly, in O(n log n), whether the history of a register with unique written values is
- * linearizable.
+ * The zone algorithm: decides exactly, in O(n log n), whether the history of a register with unique written
+ * values is linearizable.
  *
- * P. Gibbons and E. Korach, "Testing shared memories", SIAM J. Computing 26(4), 1997, section 4; with the terms of W. Golab, X.
- * Li and M. Shah, "Analyzing consistency properties for fun and profit", PODC 2011.
+ * P. Gibbons and E. Korach, "Testing shared memories", SIAM J. Computing 26(4), 1997, section 4; with the
+ * terms of W. Golab, X. Li and M. Shah, "Analyzing consistency properties for fun and profit", PODC 2011.
  *
- * A value's cluster is its write and every read that returned it. In any linearization a cluster is one uninterrupted block, so
- * only two times matter: the earliest end f and the latest call s of its operations.
+ * A value's cluster is its write and every read that returned it. In any linearization a cluster is one
+ * uninterrupted block, so only two times matter: the earliest end f and the latest call s of its operations.
  * - If f < s, [f, s] is a forward zone: the register held the value throughout.
- * - Otherwise [s, f] is a backward zone: all operations of the cluster can take effect at any one instant in it.
+ * - Otherwise [s, f] is a backward zone: all operations of the cluster can take effect at any one instant in
+ *   it.
  *
  * The history is linearizable if and only if
  * 1. every value read was written (`thin-air`),
@@ -26,9 +27,10 @@ import type { Mutable } from "../../kernel/collections.ts";
  * 3. no two forward zones overlap (`two-values-at-once`),
  * 4. no backward zone lies strictly inside a forward zone (`value-came-back`).
  *
- * Operations that touch at one instant are concurrent, so every comparison is strict. Example: `set a` 0..1, `get a` 3..4, `set
- * b` 2..3. Cluster a has the forward zone [1, 3], and b the backward zone [2, 3]. Both the get and then b may take effect at 3.
- * If b ended at 2.999, it would be strictly inside, and a would have come back after b replaced it.
+ * Operations that touch at one instant are concurrent, so every comparison is strict. Example: `set a` 0..1,
+ * `get a` 3..4, `set b` 2..3. Cluster a has the forward zone [1, 3], and b the backward zone [2, 3]. Both the
+ * get and then b may take effect at 3. If b ended at 2.999, it would be strictly inside, and a would have
+ * come back after b replaced it.
  */
 
 export interface Register {
@@ -42,8 +44,8 @@ export function isForward(cluster: Cluster): boolean {
 }
 
 /**
- * Returns the operations that determine the time interval (zone) of a value: its write, the operation that ends first, the one
- * that is called last, and those in `cluster.links`.
+ * Returns the operations that determine the time interval (zone) of a value: its write, the operation that
+ * ends first, the one that is called last, and those in `cluster.links`.
  */
 export function witnesses(cluster: Cluster): readonly RegisterOperation[] {
   return [cluster.write, cluster.earliestEnd, cluster.latestCall, ...(cluster.links ?? [])];
@@ -121,8 +123,8 @@ export function gatherClusters(operations: readonly RegisterOperation[]): Regist
 }
 
 /**
- * Checks that no two forward zones overlap, and then that no backward zone lies inside a forward zone (conditions 3 and 4 at
- * `Register`). Returns the earliest conflict.
+ * Checks that no two forward zones overlap, and then that no backward zone lies inside a forward zone
+ * (conditions 3 and 4 at `Register`). Returns the earliest conflict.
  */
 export function findZoneConflict(clusters: readonly Cluster[]): RegisterConflict | null {
   const forward = clusters.filter(isForward).sort((a, b) => a.earliestEndUs - b.earliestEndUs);
@@ -132,7 +134,8 @@ export function findZoneConflict(clusters: readonly Cluster[]): RegisterConflict
     if (after.earliestEndUs < before.latestCallUs) return zoneConflict("two-values-at-once", before, after);
   }
 
-  // The forward zones are now known to be disjoint, so only the last one that begins before a backward zone can contain it.
+  // The forward zones are now known to be disjoint, so only the last one that begins before a backward zone
+  // can contain it.
   const beginnings = forward.map((cluster) => cluster.earliestEndUs);
   let first: { around: Cluster; inside: Cluster } | null = null;
   for (const inside of clusters) {
@@ -145,8 +148,8 @@ export function findZoneConflict(clusters: readonly Cluster[]): RegisterConflict
 }
 
 /**
- * Checks the four linearizability conditions listed at `Register`, for a register that starts empty. Ignores reads that found no
- * value.
+ * Checks the four linearizability conditions listed at `Register`, for a register that starts empty. Ignores
+ * reads that found no value.
  */
 export function checkRegister(operations: readonly RegisterOperation[]): RegisterConflict | null {
   const register = gatherClusters(operations);

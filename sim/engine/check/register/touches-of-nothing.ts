@@ -9,8 +9,8 @@ import { usedUntilUs } from "./touches.ts";
 import { lastCalledOf } from "./running-best.ts";
 
 /**
- * Finds `touch` operations (TTL renewals) that report a value although every written value had certainly expired or been deleted.
- * Each touch is checked separately, and the first violation of each key is returned.
+ * Finds `touch` operations (TTL renewals) that report a value although every written value had certainly
+ * expired or been deleted. Each touch is checked separately, and the first violation of each key is returned.
  */
 export function touchesOfNothing(history: History): readonly Counterexample[] {
   const touches = history.filter(

@@ -3,12 +3,13 @@ import { effectEndUs, ttlUs } from "../operation-times.ts";
 import type { RegisterOperation, Touch } from "./register-operation.ts";
 
 /**
- * Attaches to each set the touches that may have extended its value's lifetime. A touch does not report which value it touched,
- * so it may apply to any value that may have been present during it. It is certain for a value if the value's set ended before
- * it, no other write can have taken effect since that set began, and no other touch overlaps it.
+ * Attaches to each set the touches that may have extended its value's lifetime. A touch does not report which
+ * value it touched, so it may apply to any value that may have been present during it. It is certain for a
+ * value if the value's set ended before it, no other write can have taken effect since that set began, and no
+ * other touch overlaps it.
  *
- * A value that expires during a touch may be missed and then found again. So only a certain touch that ended before the expiry
- * rules out a miss: see `expiryOf`.
+ * A value that expires during a touch may be missed and then found again. So only a certain touch that ended
+ * before the expiry rules out a miss: see `expiryOf`.
  */
 export function withTouches(
   operations: readonly RegisterOperation[],

@@ -2,8 +2,8 @@ import { createTimerQueue, type QueueEntry } from "@phyxius/clock/timer-queue";
 import type { TimeSpan } from "../../kernel/time-span.ts";
 
 /**
- * Proof that the time windows cannot all be given a source: a set of disjoint windows, and all the sources that overlap any of
- * them, of which there is one too few.
+ * Proof that the time windows cannot all be given a source: a set of disjoint windows, and all the sources
+ * that overlap any of them, of which there is one too few.
  */
 export interface Shortage<Window, Source> {
   readonly windows: readonly Window[];
@@ -15,12 +15,13 @@ interface Waiting<Source> extends QueueEntry {
 }
 
 /**
- * Decides in O(n log n) whether each source can be assigned one instant of its span so that every window contains a source.
+ * Decides in O(n log n) whether each source can be assigned one instant of its span so that every window
+ * contains a source.
  *
- * The greedy algorithm visits the windows in the order of their ends. A window that has no source yet takes, at its last instant,
- * the available source that ends first. Sources that end before that are placed at their own ends, which costs nothing. This is
- * optimal: a later instant serves every window that is still open, and the source that is kept can replace the one that was
- * taken.
+ * The greedy algorithm visits the windows in the order of their ends. A window that has no source yet takes,
+ * at its last instant, the available source that ends first. Sources that end before that are placed at their
+ * own ends, which costs nothing. This is optimal: a later instant serves every window that is still open, and
+ * the source that is kept can replace the one that was taken.
  *
  * @param windows a window that ends before it begins cannot be served
  * @returns null if every window can be served
@@ -54,10 +55,10 @@ export function findShortage<Window extends TimeSpan, Source extends TimeSpan>(
 }
 
 /**
- * Builds the proof of a shortage. Starting from the unserved window, it walks back to the windows that took the sources it could
- * have used, and so on. These windows are disjoint, because each was still unserved after the previous one took a source at its
- * end. Every source that overlaps them was taken by one of them, because a source that was passed over ends later than those
- * taken.
+ * Builds the proof of a shortage. Starting from the unserved window, it walks back to the windows that took
+ * the sources it could have used, and so on. These windows are disjoint, because each was still unserved
+ * after the previous one took a source at its end. Every source that overlaps them was taken by one of them,
+ * because a source that was passed over ends later than those taken.
  */
 function shortage<Window extends TimeSpan, Source extends TimeSpan>(
   last: Window,

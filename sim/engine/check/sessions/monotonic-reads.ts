@@ -7,8 +7,8 @@ import { defineInvariant, type Counterexample } from "../counterexample.ts";
 import { certainlyBefore, isHit, keySessions, type KeySessions } from "./session-reads.ts";
 
 /**
- * Once a client has read the value of one set, none of its later gets returns a value whose set ended before that set was called.
- * Misses are left to `linearizable`.
+ * Once a client has read the value of one set, none of its later gets returns a value whose set ended before
+ * that set was called. Misses are left to `linearizable`.
  *
  * Reports at most one violation per key.
  */
@@ -16,8 +16,8 @@ export const monotonicReads = defineInvariant({
   name: "monotonic-reads",
   evidence: countingReads("afterOwnHit"),
   summary: "No client reads a value that is older than one it has already read from the same key.",
-  // Wrong clocks can break this invariant, because each machine uses its own clock to decide when a tombstone's grace period has
-  // ended.
+  // Wrong clocks can break this invariant, because each machine uses its own clock to decide when a
+  // tombstone's grace period has ended.
   dependsOnClocks: "indirectly",
   check: ({ history }) => keySessions(history).flatMap((key) => findReversal(key) ?? []),
 });
@@ -30,7 +30,10 @@ interface Seen {
 function findReversal({ key, sessions, writeOf }: KeySessions): Counterexample | null {
   for (const session of sessions) {
     let newest: Seen | null = null;
-    /** Earlier reads that do not yet strictly precede the current read. A call at the instant of a return counts as concurrent. */
+    /**
+     * Earlier reads that do not yet strictly precede the current read. A call at the instant of a return
+     * counts as concurrent.
+     */
     let pending: readonly Seen[] = [];
     for (const read of session) {
       if (!isHit(read)) continue;

@@ -13,8 +13,8 @@ import {
 } from "./session-reads.ts";
 
 /**
- * A client reads its own write or a newer one: no get returns a value whose set ended before the client's own acknowledged set or
- * delete of the key was called. Misses are left to `linearizable`.
+ * A client reads its own write or a newer one: no get returns a value whose set ended before the client's own
+ * acknowledged set or delete of the key was called. Misses are left to `linearizable`.
  *
  * Reports at most one violation per key.
  */
@@ -22,8 +22,8 @@ export const readYourWrites = defineInvariant({
   name: "read-your-writes",
   evidence: countingReads("afterOwnWrite"),
   summary: "No client reads a value that is older than its own write to the key.",
-  // Wrong clocks can break this invariant, because each machine uses its own clock to decide when a tombstone's grace period has
-  // ended.
+  // Wrong clocks can break this invariant, because each machine uses its own clock to decide when a
+  // tombstone's grace period has ended.
   dependsOnClocks: "indirectly",
   check: ({ history }) => keySessions(history).flatMap((key) => findStaleRead(key) ?? []),
 });
@@ -32,8 +32,8 @@ function findStaleRead({ key, sessions, writeOf }: KeySessions): Counterexample 
   for (const session of sessions) {
     let own: Operation | null = null;
     /**
-     * Earlier writes that do not yet strictly precede the current operation. A call at the instant of a return counts as
-     * concurrent.
+     * Earlier writes that do not yet strictly precede the current operation. A call at the instant of a
+     * return counts as concurrent.
      */
     let pending: readonly Operation[] = [];
     for (const operation of session) {

@@ -6,12 +6,12 @@ import { sharedView } from "../../contract/shared-views.ts";
 import { groupBy } from "../../kernel/collections.ts";
 
 /**
- * The operations on one key, grouped by client, for checking session guarantees (D. Terry et al., "Session guarantees for weakly
- * consistent replicated data", PDIS 1994).
+ * The operations on one key, grouped by client, for checking session guarantees (D. Terry et al., "Session
+ * guarantees for weakly consistent replicated data", PDIS 1994).
  *
- * Only definite reversals are reported. One operation precedes another only if it ended before the other was called, so
- * overlapping writes are unordered, and an indeterminate write precedes nothing. Hence every linearizable history passes these
- * checks.
+ * Only definite reversals are reported. One operation precedes another only if it ended before the other was
+ * called, so overlapping writes are unordered, and an indeterminate write precedes nothing. Hence every
+ * linearizable history passes these checks.
  */
 export interface KeySessions {
   readonly key: string;
@@ -41,7 +41,10 @@ function groupSessions(history: History): KeySessions[] {
   });
 }
 
-/** Skips sorting if the operations are already in order, as is usual, because `sort` allocates a kilobyte even then. */
+/**
+ * Skips sorting if the operations are already in order, as is usual, because `sort` allocates a kilobyte even
+ * then.
+ */
 function sortedByTime(session: Operation[]): readonly Operation[] {
   const isSorted = session.every(
     (next, place) => place === 0 || compareByTime(session[place - 1] as Operation, next) <= 0,

@@ -8,12 +8,13 @@ import { type Counterexample, defineInvariant } from "../counterexample.ts";
 import { isAcknowledgedWrite, isHit, keySessions } from "./session-reads.ts";
 
 /**
- * Checks the two session guarantees about write order. That order is visible only in the final state, because until then a
- * replica may simply lag. So a get after the system must have settled must not return a value that some client wrote or read and
- * then overwrote.
+ * Checks the two session guarantees about write order. That order is visible only in the final state, because
+ * until then a replica may simply lag. So a get after the system must have settled must not return a value
+ * that some client wrote or read and then overwrote.
  *
  * @param isEarlier whether the client's later writes must be ordered after this operation
- * @param describe formats a violation from the earlier operation, the later write, and the get that shows the reversal
+ * @param describe formats a violation from the earlier operation, the later write, and the get that shows the
+ * reversal
  * @returns the first violating get of each key
  */
 function findReversedWrites(
@@ -57,7 +58,10 @@ interface Followed {
   readonly later: Operation;
 }
 
-/** Pairs each value that a client wrote or read with the first write that the client certainly made afterwards. */
+/**
+ * Pairs each value that a client wrote or read with the first write that the client certainly made
+ * afterwards.
+ */
 function followedValues(
   session: readonly Operation[],
   isEarlier: (operation: Operation) => boolean,
@@ -81,14 +85,15 @@ function followedValues(
 }
 
 /**
- * A client's writes take effect in the order in which it made them: once the system has settled, no get returns a value that its
- * own writer replaced with an acknowledged set or delete.
+ * A client's writes take effect in the order in which it made them: once the system has settled, no get
+ * returns a value that its own writer replaced with an acknowledged set or delete.
  */
 export const monotonicWrites = defineInvariant({
   name: "monotonic-writes",
   evidence: countingReads("finalAfterRewrite"),
   summary: "Once the system has settled, no key holds a value that its own writer later overwrote.",
-  // Clocks matter because a tombstone is dropped after a grace period, which each machine measures by its own clock.
+  // Clocks matter because a tombstone is dropped after a grace period, which each machine measures by its own
+  // clock.
   dependsOnClocks: "indirectly",
   check: (run) =>
     findReversedWrites(
@@ -101,14 +106,15 @@ export const monotonicWrites = defineInvariant({
 });
 
 /**
- * A client's write is ordered after the values that it had read: once the system has settled, no get returns a value that some
- * client read and then replaced with an acknowledged set or delete.
+ * A client's write is ordered after the values that it had read: once the system has settled, no get returns
+ * a value that some client read and then replaced with an acknowledged set or delete.
  */
 export const writesFollowReads = defineInvariant({
   name: "writes-follow-reads",
   evidence: countingReads("finalAfterReadAndWrite"),
   summary: "Once the system has settled, no key holds a value that a client read and then overwrote.",
-  // Clocks matter because a tombstone is dropped after a grace period, which each machine measures by its own clock.
+  // Clocks matter because a tombstone is dropped after a grace period, which each machine measures by its own
+  // clock.
   dependsOnClocks: "indirectly",
   check: (run) =>
     findReversedWrites(

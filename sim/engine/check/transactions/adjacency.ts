@@ -1,6 +1,9 @@
 import { at, type Column } from "./columns.ts";
 
-/** An adjacency list in compressed form: the outgoing edges of node n are `edges[first[n]]` to `edges[first[n + 1] - 1]`. */
+/**
+ * An adjacency list in compressed form: the outgoing edges of node n are `edges[first[n]]` to
+ * `edges[first[n + 1] - 1]`.
+ */
 export interface Adjacency {
   readonly nodeCount: number;
   readonly first: Int32Array;

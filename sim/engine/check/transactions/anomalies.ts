@@ -1,4 +1,7 @@
-/** Transaction anomalies, named as by Adya and Elle. Keys and transactions are identified by their indexes in the log. */
+/**
+ * Transaction anomalies, named as by Adya and Elle. Keys and transactions are identified by their indexes in
+ * the log.
+ */
 import { at } from "./columns.ts";
 import { shownPart } from "./shown.ts";
 import type { TransactionLog } from "./transaction-log.ts";
@@ -43,7 +46,10 @@ export class DirectFindings {
     if (count <= KEPT_MAX) this.kept.push({ anomaly, key, transactions, summary });
   }
 
-  /** @param summary receives the read, as in "T1 read x = 2", and then the names of the transactions that made the `writes` */
+  /**
+   * @param summary receives the read, as in "T1 read x = 2", and then the names of the transactions that made
+   * the `writes`
+   */
   addRead(anomaly: DirectAnomaly, read: number, writes: readonly number[], summary: DirectSummary): void {
     const { log } = this;
     const transactions = [read, ...writes].map((part) => at(log.owners, part));

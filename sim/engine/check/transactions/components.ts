@@ -13,8 +13,8 @@ export interface Components {
 const UNSEEN = 0;
 
 /**
- * Finds strongly connected components with an iterative form of Tarjan's algorithm (1972). The graph has no self-loops, so only
- * components with several nodes have cycles.
+ * Finds strongly connected components with an iterative form of Tarjan's algorithm (1972). The graph has no
+ * self-loops, so only components with several nodes have cycles.
  *
  * @param kinds a bit mask of the edge kinds to follow
  */

@@ -1,15 +1,18 @@
 import { type Column, createColumn, push } from "./columns.ts";
 import type { Order } from "./cycle.ts";
 
-/** The kinds of dependency edge: write-write, write-read, read-write (anti-dependency), session order and real-time order. */
+/**
+ * The kinds of dependency edge: write-write, write-read, read-write (anti-dependency), session order and
+ * real-time order.
+ */
 export const WW = 0;
 export const WR = 1;
 export const RW = 2;
 export const PROCESS = 3;
 export const REALTIME = 4;
 /**
- * The kind of an edge that leaves a junction. A junction is an auxiliary node that replaces many direct edges between
- * transactions, and the edge that enters it has their real kind.
+ * The kind of an edge that leaves a junction. A junction is an auxiliary node that replaces many direct edges
+ * between transactions, and the edge that enters it has their real kind.
  */
 export const ON = 5;
 
@@ -47,8 +50,9 @@ export function addEdge(graph: DependencyGraph, from: number, to: number, kind: 
 const DIRECT_MAX = 64;
 
 /**
- * Adds an anti-dependency from each reader to each writer other than itself. To avoid a quadratic number of edges, large groups
- * are connected through two chains of junctions: one reaches each prefix of the writers, and the other each suffix.
+ * Adds an anti-dependency from each reader to each writer other than itself. To avoid a quadratic number of
+ * edges, large groups are connected through two chains of junctions: one reaches each prefix of the writers,
+ * and the other each suffix.
  */
 export function addAllBefore(
   graph: DependencyGraph,

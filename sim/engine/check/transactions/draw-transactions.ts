@@ -11,8 +11,8 @@ import type { TransactionReport } from "./transaction-report.ts";
 const DRAWN_MAX = 150;
 
 /**
- * Draws the transactions that are involved in anomalies, and those that began around the same time as the first of them. If there
- * are no anomalies, draws the first transactions.
+ * Draws the transactions that are involved in anomalies, and those that began around the same time as the
+ * first of them. If there are no anomalies, draws the first transactions.
  */
 export function drawTransactions(judged: JudgedTransactions, { findings }: TransactionReport): Drawing {
   const { log, isCommitted } = judged.evidence;
@@ -48,7 +48,10 @@ export function drawTransactions(judged: JudgedTransactions, { findings }: Trans
   };
 }
 
-/** Numbers the transactions in a serial order that respects the dependencies. Null if the graph has cycles or may lack edges. */
+/**
+ * Numbers the transactions in a serial order that respects the dependencies. Null if the graph has cycles or
+ * may lack edges.
+ */
 function placesOf({ graph, evidence }: JudgedTransactions): ReadonlyMap<number, number> | null {
   if (hasRegisters(evidence.log)) return null;
   const { count, height } = findComponents(graph, adjacencyOf(graph), ALL_KINDS);

@@ -10,13 +10,20 @@ export interface SameKey {
   readonly isIntermediate: Uint8Array;
 }
 
-/** The order of the appends to a key. Appended values are unique, so one read reveals the order of all appends that it saw. */
+/**
+ * The order of the appends to a key. Appended values are unique, so one read reveals the order of all appends
+ * that it saw.
+ */
 export interface ListOrder {
-  /** For each element, the part that appended it, or `NOBODY`, `SEVERAL`, or `REPEATED` for a duplicate of an earlier element. */
+  /**
+   * For each element, the part that appended it, or `NOBODY`, `SEVERAL`, or `REPEATED` for a duplicate of an
+   * earlier element.
+   */
   readonly writers: Int32Array;
   /**
-   * The index of the list's first element that an aborted transaction appended. `unwrittenAt` and `repeatedAt` are the same for
-   * an element that nobody wrote and for a duplicate. Each is `Infinity` if there is no such element.
+   * The index of the list's first element that an aborted transaction appended. `unwrittenAt` and
+   * `repeatedAt` are the same for an element that nobody wrote and for a duplicate. Each is `Infinity` if
+   * there is no such element.
    */
   readonly abortedAt: number;
   readonly unwrittenAt: number;
@@ -24,8 +31,8 @@ export interface ListOrder {
 }
 
 /**
- * Marks a list element that duplicates an earlier one. It takes the place of the writer's index, like `NOBODY` and `SEVERAL` in
- * `writers.ts`.
+ * Marks a list element that duplicates an earlier one. It takes the place of the writer's index, like
+ * `NOBODY` and `SEVERAL` in `writers.ts`.
  */
 const REPEATED = -3;
 const NEVER = Number.POSITIVE_INFINITY;
@@ -37,8 +44,8 @@ export interface Evidence extends SameKey {
   /** The order of the appends to each key that holds a list. */
   readonly listOrders: readonly (ListOrder | undefined)[];
   /**
-   * 1 for a transaction that is known to have committed: it succeeded, or another one read its write. Any other indeterminate
-   * transaction can be assumed not to have happened.
+   * 1 for a transaction that is known to have committed: it succeeded, or another one read its write. Any
+   * other indeterminate transaction can be assumed not to have happened.
    */
   readonly isCommitted: Uint8Array;
 }

@@ -8,12 +8,15 @@ import type { Component } from "./split-components.ts";
 
 const SINGLE = 2;
 
-/** The number of edge visits after which the search for a shorter cycle stops, provided that it has found one. */
+/**
+ * The number of edge visits after which the search for a shorter cycle stops, provided that it has found one.
+ */
 const STEPS_MAX = 20_000_000;
 
 /**
- * Finds the cycles worth reporting in one component of the dependency graph. It first finds the most severe cycle of data
- * dependencies alone. Cycles that need session or real-time edges are added only if they are more severe.
+ * Finds the cycles worth reporting in one component of the dependency graph. It first finds the most severe
+ * cycle of data dependencies alone. Cycles that need session or real-time edges are added only if they are
+ * more severe.
  */
 export function findCycles(component: Component): Cycle[] {
   const cycles: Cycle[] = [];
@@ -89,8 +92,8 @@ function singleCycle(component: Component, order: number): number[] | null {
     if (shortest !== null && (shortest.length <= 2 || finder.steps > STEPS_MAX)) break;
     const reader = at(component.from, edge);
     const writer = at(component.to, edge);
-    // `height` is a topological rank: outside cycles, every edge leads to a lower height. So the search can skip nodes below the
-    // reader, which have no path to it.
+    // `height` is a topological rank: outside cycles, every edge leads to a lower height. So the search can
+    // skip nodes below the reader, which have no path to it.
     const floor = height[reader] as number;
     if (of[reader] === -1 && (height[writer] as number) < floor) continue;
     const isAbove = (node: number): boolean => (height[node] as number) >= floor;
@@ -101,8 +104,8 @@ function singleCycle(component: Component, order: number): number[] | null {
 }
 
 /**
- * Finds a cycle without two adjacent anti-dependencies. It searches a graph with two copies of each node, in which an
- * anti-dependency leads to the second copy, and no anti-dependency leaves that copy.
+ * Finds a cycle without two adjacent anti-dependencies. It searches a graph with two copies of each node, in
+ * which an anti-dependency leads to the second copy, and no anti-dependency leaves that copy.
  */
 function nonadjacentCycle({ nodeCount, from, to, kind }: Component, kinds: number): number[] | null {
   const doubled = {

@@ -12,8 +12,8 @@ import { isWrite, NOBODY } from "./writers.ts";
 const BEGINNING = -1;
 
 /**
- * Transaction `seen` must precede transaction `source`: a reader saw one write of `seen`, but its `read` of another key that
- * `seen` wrote returned the value of `source`.
+ * Transaction `seen` must precede transaction `source`: a reader saw one write of `seen`, but its `read` of
+ * another key that `seen` wrote returned the value of `source`.
  */
 interface Demand {
   readonly read: number;
@@ -22,9 +22,10 @@ interface Demand {
 }
 
 /**
- * Finds a transaction that saw one write of another transaction and missed a second one, which read atomicity forbids. A reader
- * of one write must see the writer's other writes, or later ones. That orders the writers, and the order must be acyclic (Biswas
- * and Enea, "On the Complexity of Checking Transactional Consistency", 2019).
+ * Finds a transaction that saw one write of another transaction and missed a second one, which read atomicity
+ * forbids. A reader of one write must see the writer's other writes, or later ones. That orders the writers,
+ * and the order must be acyclic (Biswas and Enea, "On the Complexity of Checking Transactional Consistency",
+ * 2019).
  *
  * @param graph must have no cycle of ww and wr edges
  */
@@ -74,7 +75,10 @@ function demandsOf(evidence: Evidence, reader: number): Demand[] {
   return demands;
 }
 
-/** The transaction whose write a read returned. Null unless the part is a read, is the first on its key, and has a known writer. */
+/**
+ * The transaction whose write a read returned. Null unless the part is a read, is the first on its key, and
+ * has a known writer.
+ */
 function sourceOf({ log, writers, listOrders, previous }: Evidence, part: number): number | null {
   const [kind, key, value] = [at(log.kinds, part), at(log.keys, part), at(log.values, part)];
   if (previous[part] !== -1) return null;

@@ -32,8 +32,8 @@ const ATOMIC: readonly DirectAnomaly[] = [...COMMITTED, "internal", "fractured-r
 const ALL: readonly DirectAnomaly[] = [...STABLE, "internal", "fractured-read"];
 
 /**
- * The levels follow Adya (1999), and read atomicity follows Cerone, Bernardi and Gotsman (2015). Without predicate reads,
- * repeatable read and serializability forbid the same anomalies.
+ * The levels follow Adya (1999), and read atomicity follows Cerone, Bernardi and Gotsman (2015). Without
+ * predicate reads, repeatable read and serializability forbid the same anomalies.
  */
 const FAMILIES: readonly Family[] = [
   { name: "read-uncommitted", cycle: "G0", forbids: UNCOMMITTED, aliases: ["pl1", "ru"] },
@@ -90,7 +90,10 @@ const OTHER_NAMES: Readonly<Record<string, string>> = {
 /** The default expected level, which is to transactions what linearizability is to single objects. */
 export const strictSerializable = isolationLevels.at(-1) as IsolationLevel;
 
-/** Looks up a level by any common spelling, such as `SERIALIZABLE`, `Read Committed`, `strong session SI` or `PL-3`. */
+/**
+ * Looks up a level by any common spelling, such as `SERIALIZABLE`, `Read Committed`, `strong session SI` or
+ * `PL-3`.
+ */
 export function levelNamed(text: string): IsolationLevel | undefined {
   const plain = text.toLowerCase().replaceAll(/[\s_-]/g, "");
   const [, prefix = "", rest = ""] = /^(strongsession|session|strong|strict)?(.*)$/.exec(plain) ?? [];
@@ -140,8 +143,8 @@ export function weakest(names: readonly string[]): string[] {
 }
 
 /**
- * Keeps only the strongest or only the weakest of the named levels, depending on the comparison `isBeyond`. Of two equivalent
- * levels, the later one is kept.
+ * Keeps only the strongest or only the weakest of the named levels, depending on the comparison `isBeyond`.
+ * Of two equivalent levels, the later one is kept.
  */
 function outermost(
   names: readonly string[],

@@ -35,8 +35,8 @@ const ORDERED_NODES_MAX = 3 * ORDERED_TRANSACTIONS_MAX;
 const PAIRS_MAX = 500_000;
 
 /**
- * Finds the anomalies of Adya (1999) with the method of Kingsbury and Alvaro (Elle, 2020). Lists reveal the order of their
- * writes. For registers that order is mostly unknown, so a valid one is searched for.
+ * Finds the anomalies of Adya (1999) with the method of Kingsbury and Alvaro (Elle, 2020). Lists reveal the
+ * order of their writes. For registers that order is mostly unknown, so a valid one is searched for.
  *
  * @param orderedMax with more transactions than this, write orders are not searched exhaustively
  */
@@ -108,7 +108,10 @@ export function judgeTransactions(
   }
 }
 
-/** Whether any key is overwritten instead of appended to. If so, the dependencies do not reveal the order of all writes. */
+/**
+ * Whether any key is overwritten instead of appended to. If so, the dependencies do not reveal the order of
+ * all writes.
+ */
 export function hasRegisters(log: TransactionLog): boolean {
   return log.hasPart((kind) => kind === WRITE);
 }
@@ -136,8 +139,8 @@ function isRuledOut(
 const CYCLES_KEPT_MAX = 20;
 
 /**
- * Selects the cycles to report: the first few that consist only of data dependencies, and any other cycle that rules out an
- * isolation level that the selected ones still allow.
+ * Selects the cycles to report: the first few that consist only of data dependencies, and any other cycle
+ * that rules out an isolation level that the selected ones still allow.
  */
 function informativeCycles(cycles: readonly Cycle[], direct: Counts): Cycle[] {
   const kept: Cycle[] = [];

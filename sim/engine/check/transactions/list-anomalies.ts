@@ -15,7 +15,8 @@ import { NOBODY } from "./writers.ts";
 /**
  * Reports the anomalies that a single list read reveals.
  *
- * @returns 1 for each read that contradicts its own transaction's writes, and so must not be used to infer dependencies
+ * @returns 1 for each read that contradicts its own transaction's writes, and so must not be used to infer
+ * dependencies
  */
 export function findListAnomalies(evidence: Evidence, findings: DirectFindings): Uint8Array {
   const checker = new ListReadChecker(evidence, findings);
@@ -160,7 +161,10 @@ class ListReadChecker {
     }
   }
 
-  /** Checks that a read returns the transaction's previous read of the key, followed by its appends since then. */
+  /**
+   * Checks that a read returns the transaction's previous read of the key, followed by its appends since
+   * then.
+   */
   private checkOwnView(part: number): void {
     const { log, isUnusableRead, findings } = this;
     const { previous } = this.evidence;

@@ -11,8 +11,9 @@ const NONE = -1;
 export type UnseenAppends = ReadonlyMap<number, readonly number[]>;
 
 /**
- * Adds the dependencies that list operations reveal. Each append precedes the next one (ww) and the reads that end with it (wr),
- * and follows the reads that end just before it (rw). Appends that no read returned follow all the others.
+ * Adds the dependencies that list operations reveal. Each append precedes the next one (ww) and the reads
+ * that end with it (wr), and follows the reads that end just before it (rw). Appends that no read returned
+ * follow all the others.
  *
  * @param isUnusableRead 1 for each read that must not be used to infer dependencies
  * @returns the appends whose relative order is unknown
@@ -61,14 +62,20 @@ function seenAppends({ log, listOrders, writers }: Evidence): Uint8Array {
   return isSeen;
 }
 
-/** Adds the edges of list operations to a graph. The constructor adds those between the appends that reads returned. */
+/**
+ * Adds the edges of list operations to a graph. The constructor adds those between the appends that reads
+ * returned.
+ */
 class ListLinker {
   private readonly graph: DependencyGraph;
   private readonly evidence: Evidence;
   private readonly log: TransactionLog;
   private readonly isUnusableRead: Uint8Array;
   private readonly findings: DirectFindings;
-  /** For each key and list index, the transaction that appended the first committed element at or after that index. */
+  /**
+   * For each key and list index, the transaction that appended the first committed element at or after that
+   * index.
+   */
   private readonly nextOwners: readonly Int32Array[];
   /** For each key, the transactions that read its whole list. */
   private readonly lastReaders: (Column | undefined)[];
@@ -92,8 +99,8 @@ class ListLinker {
   }
 
   /**
-   * Adds edges that place the `unseen` transactions, whose appends no read returned, after all other transactions on the key.
-   * Call this after the edges of all reads have been added.
+   * Adds edges that place the `unseen` transactions, whose appends no read returned, after all other
+   * transactions on the key. Call this after the edges of all reads have been added.
    */
   linkUnseen(key: number, unseen: readonly number[]): void {
     const readers = this.lastReaders[key];

@@ -49,7 +49,10 @@ export function transactionIn({ f, line, input, output, result }: RecordedOperat
   );
 }
 
-/** Adds an indeterminate writer for each value that was read, for histories that were published without their writes. */
+/**
+ * Adds an indeterminate writer for each value that was read, for histories that were published without their
+ * writes.
+ */
 function addUnseenWriters(log: TransactionLog): void {
   const { kinds, keys, keyNames, lists } = log;
   const found = new Map<string, Part>();

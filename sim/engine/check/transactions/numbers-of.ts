@@ -1,7 +1,10 @@
 import type { Data } from "../formats/recorded-history.ts";
 import { canonicalText } from "../models/call.ts";
 
-/** Non-negative integers below this limit, the most common values, are their own numbers. All other values are numbered from here. */
+/**
+ * Non-negative integers below this limit, the most common values, are their own numbers. All other values are
+ * numbered from here.
+ */
 const OTHERS_FROM = 1 << 30;
 
 /** Interns values as 32-bit integers: equal values get the same number. */

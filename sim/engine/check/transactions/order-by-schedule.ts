@@ -18,20 +18,24 @@ import { at } from "./columns.ts";
 import { valueOf } from "./found.ts";
 
 /**
- * How far the serial order may depart from real-time order, in positions of the history. These limits are tried in turn for
- * isolation levels that do not require real-time order.
+ * How far the serial order may depart from real-time order, in positions of the history. These limits are
+ * tried in turn for isolation levels that do not require real-time order.
  */
 const SLACKS = [0, 256];
 
-/** Whether the scheduler finds a serial order in which each transaction takes effect between its call and its return. */
+/**
+ * Whether the scheduler finds a serial order in which each transaction takes effect between its call and its
+ * return.
+ */
 export function isStrict(evidence: Evidence, reads: RegisterReads): boolean {
   const scheduling = { instants: "one", order: "realtime", slack: 0 } as const;
   return schedule(evidence, gatherVersions(evidence, reads), scheduling).kind === "found";
 }
 
 /**
- * Decides isolation levels for register transactions in nearly linear time. A complete schedule proves a level. If the scheduler
- * gets stuck, the transactions around that point are checked exhaustively, which may prove a violation.
+ * Decides isolation levels for register transactions in nearly linear time. A complete schedule proves a
+ * level. If the scheduler gets stuck, the transactions around that point are checked exhaustively, which may
+ * prove a violation.
  *
  * @param judge runs the exhaustive check on a small log
  */
@@ -86,8 +90,8 @@ const BEFORE = 300;
 const AFTER = 60;
 
 /**
- * Extracts a log of the transactions around the given ones, plus the writes that they read. Any valid order of the whole log is
- * also valid for this one, so an anomaly found here is an anomaly of the whole.
+ * Extracts a log of the transactions around the given ones, plus the writes that they read. Any valid order
+ * of the whole log is also valid for this one, so an anomaly found here is an anomaly of the whole.
  */
 function logAround(evidence: Evidence, some: readonly number[]): TransactionLog {
   const { log, writers } = evidence;
@@ -97,7 +101,10 @@ function logAround(evidence: Evidence, some: readonly number[]): TransactionLog 
   const places = some.map((each) => inOrder.indexOf(each));
   const from = Math.max(0, Math.min(...places) - BEFORE);
   const within = new Set(inOrder.slice(from, Math.max(...places) + AFTER));
-  /** For each transaction outside the extracted range (`within`), those of its writes that a transaction inside the range has read. */
+  /**
+   * For each transaction outside the extracted range (`within`), those of its writes that a transaction
+   * inside the range has read.
+   */
   const earlier = new Map<number, Set<number>>();
   for (const each of within) {
     for (let part = at(partsFrom, each); part < at(partsFrom, each + 1); part++) {

@@ -33,8 +33,8 @@ export function edgesOf({ readPlace, writePlace }: PlaceGraph, { pair, isOneFirs
 }
 
 /**
- * Searches for an order of all writes that creates no cycle. Constraint propagation fixes most pairs, and backtracking decides
- * the rest (Biswas and Enea 2019; Huang et al., PolySI, 2023).
+ * Searches for an order of all writes that creates no cycle. Constraint propagation fixes most pairs, and
+ * backtracking decides the rest (Biswas and Enea 2019; Huang et al., PolySI, 2023).
  *
  * @param branchesMax the maximum number of backtracking branches
  */
@@ -51,7 +51,10 @@ export function orderWrites(
     for (const { from, to } of edgesOf(places, choice)) reach.add(from, to);
   };
 
-  /** Applies all forced choices. Returns the pairs that remain open, or a pair for which neither order is possible. */
+  /**
+   * Applies all forced choices. Returns the pairs that remain open, or a pair for which neither order is
+   * possible.
+   */
   function propagate(
     reach: Reachability,
     open: readonly WritePair[],
@@ -76,7 +79,10 @@ export function orderWrites(
     }
   }
 
-  /** A fast greedy pass that decides each pair once, preferring its likely order. It succeeds if reads impose few constraints. */
+  /**
+   * A fast greedy pass that decides each pair once, preferring its likely order. It succeeds if reads impose
+   * few constraints.
+   */
   function sweep(reach: Reachability, open: readonly WritePair[]): boolean {
     return open.every((pair) => {
       const likely = { pair, isOneFirst: pair.isOneLikelyFirst };
@@ -92,8 +98,8 @@ export function orderWrites(
     let left = open;
     while (left.length > 0) {
       const [pair, ...others] = left as [WritePair, ...WritePair[]];
-      // Take the pair's likely order. Neither order creates a cycle yet, or constraint propagation would already have decided
-      // this pair.
+      // Take the pair's likely order. Neither order creates a cycle yet, or constraint propagation would
+      // already have decided this pair.
       choose(reach, { pair, isOneFirst: pair.isOneLikelyFirst });
       const next = propagate(reach, others, []);
       if (!Array.isArray(next)) return false;

@@ -4,8 +4,8 @@ import { ON } from "./dependency-graph.ts";
 
 export interface PathFinder {
   /**
-   * Finds a shortest path between two nodes, or a shortest cycle if they are the same. Returns null if there is none. Edges that
-   * leave a helper node, which stands for no transaction, have length 0.
+   * Finds a shortest path between two nodes, or a shortest cycle if they are the same. Returns null if there
+   * is none. Edges that leave a helper node, which stands for no transaction, have length 0.
    * @param isOpen which nodes the path may use
    */
   find(from: number, to: number, kinds: number, isOpen?: (node: number) => boolean): number[] | null;
@@ -36,8 +36,8 @@ export function createPathFinder(
     let last = -1;
     for (let length = 0; layer.length > 0 && last === -1; length++) {
       const next: number[] = [];
-      // Edges of kind `ON`, which leave a helper node, have length 0. Their targets join the current layer, so it grows during
-      // this loop.
+      // Edges of kind `ON`, which leave a helper node, have length 0. Their targets join the current layer,
+      // so it grows during this loop.
       for (let place = 0; place < layer.length; place++) {
         const node = layer[place] as number;
         if (distance[node] !== length) continue;

@@ -7,10 +7,11 @@ import { createReachability, type Reachability } from "./reachability.ts";
 import type { Component } from "./split-components.ts";
 
 /**
- * At how many instants a transaction takes effect. A serializable one takes effect at one instant. Under snapshot isolation it
- * reads at one instant and writes at a later one, and no other transaction writes the same keys in between. Dependencies then
- * lead from a write instant to a read instant, and anti-dependencies from a read instant to a write instant. So a cycle among
- * instants is one without two adjacent anti-dependencies (Cerone and Gotsman 2018).
+ * At how many instants a transaction takes effect. A serializable one takes effect at one instant. Under
+ * snapshot isolation it reads at one instant and writes at a later one, and no other transaction writes the
+ * same keys in between. Dependencies then lead from a write instant to a read instant, and anti-dependencies
+ * from a read instant to a write instant. So a cycle among instants is one without two adjacent
+ * anti-dependencies (Cerone and Gotsman 2018).
  */
 export type Instants = "one" | "two";
 
@@ -19,7 +20,10 @@ export interface PlaceGraph extends Edges {
   readonly instants: Instants;
   readonly readPlace: (transaction: number) => number;
   readonly writePlace: (transaction: number) => number;
-  /** For each edge, its index in the dependency graph, or -1 for the edge from a transaction's reads to its writes. */
+  /**
+   * For each edge, its index in the dependency graph, or -1 for the edge from a transaction's reads to its
+   * writes.
+   */
   readonly origins: Column;
   readonly reachability: Reachability;
 }
@@ -52,8 +56,8 @@ export function createPlaceGraph(component: Component, instants: Instants, order
   for (let edge = 0; edge < component.from.length; edge++) {
     const kind = at(component.kind, edge);
     if ((bit(kind) & kinds) === 0) continue;
-    // `ON` edges pass through helper nodes of the graph. They have a key if they represent an anti-dependency, and none if they
-    // represent real-time order.
+    // `ON` edges pass through helper nodes of the graph. They have a key if they represent an
+    // anti-dependency, and none if they represent real-time order.
     const isAnti = kind === RW || (kind === ON && at(component.key, edge) !== -1);
     add(
       placeOf(at(component.from, edge), !isAnti),
@@ -84,7 +88,8 @@ function reachabilityOf(edges: Edges): Reachability | null {
   const rows = new Int32Array(nodeCount * width);
   const byHeight = new Int32Array(nodeCount);
   for (let node = 0; node < nodeCount; node++) byHeight[height[node] as number] = node;
-  // Visit nodes in reverse topological order, so that their successors' rows of the reachability matrix are already complete.
+  // Visit nodes in reverse topological order, so that their successors' rows of the reachability matrix are
+  // already complete.
   for (const node of byHeight) {
     const row = node * width;
     for (let index = first[node] as number; index < (first[node + 1] as number); index++) {

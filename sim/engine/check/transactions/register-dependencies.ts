@@ -7,9 +7,9 @@ import { shownPart } from "./shown.ts";
 import { WRITE } from "./transaction-log.ts";
 
 /**
- * Adds the dependencies that register operations reveal. Values are unique, so each read identifies its writer (wr). The
- * successor of a version is known in two cases: all writes follow the initial value, and a transaction that reads a value and
- * then overwrites it follows all other readers of that value (rw).
+ * Adds the dependencies that register operations reveal. Values are unique, so each read identifies its
+ * writer (wr). The successor of a version is known in two cases: all writes follow the initial value, and a
+ * transaction that reads a value and then overwrites it follows all other readers of that value (rw).
  */
 export function linkRegisters(
   graph: DependencyGraph,
@@ -20,8 +20,8 @@ export function linkRegisters(
   const { log, isCommitted, isIntermediate } = evidence;
   const { kinds, keys, owners, keyNames } = log;
   /**
-   * The head of a linked list of reads for each version. Versions are indexed by their write, followed by each key's initial
-   * value.
+   * The head of a linked list of reads for each version. Versions are indexed by their write, followed by
+   * each key's initial value.
    */
   const firstRead = new Int32Array(kinds.length + keyNames.length).fill(-1);
   const nextRead = new Int32Array(parts.length);

@@ -8,7 +8,10 @@ import { NOBODY } from "./writers.ts";
 /** The register reads that observed another transaction's write or the initial value. */
 export interface RegisterReads {
   readonly parts: Column;
-  /** For each read, the log index of the write whose value it returned, or `INITIAL` if it returned the initial value. */
+  /**
+   * For each read, the log index of the write whose value it returned, or `INITIAL` if it returned the
+   * initial value.
+   */
   readonly versions: Column;
 }
 
@@ -31,8 +34,8 @@ export function readRegisters(evidence: Evidence, findings: DirectFindings): Reg
   return reads;
 
   /**
-   * Whether a read returned another transaction's value, rather than one that its own transaction had already read or written.
-   * Reports an `internal` anomaly if it contradicts its own transaction.
+   * Whether a read returned another transaction's value, rather than one that its own transaction had already
+   * read or written. Reports an `internal` anomaly if it contradicts its own transaction.
    */
   function isNews(part: number): boolean {
     const before = previous[part] as number;
@@ -61,7 +64,8 @@ export function readRegisters(evidence: Evidence, findings: DirectFindings): Reg
   function findVersion(part: number, kind: number): void {
     const key = at(keys, part);
     if (kind === FOUND_NOTHING) {
-      // If some transaction also wrote the initial value, the read could have seen either, so no dependency is recorded.
+      // If some transaction also wrote the initial value, the read could have seen either, so no dependency
+      // is recorded.
       if (writers.find(key, initial) === NOBODY) add(part, INITIAL);
       return;
     }

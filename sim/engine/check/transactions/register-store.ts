@@ -25,7 +25,8 @@ export class RegisterStore {
   private readonly undo: number[] = [];
 
   /**
-   * @param instants whether a transaction reads and writes at one instant, or reads first and locks its keys until it writes
+   * @param instants whether a transaction reads and writes at one instant, or reads first and locks its keys
+   * until it writes
    * @param inOrder the committed transactions, in the order in which they began
    */
   constructor(
@@ -111,8 +112,8 @@ export class RegisterStore {
   }
 
   /**
-   * Whether a transaction makes a blind write: it writes a key without having read it. Only then could another writer of the key
-   * go first.
+   * Whether a transaction makes a blind write: it writes a key without having read it. Only then could
+   * another writer of the key go first.
    */
   writesBlindly(each: number): boolean {
     return this.findKey(each, (key) => !this.hasRead(each, this.current[key] as number)) !== -1;
@@ -128,14 +129,20 @@ export class RegisterStore {
     return -1;
   }
 
-  /** Another transaction that is between its reads and its writes, and writes one of the same keys. -1 if there is none. */
+  /**
+   * Another transaction that is between its reads and its writes, and writes one of the same keys. -1 if
+   * there is none.
+   */
   holderFor(each: number): number {
     const { holder } = this;
     const key = this.findKey(each, (written) => holder[written] !== -1);
     return key === -1 ? -1 : (holder[key] as number);
   }
 
-  /** A version that the transaction would overwrite, and a transaction that must still read it. Null if there is none. */
+  /**
+   * A version that the transaction would overwrite, and a transaction that must still read it. Null if there
+   * is none.
+   */
   missedVersion(each: number): { readonly version: number; readonly reader: number } | null {
     const { readers } = this.versions;
     const { current, phase } = this;

@@ -48,8 +48,8 @@ export function reportTransactions(
       describeFlaw(flaw.within ?? judged, flaw, expected, namesIn((flaw.within ?? judged).evidence.log)),
     ),
   ];
-  // Sort findings by the isolation level that they break. Fractured reads go last, because each one also causes a dependency
-  // cycle, whose finding explains more.
+  // Sort findings by the isolation level that they break. Fractured reads go last, because each one also
+  // causes a dependency cycle, whose finding explains more.
   const rank = ({ anomaly, breaks }: TransactionFinding): number =>
     anomaly === "fractured-read"
       ? isolationLevels.length
@@ -107,8 +107,8 @@ function describeCycle(
 const INFERENCES_SHOWN_MAX = 10;
 
 /**
- * Explains a write-order flaw: first why the other writes must be in their order, then the cycle that each order of the pair
- * creates.
+ * Explains a write-order flaw: first why the other writes must be in their order, then the cycle that each
+ * order of the pair creates.
  */
 function describeFlaw(
   { graph, evidence }: Pick<JudgedTransactions, "graph" | "evidence">,

@@ -10,7 +10,10 @@ import type { Versions } from "./versions.ts";
 export interface Scheduling {
   readonly instants: Instants;
   readonly order: Order;
-  /** How far transactions may depart from real-time order, in history positions. Must be 0 if the level requires that order. */
+  /**
+   * How far transactions may depart from real-time order, in history positions. Must be 0 if the level
+   * requires that order.
+   */
   readonly slack: number;
 }
 
@@ -19,15 +22,18 @@ export type ScheduleResult =
   /** A deadlock: each transaction in `circle` waits for the next one. */
   | { readonly kind: "stuck"; readonly circle: readonly number[] };
 
-/** The scheduler gives up at the next deadlock once it has scheduled this many steps of transactions without making progress. */
+/**
+ * The scheduler gives up at the next deadlock once it has scheduled this many steps of transactions without
+ * making progress.
+ */
 const MOVES_MAX = 300_000;
 
 /** Each time the scheduler tries an ordering, that ordering's cost rises by this many history positions. */
 const TRIED_COST = 20;
 
 /**
- * The scheduler restarts after this many deadlocks without progress. Each further restart undoes `BACK` more entries of the undo
- * log.
+ * The scheduler restarts after this many deadlocks without progress. Each further restart undoes `BACK` more
+ * entries of the undo log.
  */
 const ATTEMPTS_MAX = 30;
 const BACK = 40;
@@ -43,9 +49,10 @@ interface Wait {
 }
 
 /**
- * Replays the transactions as a correct database would: each runs when the versions that it read are current, and before they are
- * overwritten. Among several possible next writers it picks the earliest. On a deadlock it backtracks, and records which
- * transaction must come first. A complete schedule proves the level, in nearly linear time. Getting stuck proves nothing.
+ * Replays the transactions as a correct database would: each runs when the versions that it read are current,
+ * and before they are overwritten. Among several possible next writers it picks the earliest. On a deadlock
+ * it backtracks, and records which transaction must come first. A complete schedule proves the level, in
+ * nearly linear time. Getting stuck proves nothing.
  */
 export function schedule(evidence: Evidence, versions: Versions, scheduling: Scheduling): ScheduleResult {
   return new Scheduler(evidence, versions, scheduling).run();
@@ -56,14 +63,17 @@ class Scheduler {
   private readonly scheduling: Scheduling;
   private readonly store: RegisterStore;
   private readonly previousOfClient: Int32Array;
-  /** For each transaction, the transactions that were found to precede it, and whether that was the only option. */
+  /**
+   * For each transaction, the transactions that were found to precede it, and whether that was the only
+   * option.
+   */
   private readonly learned = new Map<number, Map<number, boolean>>();
   private readonly triedCounts = new Map<string, number>();
   /** The orderings that were guessed since the last progress, and may be wrong. */
   private uncertain: (readonly [first: number, later: number])[] = [];
   /**
-   * The lowest number of unfinished transactions reached so far. Reaching a lower number counts as progress, and resets the three
-   * counters below.
+   * The lowest number of unfinished transactions reached so far. Reaching a lower number counts as progress,
+   * and resets the three counters below.
    */
   private leastLeft: number;
   private moves = 0;
@@ -120,7 +130,10 @@ class Scheduler {
     return (begins[first] as number) - (begins[later] as number) + TRIED_COST * tried + chance;
   }
 
-  /** Forgets the guessed orderings and backtracks. Each further restart goes back further, and adds more noise to the costs. */
+  /**
+   * Forgets the guessed orderings and backtracks. Each further restart goes back further, and adds more noise
+   * to the costs.
+   */
   private restart(number: number): void {
     const { store, triedCounts, learned } = this;
     this.attempts = 0;
@@ -142,7 +155,10 @@ class Scheduler {
     while (!store.isWaiting(later)) store.takeBack();
   }
 
-  /** Picks the next transaction to schedule. Prefers a transaction that can run now without ruling out any valid order. */
+  /**
+   * Picks the next transaction to schedule. Prefers a transaction that can run now without ruling out any
+   * valid order.
+   */
   private choose(): number | undefined {
     const { store } = this;
     let whole: number | undefined;
@@ -168,7 +184,9 @@ class Scheduler {
     return whole ?? half;
   }
 
-  /** Whether all predecessors of a transaction are done, both in session order and in the learned orderings. */
+  /**
+   * Whether all predecessors of a transaction are done, both in session order and in the learned orderings.
+   */
   private isFree(each: number): boolean {
     const { previousOfClient, store, learned } = this;
     const earlier = previousOfClient[each] as number;
@@ -204,8 +222,8 @@ class Scheduler {
       }
       const first = this.firstToEnd(begins[each] as number);
       if (first !== -1) return { for: first, option: null };
-      // If a version that this transaction read is not current, wait for its writer. It cannot have been overwritten already,
-      // because that never happens before all its readers have run.
+      // If a version that this transaction read is not current, wait for its writer. It cannot have been
+      // overwritten already, because that never happens before all its readers have run.
       const absent = store.absentVersion(each);
       if (absent !== -1) return { for: at(owners, absent), option: null };
       const holder = this.scheduling.instants === "two" ? store.holderFor(each) : -1;

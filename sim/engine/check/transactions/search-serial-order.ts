@@ -7,7 +7,10 @@ import { APPEND, FOUND_NOTHING, FOUND_VALUE, type TransactionLog, WRITE } from "
 /** For each key, its value numbers joined by commas. The empty string is the initial value. */
 type Store = readonly string[];
 
-/** The most keys for which the search is attempted. The limit is needed because each search step copies the whole store. */
+/**
+ * The most keys for which the search is attempted. The limit is needed because each search step copies the
+ * whole store.
+ */
 const KEYS_MAX = 500;
 
 export type SerialOrder =
@@ -16,8 +19,9 @@ export type SerialOrder =
   | { readonly kind: "none"; readonly transaction: number };
 
 /**
- * Searches for a strictly serial order by executing the transactions, with the whole store as one object. Unlike the dependency
- * graph, this needs no unique values, but it can only decide histories with few keys and little concurrency.
+ * Searches for a strictly serial order by executing the transactions, with the whole store as one object.
+ * Unlike the dependency graph, this needs no unique values, but it can only decide histories with few keys
+ * and little concurrency.
  */
 export function searchSerialOrder(log: TransactionLog, budget: SearchBudget): SerialOrder {
   if (log.keyNames.length > KEYS_MAX) return { kind: "unknown" };

@@ -20,15 +20,16 @@ export function clientOrder(log: TransactionLog, inOrder: Int32Array): Int32Arra
   for (const each of inOrder) {
     const client = log.clients[each] as number;
     found[each] = latest[client] as number;
-    // An indeterminate transaction may take effect after later transactions of its client, so it precedes none of them.
+    // An indeterminate transaction may take effect after later transactions of its client, so it precedes
+    // none of them.
     if (log.ends[each] !== Number.POSITIVE_INFINITY) latest[client] = each;
   }
   return found;
 }
 
 /**
- * Adds real-time edges from each transaction to those that began after it ended. They pass through a chain of junctions, one for
- * each end, because direct edges would be quadratic in number.
+ * Adds real-time edges from each transaction to those that began after it ended. They pass through a chain of
+ * junctions, one for each end, because direct edges would be quadratic in number.
  */
 export function linkTimes(graph: DependencyGraph, { log, isCommitted }: Evidence): void {
   const { begins, ends } = log;
@@ -47,8 +48,8 @@ export function linkTimes(graph: DependencyGraph, { log, isCommitted }: Evidence
   beginUntil(Number.POSITIVE_INFINITY);
 
   /**
-   * Adds an edge from the current junction (a helper node for the latest transaction end) to each committed transaction that
-   * began by `end` and has no such edge yet.
+   * Adds an edge from the current junction (a helper node for the latest transaction end) to each committed
+   * transaction that began by `end` and has no such edge yet.
    */
   function beginUntil(end: number): void {
     for (; next < beginning.length; next++) {

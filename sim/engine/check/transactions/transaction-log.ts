@@ -5,27 +5,36 @@ import { type Column, createColumn, at, push } from "./columns.ts";
 import { ValueNumbers } from "./numbers-of.ts";
 import type { TransactionValue } from "../formats/transaction-parts.ts";
 
-/** This and the following constants are the kinds of "part", which is a single read or write in a transaction. */
+/**
+ * This and the following constants are the kinds of "part", which is a single read or write in a transaction.
+ */
 export const APPEND = 0;
 export const WRITE = 1;
 /** A read of the initial state: no value, an empty list, or the initial value of a register. */
 export const FOUND_NOTHING = 2;
 /** A read of a single value. */
 export const FOUND_VALUE = 3;
-/** A read of a prefix of the key's longest list. The value recorded for this read is the length of the prefix. */
+/**
+ * A read of a prefix of the key's longest list. The value recorded for this read is the length of the prefix.
+ */
 export const FOUND_LIST = 4;
-/** A read of a list that is not a prefix of the key's longest list. The value recorded for this read is an index into `otherLists`. */
+/**
+ * A read of a list that is not a prefix of the key's longest list. The value recorded for this read is an
+ * index into `otherLists`.
+ */
 export const FOUND_OTHER_LIST = 5;
 
 /**
- * Stores transactions in columns, so that a million take only a few hundred megabytes. Transactions, their parts (reads and
- * writes), keys and values are all numbered. Nearly every list read is a prefix of its key's longest list, so only its length is
- * stored.
+ * Stores transactions in columns, so that a million take only a few hundred megabytes. Transactions, their
+ * parts (reads and writes), keys and values are all numbered. Nearly every list read is a prefix of its key's
+ * longest list, so only its length is stored.
  */
 export class TransactionLog {
   readonly results: ResultKind[] = [];
   readonly clients: number[] = [];
-  /** The start and end position of each transaction. One precedes another if it ends before the other begins. */
+  /**
+   * The start and end position of each transaction. One precedes another if it ends before the other begins.
+   */
   readonly begins: number[] = [];
   readonly ends: number[] = [];
   /** The start and end times in microseconds. They are complete only if every transaction has timestamps. */

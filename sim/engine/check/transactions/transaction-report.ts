@@ -8,12 +8,17 @@ export interface TransactionReport {
   readonly undecided?: string;
   /** The verdict for each isolation level. Empty for a workload that has only one guarantee. */
   readonly levels: readonly LevelVerdict[];
-  /** The number of findings of each anomaly, named as by Adya and Elle. Only the most severe cycles are searched for. */
+  /**
+   * The number of findings of each anomaly, named as by Adya and Elle. Only the most severe cycles are
+   * searched for.
+   */
   readonly anomalies: Readonly<Record<string, number>>;
   readonly findings: readonly TransactionFinding[];
 }
 
-/** The verdict on one level. `unknown` means that no violation was found, but the level was not proven either. */
+/**
+ * The verdict on one level. `unknown` means that no violation was found, but the level was not proven either.
+ */
 export interface LevelVerdict {
   readonly name: string;
   readonly verdict: "valid" | "invalid" | "unknown";

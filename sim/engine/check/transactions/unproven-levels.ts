@@ -51,8 +51,8 @@ function without(
 }
 
 /**
- * Tries to prove the levels by finding a serial order. This is needed if some reads have several possible writers, because the
- * dependency graph omits such reads.
+ * Tries to prove the levels by finding a serial order. This is needed if some reads have several possible
+ * writers, because the dependency graph omits such reads.
  */
 function withSerialOrder(
   report: TransactionReport,
@@ -90,7 +90,8 @@ function withKnownOrders(
   report: TransactionReport,
   { evidence, levels, flaws, undecided }: JudgedTransactions,
 ): TransactionReport {
-  // The write-order search covers only snapshot isolation and stronger levels, so weaker ones may remain unproven.
+  // The write-order search covers only snapshot isolation and stronger levels, so weaker ones may remain
+  // unproven.
   const hasOpenOrder = flaws.length + undecided.length > 0 || hasRivalWrites(evidence);
   const snapshots = isolationLevels.filter(
     ({ cycle }, index) => cycle === "G-nonadjacent-item" && levels[index]?.verdict === "valid",

@@ -11,8 +11,8 @@ export interface Rows {
 }
 
 /**
- * The register versions that transactions read and wrote. A version is the index of the part that wrote it. Initial versions are
- * numbered after all parts.
+ * The register versions that transactions read and wrote. A version is the index of the part that wrote it.
+ * Initial versions are numbered after all parts.
  */
 export interface Versions {
   /** For each transaction, the distinct versions that it read from other transactions. */

@@ -16,9 +16,13 @@ export interface LinkedTransactions {
 
 /** An anomaly in which every possible order of the writes creates a cycle. */
 export interface WriteOrderFlaw extends Pick<Cycle, "anomaly" | "order"> {
-  /** The cycle for each order of one conflicting pair of writes. Empty if no single pair shows the anomaly. */
+  /**
+   * The cycle for each order of one conflicting pair of writes. Empty if no single pair shows the anomaly.
+   */
   readonly cases: readonly FlawCase[];
-  /** The forced write orders that the cases rely on, each with the cycle that the opposite order would create. */
+  /**
+   * The forced write orders that the cases rely on, each with the cycle that the opposite order would create.
+   */
   readonly inferences: readonly FlawCase[];
   /** The subset of transactions in which the flaw was found, if it was not the whole log. */
   readonly within?: LinkedTransactions;
@@ -41,8 +45,8 @@ export const MILDEST: Readonly<Record<Instants, CycleAnomaly>> = {
   two: "G-nonadjacent-item",
 };
 /**
- * The maximum number of backtracking branches. Each takes time in proportion to the number of write pairs, so more pairs get
- * fewer.
+ * The maximum number of backtracking branches. Each takes time in proportion to the number of write pairs, so
+ * more pairs get fewer.
  */
 const branchesMax = (pairCount: number): number =>
   Math.max(10, Math.min(1000, Math.floor(40_000 / (pairCount + 1))));
@@ -83,8 +87,8 @@ export function findWriteOrderFlaws(
 }
 
 /**
- * Like `findWriteOrderFlaws`, for appends that no read returned. Their order matters only to snapshot isolation, and only if the
- * graph has cycles, since otherwise they can follow a topological order.
+ * Like `findWriteOrderFlaws`, for appends that no read returned. Their order matters only to snapshot
+ * isolation, and only if the graph has cycles, since otherwise they can follow a topological order.
  *
  * @param pairsOf computes the pairs of such appends on demand, or returns null if there are too many
  */
@@ -111,7 +115,10 @@ export function isImplied(flaw: Level, level: Level): boolean {
   return isWorse && ORDERS.indexOf(flaw.order) <= ORDERS.indexOf(level.order);
 }
 
-/** Finds the cycle for each order of the conflicting pair, and the cycles that forced the choices those depend on. */
+/**
+ * Finds the cycle for each order of the conflicting pair, and the cycles that forced the choices those depend
+ * on.
+ */
 function explainFlaw(
   graph: DependencyGraph,
   places: PlaceGraph,
@@ -121,7 +128,10 @@ function explainFlaw(
 ): WriteOrderFlaw {
   const { instants } = places;
   if (conflict === null) return { anomaly: MILDEST[instants], order, cases: [], inferences: [] };
-  /** For each write order in `forced`, the number of edges that the graph had before that order's edges were added. */
+  /**
+   * For each write order in `forced`, the number of edges that the graph had before that order's edges were
+   * added.
+   */
   const lengths: number[] = [];
   const choices = new Map<number, number>();
   for (const [place, choice] of forced.entries()) {

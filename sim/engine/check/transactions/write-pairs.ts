@@ -19,8 +19,8 @@ export interface WritePair {
 }
 
 /**
- * Lists the pairs of appends that no read returned. Only pairs within one strongly connected component matter, because others can
- * follow the order of the rest of the graph.
+ * Lists the pairs of appends that no read returned. Only pairs within one strongly connected component
+ * matter, because others can follow the order of the rest of the graph.
  *
  * @param components the component of each transaction, or -1
  * @param component the only component to consider; all by default

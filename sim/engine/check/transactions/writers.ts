@@ -6,7 +6,9 @@ export const NOBODY = -1;
 export const SEVERAL = -2;
 
 export interface Writers {
-  /** Returns the number of the write operation that wrote this value to this key, or `NOBODY` or `SEVERAL`. */
+  /**
+   * Returns the number of the write operation that wrote this value to this key, or `NOBODY` or `SEVERAL`.
+   */
   find(key: number, value: number): number;
   /** The number of values that were written to their key more than once. */
   readonly repeatedCount: number;

@@ -43,8 +43,8 @@ type Range = readonly [bigint, bigint];
 const RANGES_MAX = 20_000;
 
 /**
- * Returns a test for whether some subset of the amounts has a given sum. The test returns null if there are too many distinct
- * sums.
+ * Returns a test for whether some subset of the amounts has a given sum. The test returns null if there are
+ * too many distinct sums.
  */
 export function subsetSums(amounts: readonly bigint[]): (sum: bigint) => boolean | null {
   const counts = new Map<bigint, number>();
@@ -52,7 +52,8 @@ export function subsetSums(amounts: readonly bigint[]): (sum: bigint) => boolean
   for (const amount of amounts) {
     const size = amount < 0n ? -amount : amount;
     if (size === 0n) continue;
-    // Start from the lowest possible sum. Leaving out a negative amount then equals adding its absolute value.
+    // Start from the lowest possible sum. Leaving out a negative amount then equals adding its absolute
+    // value.
     if (amount < 0n) least += amount;
     else most += amount;
     counts.set(size, (counts.get(size) ?? 0) + 1);

@@ -21,13 +21,16 @@ export interface BankFlaw {
 }
 
 /**
- * Whether an isolation level rules out a wrong total. Either a lost update or a fractured read can cause one, so the level must
- * forbid both.
+ * Whether an isolation level rules out a wrong total. Either a lost update or a fractured read can cause one,
+ * so the level must forbid both.
  */
 const isConsistent: BankFlaw["breaks"] = ({ forbids }) =>
   forbids.includes("lost-update") && forbids.includes("fractured-read");
 
-/** Checks one read as Jepsen's bank checker does: for the right accounts, the right total, and no negative balance. */
+/**
+ * Checks one read as Jepsen's bank checker does: for the right accounts, the right total, and no negative
+ * balance.
+ */
 export function findReadFlaw(
   { operation, balances }: BankRead,
   bank: Bank,
@@ -66,7 +69,8 @@ export function findReadFlaw(
   return flaw(
     "negative-balance",
     `T1 found ${balances[overdrawn] as number} in account ${overdrawn}; if transfers may overdraw an account, say --overdraft`,
-    // Concurrent transfers that each see enough money can overdraw an account only if the isolation level allows lost updates.
+    // Concurrent transfers that each see enough money can overdraw an account only if the isolation level
+    // allows lost updates.
     ({ forbids }) => forbids.includes("lost-update"),
   );
 }
@@ -90,8 +94,9 @@ function roundingOf(amounts: readonly Data[]): number {
 }
 
 /**
- * Finds balances that no subset of the committed transfers can produce, even with lost updates. With many transfers, some subset
- * produces almost any balance, so further errors are found only by the separate search for a valid order of transactions.
+ * Finds balances that no subset of the committed transfers can produce, even with lost updates. With many
+ * transfers, some subset produces almost any balance, so further errors are found only by the separate search
+ * for a valid order of transactions.
  */
 export function findUncommittedBalances({ accounts, initial, reads, transfers, scale }: Bank): BankFlaw[] {
   const [first] = reads;
@@ -109,8 +114,8 @@ export function findUncommittedBalances({ accounts, initial, reads, transfers, s
     if (base === null) continue;
     const changeOf = ({ to, amount }: BankTransfer): bigint =>
       (scale.unitsOf(amount) as bigint) * (to === account ? 1n : -1n);
-    // If the initial balances are unknown, the first read serves as the baseline. It may include a transfer that another read
-    // lacks, so each transfer may be either added or subtracted.
+    // If the initial balances are unknown, the first read serves as the baseline. It may include a transfer
+    // that another read lacks, so each transfer may be either added or subtracted.
     const sumsOf = (some: readonly BankTransfer[]) =>
       subsetSums(some.map(changeOf).flatMap((change) => (initial === null ? [change, -change] : [change])));
     const isCommitted = sumsOf(own.filter(({ operation }) => operation.result !== "fail"));

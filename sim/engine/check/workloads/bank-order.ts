@@ -12,7 +12,10 @@ import {
 import type { Balances, Bank } from "./read-bank.ts";
 
 export interface BankOrder {
-  /** Whether the search found an order of the operations that proves that the history satisfies the isolation level. */
+  /**
+   * Whether the search found an order of the operations that proves that the history satisfies the isolation
+   * level.
+   */
   readonly keeps: (level: IsolationLevel) => boolean;
   readonly flaws: readonly BankFlaw[];
   /** The explanation to report if an isolation level is neither proven nor refuted. */
@@ -32,8 +35,8 @@ const STEPS_AN_OPERATION = 200;
 /** The window radii to try, in reads before and after the read at which the search got stuck. */
 const WINDOWS = [1, 2, 4, 8, 16, 32];
 /**
- * How far a read may lag behind, in positions of the history. The search for a serial order that ignores real time tries each of
- * these values.
+ * How far a read may lag behind, in positions of the history. The search for a serial order that ignores real
+ * time tries each of these values.
  */
 const LAGS = [16, 64, 256];
 /** Up to this many operations, the search that ignores real time is exhaustive. */
@@ -41,8 +44,8 @@ const TIMELESS_MAX = 60;
 const SHOWN_MAX = 12;
 
 /**
- * Whether proving a level needs a serial order. A transfer writes every account that it reads, so write skew cannot occur, and
- * snapshot isolation allows the same bank histories as serializability.
+ * Whether proving a level needs a serial order. A transfer writes every account that it reads, so write skew
+ * cannot occur, and snapshot isolation allows the same bank histories as serializability.
  */
 const needsOrder = ({ cycle }: IsolationLevel): boolean =>
   cycle === "G2-item" || cycle === "G-nonadjacent-item";
@@ -96,7 +99,10 @@ export function orderBank(
   return { keeps: ({ order }) => isSerial && order === "none", flaws, undecided };
 }
 
-/** Converts a bank to integer form for the search. Returns null if the amounts cannot be represented as safe integers. */
+/**
+ * Converts a bank to integer form for the search. Returns null if the amounts cannot be represented as safe
+ * integers.
+ */
 function ledgerOf({ accounts, initial, reads, transfers, scale }: Bank): RecordedLedger | null {
   const indices = new Map(accounts.map((account, index) => [account, index]));
   // Store balances relative to the first ones, so that only their changes have to be safe integers.
@@ -140,7 +146,10 @@ function ledgerOf({ accounts, initial, reads, transfers, scale }: Bank): Recorde
   return isExact ? ledger : null;
 }
 
-/** Finds a small window of reads that has no valid order on its own, which proves that the whole history has none. */
+/**
+ * Finds a small window of reads that has no valid order on its own, which proves that the whole history has
+ * none.
+ */
 function refutedWindow(ledger: RecordedLedger, stuck: number, budget: OrderBudget): RecordedLedger | null {
   for (const radius of WINDOWS) {
     const reads = ledger.reads.slice(Math.max(0, stuck - radius), stuck + radius);
@@ -193,7 +202,10 @@ function shownOf({ reads, transfers }: RecordedLedger, stuck: Recorded<Read>): R
   return [stuck, ...nearest].map(({ operation }) => operation);
 }
 
-/** Removes all real-time constraints. A transfer may then come after all reads, which is as if it had not happened. */
+/**
+ * Removes all real-time constraints. A transfer may then come after all reads, which is as if it had not
+ * happened.
+ */
 function withoutTime({ initial, reads, transfers }: Ledger): Ledger {
   const always = { callAt: 0, returnAt: Infinity };
   return {

@@ -20,8 +20,8 @@ const TOTAL_NOTE =
 const ACCOUNTS_SHOWN_MAX = 12;
 
 /**
- * Checks Jepsen's bank workload: transfers between accounts, and reads of all balances. A level is valid only if an order of the
- * operations was found that proves it. Each key is a separate bank.
+ * Checks Jepsen's bank workload: transfers between accounts, and reads of all balances. A level is valid only
+ * if an order of the operations was found that proves it. Each key is a separate bank.
  *
  * @param expected `totals` to check only what Jepsen's checker does
  * @throws HistoryProblem
@@ -94,8 +94,8 @@ function judgeBank(
     undecided,
   });
   if (bank.reads.length === 0) return unordered([], NO_READ);
-  // The recorded transfers may be incomplete, because some published histories contain only the reads, or move money with other
-  // operations.
+  // The recorded transfers may be incomplete, because some published histories contain only the reads, or
+  // move money with other operations.
   const mayBeIncomplete = bank.otherNames.length > 0 || bank.transfers.length === 0;
   const flaws = [...(mayBeIncomplete ? [] : findUncommittedBalances(bank)), ...readFlaws];
   if (flaws.length > 0)

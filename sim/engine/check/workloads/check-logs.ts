@@ -14,8 +14,8 @@ const ONE_LOG: Guarantee = {
 };
 
 /**
- * Checks Kafka-style logs by the definitions of Jepsen's Kafka test: each key has one log, in which offsets and messages match
- * one to one. A value that was sent several times counts as that many messages.
+ * Checks Kafka-style logs by the definitions of Jepsen's Kafka test: each key has one log, in which offsets
+ * and messages match one to one. A value that was sent several times counts as that many messages.
  *
  * @param initial the initial messages, in the form that a poll returns: `{1 [[0 "a"]]}`
  */
@@ -49,7 +49,10 @@ interface LogOperation {
   readonly parts: readonly LogPart[];
 }
 
-/** Reconstructs the log of each key from the operations, and reports contradictions. Call its public methods in their order. */
+/**
+ * Reconstructs the log of each key from the operations, and reports contradictions. Call its public methods
+ * in their order.
+ */
 class LogChecker {
   private readonly findings: Findings;
   private readonly logs = new Map<string, Log>();

@@ -19,7 +19,10 @@ interface Counter {
   readonly adds: readonly Add[];
 }
 
-/** Checks Maelstrom's `g-counter` and `pn-counter` workloads, in which only the final reads must be up to date. */
+/**
+ * Checks Maelstrom's `g-counter` and `pn-counter` workloads, in which only the final reads must be up to
+ * date.
+ */
 export const eventualCounter: Workload = {
   ...EVENTUAL,
   name: "a counter that must be right in the end",
@@ -97,8 +100,8 @@ function checkFinal(read: RecordedOperation, { scale, initial, adds }: Counter, 
 }
 
 /**
- * Checks that each read lies between the lowest and highest sums that the adds begun before its end can produce. A stale read may
- * miss any of those adds.
+ * Checks that each read lies between the lowest and highest sums that the adds begun before its end can
+ * produce. A stale read may miss any of those adds.
  */
 function checkBounds(
   reads: readonly RecordedOperation[],

@@ -24,9 +24,9 @@ interface Element {
 }
 
 /**
- * Checks Jepsen's `set` and `set-full`, and Maelstrom's `g-set` and `broadcast`. An element is lost if the last read lacks it,
- * although it was acknowledged or read before. Unlike in `set-full`, every read marked `:final?` must be complete too, so that
- * one node's read cannot mask another node's loss.
+ * Checks Jepsen's `set` and `set-full`, and Maelstrom's `g-set` and `broadcast`. An element is lost if the
+ * last read lacks it, although it was acknowledged or read before. Unlike in `set-full`, every read marked
+ * `:final?` must be complete too, so that one node's read cannot mask another node's loss.
  */
 export const eventualSet: Workload = {
   ...EVENTUAL,

@@ -10,8 +10,9 @@ import { totalQueue } from "./total-queue.ts";
 import type { Workload } from "./workload.ts";
 
 /**
- * Identifies the workload of a history, or returns undefined if a model must check it. Sets, counters and queues are checked for
- * linearizability, unless the user asks for less, or the history has `broadcast`, `drain` or a counter read marked `:final?`.
+ * Identifies the workload of a history, or returns undefined if a model must check it. Sets, counters and
+ * queues are checked for linearizability, unless the user asks for less, or the history has `broadcast`,
+ * `drain` or a counter read marked `:final?`.
  *
  * @param isEventual whether the user asked for eventual consistency
  */
@@ -33,7 +34,10 @@ export function findWorkload(
   return isEventual && hasOnly("add", "insert", "read") ? eventualSet : undefined;
 }
 
-/** Distinguishes a counter from a set, which also has `add` and `read`. Numeric adds with only nil final reads count as a counter. */
+/**
+ * Distinguishes a counter from a set, which also has `add` and `read`. Numeric adds with only nil final reads
+ * count as a counter.
+ */
 function readsCounter(operations: readonly RecordedOperation[]): boolean {
   const reads = operations.filter(({ f, result }) => f === "read" && result === "ok");
   if (reads.some(({ output }) => isNumeric(output))) return true;

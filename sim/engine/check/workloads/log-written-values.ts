@@ -8,17 +8,18 @@ import { TransactionLog } from "../transactions/transaction-log.ts";
 import { IN_THE_BEGINNING, initialList } from "./workload.ts";
 
 /**
- * The limit on the number of reads multiplied by the number of values. Each read becomes a transaction with one step per value,
- * whether or not it returned that value.
+ * The limit on the number of reads multiplied by the number of values. Each read becomes a transaction with
+ * one step per value, whether or not it returned that value.
  */
 const PARTS_MAX = 50_000_000;
 
 /**
- * Converts a history of values that are written one by one and read together into transactions, with one write-once register per
- * value. This exposes lost values, and reads that have a later value but lack an earlier one (Jepsen's "causal reverse").
+ * Converts a history of values that are written one by one and read together into transactions, with one
+ * write-once register per value. This exposes lost values, and reads that have a later value but lack an
+ * earlier one (Jepsen's "causal reverse").
  *
- * Values that nobody wrote are assumed to have been there initially, except in a set, which starts empty or with `initial`. If
- * all operations have keys, each key has its own values.
+ * Values that nobody wrote are assumed to have been there initially, except in a set, which starts empty or
+ * with `initial`. If all operations have keys, each key has its own values.
  *
  * @param initial a list of the initial values
  * @throws HistoryProblem if there are too many reads and values

@@ -4,10 +4,11 @@ import { pushTo } from "../../kernel/collections.ts";
 /**
  * Searches for an order of a bank's operations that respects real time and explains every read.
  *
- * Transfers commute, so only the reads are ordered. Before each read, the search applies the transfers that had ended, and then
- * picks open ones until the balances match. It picks only transfers that move one wrong balance in the right direction, since
- * every solution has one. It stops at the first match, since any further transfers of a solution cancel out and can follow the
- * read. The general search (../model-search) would try all subsets of the indeterminate transfers, which stay open forever.
+ * Transfers commute, so only the reads are ordered. Before each read, the search applies the transfers that
+ * had ended, and then picks open ones until the balances match. It picks only transfers that move one wrong
+ * balance in the right direction, since every solution has one. It stops at the first match, since any
+ * further transfers of a solution cancel out and can follow the read. The general search (../model-search)
+ * would try all subsets of the indeterminate transfers, which stay open forever.
  */
 
 export interface Interval {
@@ -50,12 +51,17 @@ export interface Ordering {
 }
 
 interface State {
-  /** All reads before this index have been ordered. `placed` lists the later reads that have been ordered too. */
+  /**
+   * All reads before this index have been ordered. `placed` lists the later reads that have been ordered too.
+   */
   readonly first: number;
   readonly placed: readonly number[];
   /** The read whose balances are being matched; -1 between reads. */
   readonly read: number;
-  /** All acknowledged transfers before this index have been applied. `early` lists the later ones that have been applied too. */
+  /**
+   * All acknowledged transfers before this index have been applied. `early` lists the later ones that have
+   * been applied too.
+   */
   readonly ended: number;
   readonly early: readonly number[];
   /** A bit for each indeterminate transfer that is applied. */
@@ -68,13 +74,13 @@ interface State {
 }
 
 /**
- * The search expands the cheapest state first. Indeterminate transfers are costly, so it backtracks several reads before using
- * one.
+ * The search expands the cheapest state first. Indeterminate transfers are costly, so it backtracks several
+ * reads before using one.
  */
 const COST = { read: -4, pick: 1, wrongBalance: 1, indeterminate: 24 } as const;
 /**
- * When the search holds more states than this, it drops those whose cost exceeds that of the cheapest state by more than
- * `COST_KEPT`.
+ * When the search holds more states than this, it drops those whose cost exceeds that of the cheapest state
+ * by more than `COST_KEPT`.
  */
 const STATES_KEPT = 100_000;
 const COST_KEPT = 400;
@@ -155,7 +161,8 @@ class TransferSearch {
     const isMatched = offered.read !== -1 && offered.balances !== null && wrongCount === 0;
     const state = isMatched ? this.withReadPlaced(offered) : offered;
     const { first, placed, read, ended, early, used, usedCount, pickCount, balances, deferred } = state;
-    // With unknown initial balances, the same transfers can lead to different balances, so the key must include them.
+    // With unknown initial balances, the same transfers can lead to different balances, so the key must
+    // include them.
     const origin = this.ledger.initial === null ? balances?.join() : "";
     const key = `${first} ${placed.join()} ${read} ${ended} ${early.join()} ${used.toString(32)} ${deferred} ${origin}`;
     if (seen.has(key)) return;
@@ -297,7 +304,10 @@ function apply(balances: number[], { from, to, amount }: Transfer): number[] {
   return balances;
 }
 
-/** Returns the indexes, `from` or higher, of the intervals that begin earlier than `before`. It does not scan the other intervals. */
+/**
+ * Returns the indexes, `from` or higher, of the intervals that begin earlier than `before`. It does not scan
+ * the other intervals.
+ */
 type OpenFinder = (from: number, before: number) => number[];
 
 function createOpenFinder(intervals: readonly Interval[]): OpenFinder {

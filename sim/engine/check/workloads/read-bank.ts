@@ -24,7 +24,9 @@ export interface BankTransfer {
 export interface Bank {
   readonly accounts: readonly string[];
   readonly initial: Balances | null;
-  /** The amounts whose sum is the total money in the bank. The balances in every read must add up to that sum. */
+  /**
+   * The amounts whose sum is the total money in the bank. The balances in every read must add up to that sum.
+   */
   readonly total: readonly Data[];
   readonly reads: readonly BankRead[];
   readonly transfers: readonly BankTransfer[];

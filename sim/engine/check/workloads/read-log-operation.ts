@@ -15,7 +15,10 @@ export interface LogPart {
   readonly messages: readonly Message[];
 }
 
-/** Whether a value is a list of steps such as `[:send 1 5]` and `[:poll {1 [[0 5]]}]`, as in Jepsen's Kafka test. */
+/**
+ * Whether a value is a list of steps such as `[:send 1 5]` and `[:poll {1 [[0 5]]}]`, as in Jepsen's Kafka
+ * test.
+ */
 export function isLogValue(value: Data): boolean {
   return (
     Array.isArray(value) &&
@@ -27,7 +30,8 @@ export function isLogValue(value: Data): boolean {
 }
 
 /**
- * Parses the sends and polls of an operation. Without a response, its sends have no offset and its polls are empty.
+ * Parses the sends and polls of an operation. Without a response, its sends have no offset and its polls are
+ * empty.
  *
  * @throws HistoryProblem
  */

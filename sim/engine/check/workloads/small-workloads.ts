@@ -50,8 +50,8 @@ export const uniqueIds: Workload = {
 };
 
 /**
- * Jepsen's test for G2 with predicates (`jepsen.tests.adya`). Two transactions each insert a row for a key if they find
- * none: `[key [5 nil]]` and `[key [nil 6]]`.
+ * Jepsen's test for G2 with predicates (`jepsen.tests.adya`). Two transactions each insert a row for a key if
+ * they find none: `[key [5 nil]]` and `[key [nil 6]]`.
  */
 export const guardedInserts: Workload = {
   name: "inserts that exclude each other",

@@ -19,8 +19,9 @@ interface Entry {
 }
 
 /**
- * Checks Jepsen's `total-queue` workload. Jepsen reports every acknowledged entry that was never dequeued as lost. Here the
- * verdict is `unknown` if the entry may still be in the queue, or if an indeterminate dequeue may have taken it.
+ * Checks Jepsen's `total-queue` workload. Jepsen reports every acknowledged entry that was never dequeued as
+ * lost. Here the verdict is `unknown` if the entry may still be in the queue, or if an indeterminate dequeue
+ * may have taken it.
  */
 export const totalQueue: Workload = {
   name: "a queue that is drained in the end",
@@ -50,7 +51,8 @@ export const totalQueue: Workload = {
       } else if (result === "ok" && answerOf(operation) !== null)
         entryOf(operation.output).takers.push(operation);
     }
-    // A test without a `drain` operation dequeues until the queue is empty, so a final empty dequeue counts as the drain.
+    // A test without a `drain` operation dequeues until the queue is empty, so a final empty dequeue counts
+    // as the drain.
     const last = operations.findLast(({ f, result }) => f === "dequeue" && result === "ok");
     if (last?.output === null) drain ??= last;
 

@@ -16,7 +16,10 @@ export interface Guarantee {
   readonly checks: string;
 }
 
-/** A checker for a standard Jepsen or Maelstrom workload that has one guarantee. Each key is checked separately. */
+/**
+ * A checker for a standard Jepsen or Maelstrom workload that has one guarantee. Each key is checked
+ * separately.
+ */
 export interface Workload extends Guarantee {
   /** A noun phrase for the workload, which the report prints after "judged as". */
   readonly name: string;
@@ -137,8 +140,8 @@ export function initialList(initial: Data | undefined): readonly Data[] {
 }
 
 /**
- * Selects the successful `reads` that must show the final state: those marked `:final?`, and the last one. The last one is exempt
- * if a marked read followed it and failed, because the system had not settled yet.
+ * Selects the successful `reads` that must show the final state: those marked `:final?`, and the last one.
+ * The last one is exempt if a marked read followed it and failed, because the system had not settled yet.
  */
 export function finalReads(
   reads: readonly RecordedOperation[],

@@ -3,11 +3,14 @@ import type { Plan, PlanOperation } from "../../contract/plan.ts";
 import { AUDIT_SLACK_MS } from "../scenario/scenario-check.ts";
 
 const STEP_MS_MAX = 50;
-/** If a client would have less time than this between two final reads, its reads are divided among several clients. */
+/**
+ * If a client would have less time than this between two final reads, its reads are divided among several
+ * clients.
+ */
 const ALONE_MS_MIN = 50;
 /**
- * When the final reads are divided among several clients, each client gets this long between reads. That is enough for one read
- * to end before the next starts.
+ * When the final reads are divided among several clients, each client gets this long between reads. That is
+ * enough for one read to end before the next starts.
  */
 const SHARED_MS = 250;
 
@@ -19,13 +22,15 @@ export interface AuditOptions {
   readonly settleMs: number;
   readonly endMs: number;
   /**
-   * If true, each key is read through only one machine. Set for plans with `term` faults, which have already read each key under
-   * several leaders.
+   * If true, each key is read through only one machine. Set for plans with `term` faults, which have already
+   * read each key under several leaders.
    */
   readonly readsOnce?: boolean;
 }
 
-/** Plans the final reads: each key is read once through every machine, after the system must have recovered. */
+/**
+ * Plans the final reads: each key is read once through every machine, after the system must have recovered.
+ */
 export function drawAudit(
   keys: readonly string[],
   f: string,

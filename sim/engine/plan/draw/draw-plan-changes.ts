@@ -7,8 +7,8 @@ import type { Round } from "../../contract/workload.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 
 /**
- * The fraction of membership changes that begin just before a burst of operations. A change often ends within a few message
- * delays, and its bugs show only in operations that overlap it.
+ * The fraction of membership changes that begin just before a burst of operations. A change often ends within
+ * a few message delays, and its bugs show only in operations that overlap it.
  */
 const AIMED_SHARE = 0.5;
 
@@ -41,7 +41,8 @@ export function drawChanges(
     else {
       const { min, max } = givesUp.after;
       const once = { ...repeated, givesUpMs: Math.max(1, Math.round(own.between("patience", min, max))) };
-      // Do not let the operator abandon this change if later changes would then leave fewer members than the replication factor.
+      // Do not let the operator abandon this change if later changes would then leave fewer members than the
+      // replication factor.
       const fewest = fewestMembers({ cluster, changes: [...drawn, once, ...changes.slice(index + 1)] });
       drawn.push(fewest < cluster.replication ? repeated : once);
     }

@@ -16,8 +16,8 @@ export function dataLossOf(fault: {
 /**
  * Replaces each data-loss fault that the system is not meant to survive with a crash that keeps the disk.
  *
- * This runs after faults have been limited to the fault budget, so the crashes stay as far apart as the scenario requires. A
- * system that replicates in memory needs that spacing, whatever happens to its disks.
+ * This runs after faults have been limited to the fault budget, so the crashes stay as far apart as the
+ * scenario requires. A system that replicates in memory needs that spacing, whatever happens to its disks.
  */
 export function withSurvivableFaults(plan: Plan, { survives }: Pick<System, "survives">): Plan {
   if (survives === undefined) return plan;

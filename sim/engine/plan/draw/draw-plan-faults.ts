@@ -27,8 +27,8 @@ export interface FaultDraws {
   readonly crashpoints: readonly string[];
   readonly steps: StepNames;
   /**
-   * True if the limit on data loss is enforced during the run, rather than here, for faults that wait for a protocol step. See
-   * the plan's `forgettingMax`.
+   * True if the limit on data loss is enforced during the run, rather than here, for faults that wait for a
+   * protocol step. See the plan's `forgettingMax`.
    */
   readonly isGuarded: boolean;
   readonly onDropped?: OnDropped;
@@ -45,8 +45,8 @@ export function drawFaults(
   const bursts = rounds.filter(({ isBurst }) => isBurst);
   const seenOfKind = new Map<string, number>();
   const faults = scenario.faults.flatMap((spec) => {
-    // Number the scenario's faults separately for each kind, so that adding a fault of one kind does not change the random values
-    // drawn for the others.
+    // Number the scenario's faults separately for each kind, so that adding a fault of one kind does not
+    // change the random values drawn for the others.
     const entry = seenOfKind.get(spec.kind) ?? 0;
     seenOfKind.set(spec.kind, entry + 1);
     const share = spec.at === undefined ? (swarm?.get(spec.kind) ?? 1) : 1;
@@ -81,8 +81,8 @@ export function withinLimits(
 }
 
 /**
- * Adds `overBudget` to the plan: the times at which its faults first exceed the scenario's limits on data loss and clock skew, if
- * they do.
+ * Adds `overBudget` to the plan: the times at which its faults first exceed the scenario's limits on data
+ * loss and clock skew, if they do.
  */
 export function withOverBudget(plan: Plan, scenario: Scenario): Plan {
   if (scenario.budget.mayBeExceeded !== true) return plan;
@@ -90,15 +90,18 @@ export function withOverBudget(plan: Plan, scenario: Scenario): Plan {
   withinBudget(plan.faults, scenario, ({ fault }) => (overBudget.forgettingFromMs ??= fault.startMs));
   withinSkew(plan.faults, scenario, ({ fault }) => (overBudget.clocksFromMs ??= fault.startMs));
   if (Object.keys(overBudget).length === 0) return plan;
-  // If the membership changes, the run recounts how many machines lost their data. For that, the plan must carry the scenario's
-  // limit, unless the limit is the default.
+  // If the membership changes, the run recounts how many machines lost their data. For that, the plan must
+  // carry the scenario's limit, unless the limit is the default.
   const { forgetting } = scenario.budget;
   const isUnusual = hasOutsiders(plan) && forgetting !== minorityOf(scenario.cluster.replication);
   return { ...plan, overBudget, ...(isUnusual && { forgettingMax: forgetting }) };
 }
 
 interface SpecDraws extends Pick<FaultDraws, "seed" | "draw" | "crashpoints" | "steps"> {
-  /** This seed's intensity for the fault kind, from 0 to 1: the fraction of the ranges of counts, lengths and strengths to use. */
+  /**
+   * This seed's intensity for the fault kind, from 0 to 1: the fraction of the ranges of counts, lengths and
+   * strengths to use.
+   */
   readonly share: number;
   readonly bursts: readonly Round[];
 }
@@ -142,7 +145,8 @@ function drawSpec(
         leader: { key: scenario.workload.keys[0] ?? "", placeholder: targets[0] as string },
       };
     if (awaited === null) return fault;
-    // For a partition, wait for a step on a machine of its left side, so that the machine is cut off right after that step.
+    // For a partition, wait for a step on a machine of its left side, so that the machine is cut off right
+    // after that step.
     const hit = "left" in fault ? fault.left : kind.machines(fault);
     const ends = machinesAt(places, [spec.from ?? ANYWHERE, spec.to ?? ANYWHERE]);
     const machine = at.pick("when", hit.length > 0 ? hit : ends);
@@ -150,7 +154,10 @@ function drawSpec(
   });
 }
 
-/** The fraction of faults that begin during a burst of operations. Systems often mishandle operations that are in progress then. */
+/**
+ * The fraction of faults that begin during a burst of operations. Systems often mishandle operations that are
+ * in progress then.
+ */
 const AIMED_SHARE = 0.5;
 
 function drawStartMs(draw: Draw, bursts: readonly Round[], fromMs: number, toMs: number): number {
@@ -189,7 +196,8 @@ function withinBudget(
   );
   let impairments: readonly Impairment[] = [];
   return faults.filter((fault, index) => {
-    // It is not known yet which machine will lead, so count the leader as a separate machine that no other fault hits.
+    // It is not known yet which machine will lead, so count the leader as a separate machine that no other
+    // fault hits.
     const counted = fault.leader === undefined ? fault : withLeader(fault, `leader ${index}`);
     const forgotten = forgottenBy(counted);
     const own = downBy(counted).map((outage): Impairment => {
@@ -228,13 +236,14 @@ function withinSkew(faults: readonly Fault[], scenario: Scenario, onDropped: OnD
 }
 
 /**
- * Whether the `added` impairments never crash a machine that is already down, and keep the number of machines without data within
- * the budget.
+ * Whether the `added` impairments never crash a machine that is already down, and keep the number of machines
+ * without data within the budget.
  */
 function fitsBudget(all: readonly Impairment[], added: readonly Impairment[], forgetting: number): boolean {
   const isMet = ({ startMs, untilMs }: Impairment): boolean =>
     added.some((own) => own.startMs <= untilMs && startMs <= own.untilMs);
-  // The number of impaired machines can rise only when an impairment begins, so only those moments are checked.
+  // The number of impaired machines can rise only when an impairment begins, so only those moments are
+  // checked.
   return all.filter(isMet).every((one) => {
     const current = all.filter(({ startMs, untilMs }) => startMs <= one.startMs && untilMs >= one.startMs);
     const isDownTwice = current.some(
@@ -249,7 +258,8 @@ function fitsBudget(all: readonly Impairment[], added: readonly Impairment[], fo
 /** The end of the first period of `catchUpMs` after a restart in which no fault disturbs the network. */
 function caughtUpAtMs(restartMs: number, catchUpMs: number, impairing: readonly Fault[]): number {
   let fromMs = restartMs;
-  // The faults are sorted by start time, so one pass is enough: a fault that ended before `fromMs` cannot matter later.
+  // The faults are sorted by start time, so one pass is enough: a fault that ended before `fromMs` cannot
+  // matter later.
   for (const fault of impairing) {
     if (fault.startMs < fromMs + catchUpMs) fromMs = Math.max(fromMs, fault.endMs);
   }

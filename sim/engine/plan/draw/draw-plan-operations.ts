@@ -9,8 +9,8 @@ import type { TraceExcerpt, TraceRow } from "./draw-plan-recorded.ts";
 import { countWhile } from "../../kernel/collections.ts";
 
 /**
- * Draws the clients' operations. In each round, each client performs one operation at a random moment. With a rate, there are no
- * rounds. With a recorded trace, its rows are assigned to the clients round-robin.
+ * Draws the clients' operations. In each round, each client performs one operation at a random moment. With a
+ * rate, there are no rounds. With a recorded trace, its rows are assigned to the clients round-robin.
  */
 export function drawOperations(
   scenario: Scenario,
@@ -103,8 +103,8 @@ export function drawOperation(
 }
 
 /**
- * Draws when an operation is sent: at its recorded time, or else at a random moment in the round. A closed-loop client gets a
- * think time instead.
+ * Draws when an operation is sent: at its recorded time, or else at a random moment in the round. A
+ * closed-loop client gets a think time instead.
  */
 function drawTime(
   { think, beginsMs = 0 }: WorkloadSettings,
@@ -119,8 +119,8 @@ function drawTime(
 }
 
 /**
- * Draws a short deadline for an impatient operation. It is skewed towards zero, so that timeouts fall on every step of the
- * protocol.
+ * Draws a short deadline for an impatient operation. It is skewed towards zero, so that timeouts fall on
+ * every step of the protocol.
  */
 function drawDeadline(
   { deadlineMs, impatient }: WorkloadSettings,
@@ -131,7 +131,10 @@ function drawDeadline(
   return { deadlineMs: Math.max(1, wholeMicros(deadlineMs * share * share * share * share)) };
 }
 
-/** Sorts the operations from index `first` by time. Insertion sort is stable, and fast for a round's few, almost sorted operations. */
+/**
+ * Sorts the operations from index `first` by time. Insertion sort is stable, and fast for a round's few,
+ * almost sorted operations.
+ */
 function sortFrom(operations: PlanOperation[], first: number): void {
   for (let i = first + 1; i < operations.length; i++) {
     const operation = operations[i] as PlanOperation;

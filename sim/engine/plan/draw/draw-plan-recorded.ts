@@ -19,8 +19,8 @@ export interface TraceExcerpt {
 }
 
 /**
- * Takes as many consecutive rows of the recorded trace as the run has operations, from a random start. Their times are scaled
- * linearly to the period in which clients are active.
+ * Takes as many consecutive rows of the recorded trace as the run has operations, from a random start. Their
+ * times are scaled linearly to the period in which clients are active.
  *
  * @returns null if the workload has no recorded trace
  */
@@ -52,8 +52,8 @@ export function drawTraceExcerpt({ workload, phases }: Scenario, draw: Draw): Tr
 }
 
 /**
- * Returns a function that maps a row to its time in the run, or null if the trace has no times. Rows with equal times are
- * simultaneous.
+ * Returns a function that maps a row to its time in the run, or null if the trace has no times. Rows with
+ * equal times are simultaneous.
  */
 function scaledTimes(
   { times }: RecordedTrace,

@@ -10,8 +10,8 @@ import type { Scenario } from "../scenario/scenario.ts";
 const BURST_DELAYS = 4;
 
 /**
- * The fraction of rounds that are short if the workload sets `isHasty`. `SHORT_BURSTS` is the range of their lengths, in
- * multiples of a burst (a period in which all clients act almost at once).
+ * The fraction of rounds that are short if the workload sets `isHasty`. `SHORT_BURSTS` is the range of their
+ * lengths, in multiples of a burst (a period in which all clients act almost at once).
  */
 const SHORT_SHARE = 0.7;
 const SHORT_BURSTS = { min: 0.5, max: 5 };
@@ -26,7 +26,8 @@ const SHORT_BURSTS = { min: 0.5, max: 5 };
 export function drawRounds({ workload, network, phases }: Scenario, draw: Draw): Round[] {
   if (workload.rate !== undefined) return [];
   const { operations, gap, bursts, beginsMs = 0 } = workload;
-  // Clients stay active for half of the settle phase, so that some operations reach a system that is still recovering.
+  // Clients stay active for half of the settle phase, so that some operations reach a system that is still
+  // recovering.
   const activeMs = phases.safetyMs + phases.settleMs / 2 - beginsMs;
   const burstMs = Math.max(1, BURST_DELAYS * typicalDelayMs(network));
   const lengthsMs = workload.isHasty === true ? drawHasty(operations, activeMs, burstMs, draw) : [];
@@ -48,8 +49,8 @@ export function drawRounds({ workload, network, phases }: Scenario, draw: Draw):
 }
 
 /**
- * Draws round lengths for a workload with `isHasty`. Most rounds are very short, so that operations overlap unfinished earlier
- * ones. The remaining rounds share the rest of the time.
+ * Draws round lengths for a workload with `isHasty`. Most rounds are very short, so that operations overlap
+ * unfinished earlier ones. The remaining rounds share the rest of the time.
  */
 function drawHasty(operations: number, activeMs: number, burstMs: number, draw: Draw): number[] {
   const { min, max } = SHORT_BURSTS;
@@ -59,13 +60,16 @@ function drawHasty(operations: number, activeMs: number, burstMs: number, draw: 
   const longCount = shortMs.filter((ms) => ms === 0).length;
   const leftMs = activeMs - shortMs.reduce((sum, ms) => sum + ms, 0);
   const evenMs = activeMs / operations;
-  // Fall back to rounds of equal length if no round is long, or if the short rounds are on average longer than equal rounds would
-  // be.
+  // Fall back to rounds of equal length if no round is long, or if the short rounds are on average longer
+  // than equal rounds would be.
   if (longCount === 0 || leftMs < longCount * evenMs) return [];
   return shortMs.map((ms) => (ms === 0 ? leftMs / longCount : ms));
 }
 
-/** The typical one-way message delay on the slowest kind of link: within a zone, between zones, or between regions. */
+/**
+ * The typical one-way message delay on the slowest kind of link: within a zone, between zones, or between
+ * regions.
+ */
 export function typicalDelayMs({ latency, crossZone, regions }: Scenario["network"]): number {
   const roundTripsMs = Object.values(regions?.roundTrips ?? {}).flatMap((row) => Object.values(row));
   const usualMs = Math.max(middleMs(latency), ...roundTripsMs.map((ms) => ms / 2));

@@ -9,27 +9,27 @@ import { namesFrom } from "../scenario/scenario-names.ts";
 import { minorityOf, type Scenario } from "../scenario/scenario.ts";
 
 /**
- * The probability that a setting keeps its default instead of being drawn. Some bugs need a tiny page size, for example, and
- * others a large one.
+ * The probability that a setting keeps its default instead of being drawn. Some bugs need a tiny page size,
+ * for example, and others a large one.
  */
 const USUAL_SHARE = 0.5;
 const OPERATION_SHARE = 0.5;
 const FIXED_SHARE = 0.6;
 /**
- * Among seeds without membership changes, the fraction that may have fewer machines than the replication factor. Tiny clusters
- * take special code paths.
+ * Among seeds without membership changes, the fraction that may have fewer machines than the replication
+ * factor. Tiny clusters take special code paths.
  */
 const FEW_SHARE = 0.15;
 /**
- * Among seeds without membership changes, the fraction with a single machine. Such runs are cheap, and their clock may be set
- * back by any amount.
+ * Among seeds without membership changes, the fraction with a single machine. Such runs are cheap, and their
+ * clock may be set back by any amount.
  */
 const ALONE_SHARE = 0.2;
 /** The largest factor by which a seed multiplies an operation's weight in the scenario's mix. */
 const WEIGHT_FACTOR_MAX = 6;
 /**
- * The range of median latencies, in milliseconds. A slow network delivers responses from earlier incarnations, and reorders
- * messages widely.
+ * The range of median latencies, in milliseconds. A slow network delivers responses from earlier
+ * incarnations, and reorders messages widely.
  */
 const MEDIAN_RANGE = { min: 1, max: 15 };
 const TAIL_FACTOR_MAX = 20;
@@ -37,11 +37,14 @@ const SLOWEST_MS = 50;
 const REPLICATION_MAX = 5;
 /** The fraction of seeds in which most rounds of operations follow each other without a pause. */
 const HASTY_SHARE = 0.4;
-/** The fraction of seeds with all clients on one or two machines. A machine may then serve one request with the result of another. */
+/**
+ * The fraction of seeds with all clients on one or two machines. A machine may then serve one request with
+ * the result of another.
+ */
 const CROWDED_SHARE = 0.3;
 /**
- * The fraction of seeds in which spare machines have clients too. Their reads check the data that a spare takes over when it
- * joins.
+ * The fraction of seeds in which spare machines have clients too. Their reads check the data that a spare
+ * takes over when it joins.
  */
 const SPARES_SHARE = 0.5;
 /** The fraction of seeds with two or three zones, each of which must hold a replica of every key. */
@@ -51,9 +54,15 @@ const ZONES_MAX = 3;
 const QUIET_SHARE = 0.15;
 /** The fraction of seeds that use relative TTLs on monotonic clocks, if the system supports them. */
 const RELATIVE_SHARE = 0.25;
-/** The fraction of seeds with realistic machine names. The same fraction, drawn independently, has realistic key names. */
+/**
+ * The fraction of seeds with realistic machine names. The same fraction, drawn independently, has realistic
+ * key names.
+ */
 const NAMES_SHARE = 0.4;
-/** The possible numbers of keys, with their weights. Large numbers are rare, because their final reads take long. */
+/**
+ * The possible numbers of keys, with their weights. Large numbers are rare, because their final reads take
+ * long.
+ */
 const KEY_COUNTS = [
   { keys: 1, weight: 4 },
   { keys: 2, weight: 4 },
@@ -63,11 +72,12 @@ const KEY_COUNTS = [
 const USUAL_WEIGHT = 4;
 
 /**
- * Draws one seed's "small world": a variant of the scenario with extreme limits and intervals, and its own replication factor and
- * number of keys. Timings and thresholds that the scenario sets are kept. FoundationDB randomizes its configuration in the same
- * way (Zhou et al., SIGMOD 2021).
+ * Draws one seed's "small world": a variant of the scenario with extreme limits and intervals, and its own
+ * replication factor and number of keys. Timings and thresholds that the scenario sets are kept. FoundationDB
+ * randomizes its configuration in the same way (Zhou et al., SIGMOD 2021).
  *
- * @param suits whether the subject supports a replication factor. If not, the scenario's machines and replication are kept
+ * @param suits whether the subject supports a replication factor. If not, the scenario's machines and
+ * replication are kept
  */
 export function smallWorldOf(
   given: Scenario,
@@ -113,8 +123,8 @@ export function smallWorldOf(
 }
 
 /**
- * Whether the changes leave enough members at this replication factor. This matters with discovery, where removed machines are
- * destroyed.
+ * Whether the changes leave enough members at this replication factor. This matters with discovery, where
+ * removed machines are destroyed.
  */
 function keepsEnoughMembers(scenario: Scenario, replication: number, changes: Scenario["changes"]): boolean {
   const cluster = { ...scenario.cluster, replication };
@@ -122,8 +132,8 @@ function keepsEnoughMembers(scenario: Scenario, replication: number, changes: Sc
 }
 
 /**
- * For most seeds, drops the membership changes and shrinks the cluster, possibly until every machine holds every key. Does
- * nothing if the scenario names particular machines.
+ * For most seeds, drops the membership changes and shrinks the cluster, possibly until every machine holds
+ * every key. Does nothing if the scenario names particular machines.
  */
 function withFewerMachines(scenario: Scenario, draw: Draw): Scenario {
   const { cluster, network, faults } = scenario;
@@ -145,9 +155,9 @@ function withFewerMachines(scenario: Scenario, draw: Draw): Scenario {
 }
 
 /**
- * Adapts a single-machine scenario to test expiry under clock faults, which is about all that can go wrong there. Detours (forced
- * rare code paths) are off: they would slow writes down, and a write in progress during a backward clock step keeps its old
- * expiry time.
+ * Adapts a single-machine scenario to test expiry under clock faults, which is about all that can go wrong
+ * there. Detours (forced rare code paths) are off: they would slow writes down, and a write in progress
+ * during a backward clock step keeps its old expiry time.
  */
 function singleMachineWorldOf(scenario: Scenario): Scenario {
   const { workload, detours } = scenario;
@@ -184,7 +194,10 @@ function drawWorkload(workload: Workload, draw: Draw): Workload {
   };
 }
 
-/** Applies swarm testing to the operation mix: each kind besides get and set is either omitted or given a higher weight. */
+/**
+ * Applies swarm testing to the operation mix: each kind besides get and set is either omitted or given a
+ * higher weight.
+ */
 function drawMix(mix: Workload["mix"], draw: Draw): Workload["mix"] {
   const { get, set, ...others } = mix;
   const kept = Object.entries(others).map(([kind, weight = 0]) => [
@@ -224,7 +237,10 @@ type Rename = (name: string) => string;
 /** Matches the default names of machines and keys, such as n1, s1 and k1. */
 const NUMBERED = { machines: /^[ns]\d+$/, keys: /^k\d+$/ };
 
-/** Returns a function that replaces the default names by those in `others`, in order, for as long as that list lasts. */
+/**
+ * Returns a function that replaces the default names by those in `others`, in order, for as long as that list
+ * lasts.
+ */
 function renameOf(names: readonly string[], numbered: RegExp, others: readonly string[]): Rename {
   const found = new Map(
     names.filter((name) => numbered.test(name)).map((name, place) => [name, others[place]]),

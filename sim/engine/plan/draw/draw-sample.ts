@@ -59,8 +59,8 @@ export function drawSample(real: Scenario, machineOf: (key: string) => string, d
 /**
  * Scales the capacity limits down by the sampling factor.
  *
- * @param extraKeys how many additional keys the sample has because popular keys are sampled more densely. Capacity is added for
- * them, so that they evict no other keys
+ * @param extraKeys how many additional keys the sample has because popular keys are sampled more densely.
+ * Capacity is added for them, so that they evict no other keys
  */
 function scaledThresholds(
   { thresholds, cluster }: Scenario,
@@ -76,8 +76,9 @@ function scaledThresholds(
 }
 
 /**
- * Divides the request rate by the sampling factor, and spaces the arrivals evenly. Random variation in a sample would be
- * magnified by the factor, so the simulated origin adds the variation of the full traffic instead.
+ * Divides the request rate by the sampling factor, and spaces the arrivals evenly. Random variation in a
+ * sample would be magnified by the factor, so the simulated origin adds the variation of the full traffic
+ * instead.
  */
 function scaledRate({ perSecond, changes = [] }: Rate, factor: number): Rate {
   return {
@@ -87,7 +88,10 @@ function scaledRate({ perSecond, changes = [] }: Rate, factor: number): Rate {
   };
 }
 
-/** Delays each request by a random part of its interval. Exactly even requests would stay in phase with the system's periodic work. */
+/**
+ * Delays each request by a random part of its interval. Exactly even requests would stay in phase with the
+ * system's periodic work.
+ */
 export function withJitter(plan: Plan, draw: Draw): Plan {
   const operations = plan.operations.map((operation, index, all) => {
     const { atMs } = operation;
@@ -100,14 +104,14 @@ export function withJitter(plan: Plan, draw: Draw): Plan {
 }
 
 /**
- * Keys are sampled from groups of similar popularity. For the `groups` most popular groups, the key is chosen among up to `keys`
- * candidates so that the machines' traffic is balanced.
+ * Keys are sampled from groups of similar popularity. For the `groups` most popular groups, the key is chosen
+ * among up to `keys` candidates so that the machines' traffic is balanced.
  */
 const BALANCED = { groups: 100, keys: 200 };
 
 /**
- * Picks one key from each group. For the most popular groups, the key comes from the machine that is furthest below its real
- * share of the traffic, so that losing a machine affects as many requests as it really would.
+ * Picks one key from each group. For the most popular groups, the key comes from the machine that is furthest
+ * below its real share of the traffic, so that losing a machine affects as many requests as it really would.
  */
 function drawKeys(
   groups: readonly KeyGroup[],
@@ -137,12 +141,15 @@ function drawKeys(
 
 /** Multiples of these irrational numbers, modulo 1, cover the unit interval evenly. */
 const STEP = { key: (Math.sqrt(5) - 1) / 2, kind: Math.SQRT2 - 1 };
-/** The low-discrepancy sequence picks only a popularity band with this share of the traffic. The key within the band is random. */
+/**
+ * The low-discrepancy sequence picks only a popularity band with this share of the traffic. The key within
+ * the band is random.
+ */
 const BAND_SHARE = 1 / 16;
 
 /**
- * Generates requests by stratified sampling, so that every short period has nearly the right share of writes, and of popular and
- * rare keys.
+ * Generates requests by stratified sampling, so that every short period has nearly the right share of writes,
+ * and of popular and rare keys.
  */
 function evenRequests(
   keys: readonly string[],

@@ -1,6 +1,6 @@
 /**
- * Completes a plan's `term` faults, each of which scripts one leader's term. Names them, generates their client operations, and
- * appends final terms that read all keys back.
+ * Completes a plan's `term` faults, each of which scripts one leader's term. Names them, generates their
+ * client operations, and appends final terms that read all keys back.
  */
 import type { Plan, PlanOperation } from "../../contract/plan.ts";
 import type { Workload } from "../../contract/workload.ts";
@@ -12,18 +12,18 @@ import { drawPatterns, failover, type KeyRotation, type TermSession } from "./te
 import { caseName, type SimpleCase } from "../../world/faults/simple-case.ts";
 
 /**
- * The number of leader terms at the end of a plan that read all keys back. A write that only some replicas have lost is noticed
- * only when one of those replicas is the leader.
+ * The number of leader terms at the end of a plan that read all keys back. A write that only some replicas
+ * have lost is noticed only when one of those replicas is the leader.
  */
 const READ_BACK_TERMS = 2;
 /**
- * The fraction of seeds whose plans use only one key. Overwriting that key hides a lost write, but reveals a repeated or
- * reordered one.
+ * The fraction of seeds whose plans use only one key. Overwriting that key hides a lost write, but reveals a
+ * repeated or reordered one.
  */
 const ONE_KEY_SHARE = 0.1;
 /**
- * The possible delays before a client sends requests during an election. Some protocols elect a leader only while a client is
- * waiting. In others, an early request would disturb the new leader's log.
+ * The possible delays before a client sends requests during an election. Some protocols elect a leader only
+ * while a client is waiting. In others, an early request would disturb the new leader's log.
  */
 const PROBE_DELAYS_MS = [0, 1000];
 
@@ -107,7 +107,10 @@ export function drawTerms(
   }
 }
 
-/** Replaces the plan's terms by the simple cases of this seed. Consecutive seeds go through the list, and then start again. */
+/**
+ * Replaces the plan's terms by the simple cases of this seed. Consecutive seeds go through the list, and then
+ * start again.
+ */
 export function drawCases(
   { workload }: Scenario,
   faults: Fault[],

@@ -12,8 +12,8 @@ import { clientsOf, createKeyPicker, drawOperation } from "./draw-plan-operation
 const LISTED_MAX = 50_000;
 
 /**
- * Returns a compact description of the workload, from which operations are generated during the run. Returns undefined if the
- * plan must list the operations instead, because they are few or are needed before the run.
+ * Returns a compact description of the workload, from which operations are generated during the run. Returns
+ * undefined if the plan must list the operations instead, because they are few or are needed before the run.
  */
 export function trafficOf(scenario: Scenario, seed: number, asked: Workload): Traffic | undefined {
   const { workload, cluster, strategy } = scenario;

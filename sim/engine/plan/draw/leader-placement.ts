@@ -3,14 +3,17 @@ import type { System } from "../../contract/system.ts";
 import { createPlaces, machinesAt } from "../../world/network/places.ts";
 
 /**
- * Limits the search for a key with a given primary. With n machines, each candidate key matches with probability 1/n, so this
- * many tries per machine suffice.
+ * Limits the search for a key with a given primary. With n machines, each candidate key matches with
+ * probability 1/n, so this many tries per machine suffice.
  */
 const TRIES_PER_MACHINE = 50;
 
 type PlacingSystem = Pick<System, "name" | "workload" | "primaries"> & Partial<Pick<System, "owners">>;
 
-/** Appends a suffix to the key, if needed, so that its primary is one of `machines`. Returns null if the system has no such key. */
+/**
+ * Appends a suffix to the key, if needed, so that its primary is one of `machines`. Returns null if the
+ * system has no such key.
+ */
 export function keyLedBy(
   key: string,
   machines: readonly string[],
@@ -27,16 +30,16 @@ export function keyLedBy(
 }
 
 /**
- * Places the initial leaders of all keys on the given machine or zone, without configuring the system. A primary follows from the
- * key's hash, so keys are renamed. The first machine that needs a leader wins the election, so it reads a key before the clients
- * begin.
+ * Places the initial leaders of all keys on the given machine or zone, without configuring the system. A
+ * primary follows from the key's hash, so keys are renamed. The first machine that needs a leader wins the
+ * election, so it reads a key before the clients begin.
  */
 export function withLeaderAt(plan: Plan, place: string | undefined, system: PlacingSystem): Plan {
   if (place === undefined) return plan;
   const machines = machinesAt(createPlaces(plan.cluster.machines, plan.cluster.zones), [place]);
   const keys = new Set(plan.operations.map(({ key }) => key));
-  // The reads that trigger the leader elections are sent halfway to the first operation. At time zero the intended leader might
-  // still be booting, and would lose the election.
+  // The reads that trigger the leader elections are sent halfway to the first operation. At time zero the
+  // intended leader might still be booting, and would lose the election.
   const atMs = Math.floor(
     plan.operations.reduce((first, each) => Math.min(first, each.atMs), plan.measuredFromMs ?? Infinity) / 2,
   );

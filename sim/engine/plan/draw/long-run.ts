@@ -1,4 +1,7 @@
-/** Decides which checks a run samples to save time. A search for bugs keeps all checks, however many operations it has. */
+/**
+ * Decides which checks a run samples to save time. A search for bugs keeps all checks, however many
+ * operations it has.
+ */
 import type { Plan } from "../../contract/plan.ts";
 import type { Draw } from "../../kernel/draw.ts";
 import { scenarioOperationCount } from "../arrivals.ts";
@@ -13,8 +16,8 @@ const ALL_KEYS_MAX = { measurement: 1000, other: 10_000 };
 const SAMPLE = { popular: 25, others: 225 };
 
 /**
- * Whether the scenario is a long performance measurement, which gets reduced checks. It must have a request rate, an origin
- * database or `measure: true`. Bounds in `expect` alone do not make it one.
+ * Whether the scenario is a long performance measurement, which gets reduced checks. It must have a request
+ * rate, an origin database or `measure: true`. Bounds in `expect` alone do not make it one.
  */
 function isLongMeasurement(scenario: Scenario): boolean {
   return (
@@ -26,7 +29,10 @@ export function skipsCostlyMonitors(scenario: Scenario): boolean {
   return scenario.monitors !== "all" && isLongMeasurement(scenario);
 }
 
-/** Shortens a long measurement for the rerun that checks determinism. Returns null if the whole run should be repeated. */
+/**
+ * Shortens a long measurement for the rerun that checks determinism. Returns null if the whole run should be
+ * repeated.
+ */
 export function shortenedForRerun(scenario: Scenario): Scenario | null {
   if (!skipsCostlyMonitors(scenario)) return null;
   const { workload } = scenario;
@@ -46,8 +52,8 @@ function samplesKeys(scenario: Scenario, keyCount: number): boolean {
 export function sampledChecksOf(scenario: Scenario): string[] {
   const { trace } = scenario.workload;
   const [factor, keyCount] = [samplingFactorOf(scenario), realKeyCountOf(scenario)];
-  // With a recorded trace, each seed uses a different excerpt and so a different number of keys. The report can then only say
-  // above which number of keys sampling applies.
+  // With a recorded trace, each seed uses a different excerpt and so a different number of keys. The report
+  // can then only say above which number of keys sampling applies.
   const condition = trace === undefined ? "" : ` where a run had over ${ALL_KEYS_MAX.measurement}`;
   return [
     ...(factor > 1
@@ -63,8 +69,8 @@ export function sampledChecksOf(scenario: Scenario): string[] {
 }
 
 /**
- * Samples the keys to check: the most popular ones, and one from each equal slice of the rest. Returns undefined if all keys are
- * checked.
+ * Samples the keys to check: the most popular ones, and one from each equal slice of the rest. Returns
+ * undefined if all keys are checked.
  */
 export function drawKeySample(scenario: Scenario, keys: readonly string[], draw: Draw): Plan["keySample"] {
   if (!samplesKeys(scenario, keys.length)) return undefined;

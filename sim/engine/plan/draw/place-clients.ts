@@ -26,7 +26,10 @@ export function placeClients(scenario: Scenario, changes: Plan["changes"], api: 
 
 type Home = Omit<Plan["clients"][number], "id">;
 
-/** The machines that the clients of a place call. For a region without machines, these are those of the nearest zone. */
+/**
+ * The machines that the clients of a place call. For a region without machines, these are those of the
+ * nearest zone.
+ */
 function homesAt({ name, cluster, network }: Scenario, place: string, machines: readonly string[]): Home[] {
   const places = createPlaces(machines, cluster.zones);
   const own = machinesAt(places, [place]);

@@ -4,7 +4,8 @@ import type { PlanOperation } from "../../contract/plan.ts";
 import type { Draw } from "../../kernel/draw.ts";
 
 /**
- * Draws the values that `application.warm` stores before the first request. They depend on the system's capacity and eviction.
+ * Draws the values that `application.warm` stores before the first request. They depend on the system's
+ * capacity and eviction.
  *
  * @param keys the keys of the workload, the most popular first
  * @param shares each key's share of the requests, if `workload.popularity` does not give it
@@ -21,7 +22,9 @@ export interface WarmingSystem {
   readonly drawWarm?: DrawWarm | undefined;
 }
 
-/** The application of a scenario, with its defaults. `drawWarm` adds the values that are stored at the start. */
+/**
+ * The application of a scenario, with its defaults. `drawWarm` adds the values that are stored at the start.
+ */
 export function applicationOf({ application = {}, workload }: Scenario): ApplicationSettings {
   const { deadlineMs, valueLength } = workload;
   const { reads = "cache-aside", timeout = deadlineMs, ttl, stale = 0, retries } = application;

@@ -1,4 +1,7 @@
-/** Lists the simple cases of a policy or variant: each role, with each fault that it claims to survive, at each moment. */
+/**
+ * Lists the simple cases of a policy or variant: each role, with each fault that it claims to survive, at
+ * each moment.
+ */
 import { subjectBaseName } from "../../contract/subject-text.ts";
 import type { System } from "../../contract/system.ts";
 import {
@@ -19,7 +22,10 @@ const ONLY_FOR: Record<"leader" | "follower", readonly SimpleCase["fault"][]> = 
   follower: ["expiry", "long-backlog"],
 };
 
-/** Returns the cases with the likeliest first, or none if the scenario does not ask for them. Seed N runs the N-th case. */
+/**
+ * Returns the cases with the likeliest first, or none if the scenario does not ask for them. Seed N runs the
+ * N-th case.
+ */
 export function listCases(
   { faults, cluster, budget }: Scenario,
   system: Partial<Pick<System, "policies" | "survives" | "machines" | "workload">>,
@@ -67,8 +73,9 @@ export function listCases(
 }
 
 /**
- * Counts the steps from the likeliest role and moment of the case's fault. Another role or moment seldom finds another bug, so each
- * fault comes once before any variant. Sequences and cases under load take longer, so they follow the single faults.
+ * Counts the steps from the likeliest role and moment of the case's fault. Another role or moment seldom
+ * finds another bug, so each fault comes once before any variant. Sequences and cases under load take longer,
+ * so they follow the single faults.
  */
 function rankOf({ role, fault, moment, loses }: SimpleCase): number {
   // A clock that is ahead does harm at a follower, which then replaces the leader too early.

@@ -1,7 +1,7 @@
 /**
- * Test patterns for one term of a leader. Each combines faults with the operations that can reveal their damage, a combination
- * that independent random choices seldom produce. A pattern refers to machines only by role, such as leader or peer, so it suits
- * any protocol.
+ * Test patterns for one term of a leader. Each combines faults with the operations that can reveal their
+ * damage, a combination that independent random choices seldom produce. A pattern refers to machines only by
+ * role, such as leader or peer, so it suits any protocol.
  */
 import type { Turn } from "../../contract/workload.ts";
 import type { Draw } from "../../kernel/draw.ts";
@@ -27,8 +27,8 @@ interface Pattern {
   readonly fault: TermFault;
   readonly sessions: readonly TermSession[];
   /**
-   * The roles of the machines to which clients send requests from the start of the term until a leader is elected. Default: only
-   * the `peer` role, after a random delay.
+   * The roles of the machines to which clients send requests from the start of the term until a leader is
+   * elected. Default: only the `peer` role, after a random delay.
    */
   readonly waiting?: readonly During["at"][] | undefined;
 }
@@ -44,7 +44,10 @@ const writes = (count: number, keys: KeyRotation): TermCall[] =>
 const reads = (stage: During["stage"], at: During["at"], keys: readonly string[]): TermSession[] =>
   keys.map((key) => [stage, { at, key }]);
 
-/** Returns a leader-term fault that isolates the current leader, and lasts until the operations sent to the new leader have ended. */
+/**
+ * Returns a leader-term fault that isolates the current leader, and lasts until the operations sent to the
+ * new leader have ended.
+ */
 export function failover({ kind, startMs, endMs, id, key, order, waitMs, cut: drawn }: TermFault): TermFault {
   const cut = drawn === "leader" ? drawn : "minority";
   return { kind, startMs, endMs, id, key, order, waitMs, cut, lingerMs: 0 };
@@ -60,8 +63,8 @@ function leaderWrites(fields: Partial<TermFault>, waiting?: Pattern["waiting"]):
 }
 
 /**
- * Leaves the randomly generated leader-term fault unchanged. The old and the new leader both get writes, and each gets reads of
- * keys that the other may have written.
+ * Leaves the randomly generated leader-term fault unchanged. The old and the new leader both get writes, and
+ * each gets reads of keys that the other may have written.
  */
 const mixed: DrawPattern = (fault, keys, draw) => {
   const sessions: TermSession[] = [];
@@ -96,8 +99,8 @@ const diverging: DrawPattern = (drawn, keys, draw) => ({
 });
 
 /**
- * The new leader's term is ended at its first response to a client. That response may depend on uncommitted entries from earlier
- * terms.
+ * The new leader's term is ended at its first response to a client. That response may depend on uncommitted
+ * entries from earlier terms.
  */
 const firstResponse: DrawPattern = (drawn, keys, draw) => ({
   fault: { ...failover(drawn), responses: 1 },
@@ -107,7 +110,10 @@ const firstResponse: DrawPattern = (drawn, keys, draw) => ({
       : [["elected", write("leader", keys)]],
 });
 
-/** The leader acknowledges several writes, and is interrupted before it can send any further messages about them. */
+/**
+ * The leader acknowledges several writes, and is interrupted before it can send any further messages about
+ * them.
+ */
 const acknowledged: DrawPattern = (drawn, keys, draw) => ({
   fault: { ...failover(drawn), ...(draw.uniform("heals") < 0.6 && { heals: true }) },
   sessions: [["elected", ...writes(draw.pick("count", [1, 3]), keys)]],
@@ -124,7 +130,10 @@ const burst: DrawPattern = (drawn, keys, draw) => {
   };
 };
 
-/** Reads race with a write while the disks are slow, and the leader's term is ended at one of its responses to clients. */
+/**
+ * Reads race with a write while the disks are slow, and the leader's term is ended at one of its responses to
+ * clients.
+ */
 const unsynced: DrawPattern = (drawn, keys, draw) => {
   const { order } = drawn;
   const call = write("leader", keys);
@@ -147,8 +156,8 @@ const unsynced: DrawPattern = (drawn, keys, draw) => {
 };
 
 /**
- * Two leaders compete: the deposed one, which may not know that it was replaced, can reach the voters again, but not its
- * successor.
+ * Two leaders compete: the deposed one, which may not know that it was replaced, can reach the voters again,
+ * but not its successor.
  */
 const competing: DrawPattern = (drawn, keys, draw) => {
   const [writer, reader] =
@@ -163,7 +172,9 @@ const competing: DrawPattern = (drawn, keys, draw) => {
 /** The new leader completes a write, and then stays idle for a while. */
 const calm = leaderWrites({ heals: true, lingerMs: LINGER_MS });
 
-/** Like `calm`, without idle time. A protocol may behave differently when elections follow each other closely. */
+/**
+ * Like `calm`, without idle time. A protocol may behave differently when elections follow each other closely.
+ */
 const hurried = leaderWrites({ heals: true, lingerMs: LINGER_MS / 10 }, ["peer"]);
 
 /** The new leader completes a write while the deposed leader is still cut off. */
@@ -179,8 +190,8 @@ const returning: DrawPattern = (drawn, keys) => ({
 const unheard = leaderWrites({ messages: 0 });
 
 /**
- * The leader stays in place and gets a write. The fault ends that leader's term after only a few of the write's messages have
- * arrived, or none.
+ * The leader stays in place and gets a write. The fault ends that leader's term after only a few of the
+ * write's messages have arrived, or none.
  */
 const unfinished =
   (counts: readonly number[]): DrawPattern =>
@@ -197,8 +208,8 @@ const unfinished =
   });
 
 /**
- * The new leader reads and overwrites the latest key, while a client of the previous leader may still be waiting for its write to
- * that key.
+ * The new leader reads and overwrites the latest key, while a client of the previous leader may still be
+ * waiting for its write to that key.
  */
 const overwriting: DrawPattern = (drawn, keys) => {
   const [key = keys.next()] = keys.latest(1);
@@ -217,8 +228,8 @@ const retried: DrawPattern = (drawn) => {
 };
 
 /**
- * Gives all replicas time to catch up. One that lags would start elections that it cannot win, and the next sequence may need the
- * winner's term to follow directly on that of the old leader.
+ * Gives all replicas time to catch up. One that lags would start elections that it cannot win, and the next
+ * sequence may need the winner's term to follow directly on that of the old leader.
  */
 const recovering: DrawPattern = (drawn) => {
   const { cut: _cut, ...fault } = failover(drawn);
@@ -232,7 +243,10 @@ const campaigning: DrawPattern = (drawn) => ({
   waiting: ["peer", "rival"],
 });
 
-/** An established leader commits a write with a bare majority. Older messages then have time to arrive, and may undo it. */
+/**
+ * An established leader commits a write with a bare majority. Older messages then have time to arrive, and
+ * may undo it.
+ */
 const barelyCommitted = leaderWrites({ cut: "followers", lingerMs: LINGER_MS / 2 }, ["leader"]);
 
 /** An election is interrupted while a voter is saving its vote. */
@@ -241,10 +255,16 @@ const voting: DrawPattern = (drawn, keys, draw) => {
   return { ...rest, fault: { ...fault, syncing: 1 } };
 };
 
-/** The messages of a minority of followers are held during several election timeouts, and then arrive in a later term. */
+/**
+ * The messages of a minority of followers are held during several election timeouts, and then arrive in a
+ * later term.
+ */
 const postponed = leaderWrites({ cut: "followers", delays: true, lingerMs: 5 * LINGER_MS }, ["leader"]);
 
-/** The deposed leader accepts many writes, and their clients give up. Its log will become shorter than it once was. */
+/**
+ * The deposed leader accepts many writes, and their clients give up. Its log will become shorter than it once
+ * was.
+ */
 const abandoned: DrawPattern = (drawn, keys) => ({
   fault: { ...failover(drawn), lingerMs: 3 * LINGER_MS },
   sessions: writes(8, keys).map((call): TermSession => ["start", call]),
@@ -256,7 +276,10 @@ const oneFastDisk: DrawPattern = (drawn, keys) => ({
   sessions: [["elected", write("leader", keys)]],
 });
 
-/** The old leader replicates a write to slow voters while a candidate that it cannot reach asks for their votes. */
+/**
+ * The old leader replicates a write to slow voters while a candidate that it cannot reach asks for their
+ * votes.
+ */
 const overtaken: DrawPattern = (drawn, keys) => {
   const call = write("leader", keys);
   const read: TermCall = { at: "peer", key: call.key };
@@ -293,7 +316,10 @@ const stranded: DrawPattern = (drawn, keys, draw) => {
   return { fault, sessions: [...old, ...sessions] };
 };
 
-/** The new leader reads the latest keys. The reads wait briefly, because a leader may reject them until it has committed an entry. */
+/**
+ * The new leader reads the latest keys. The reads wait briefly, because a leader may reject them until it has
+ * committed an entry.
+ */
 const reading =
   (fields: Partial<TermFault> = {}): DrawPattern =>
   (drawn, keys) => ({
@@ -302,8 +328,9 @@ const reading =
   });
 
 /**
- * The leader may replicate only the first entries that it has from an earlier term, as in figure 8 of the Raft paper. Some terms
- * last until the reads have ended, because a leader that appends no entry of its own can serve the old ones for a long time.
+ * The leader may replicate only the first entries that it has from an earlier term, as in figure 8 of the
+ * Raft paper. Some terms last until the reads have ended, because a leader that appends no entry of its own
+ * can serve the old ones for a long time.
  */
 const inheriting: DrawPattern = (drawn, keys, draw) => {
   const limit = draw.uniform("limit") < 0.8 ? { acknowledgements: 1 } : { messages: UNTIL_RESPONSE };
@@ -313,7 +340,10 @@ const inheriting: DrawPattern = (drawn, keys, draw) => {
 /** The new leader overwrites the log of the deposed one, which then returns to office. */
 const OVERWRITES_DEPOSED = { heals: true, favorsDeposed: true };
 
-/** The acknowledgement of some inherited entries is held back. If the batches are small, a later one covers more entries. */
+/**
+ * The acknowledgement of some inherited entries is held back. If the batches are small, a later one covers
+ * more entries.
+ */
 const unacknowledged: DrawPattern = (drawn, _, draw) => {
   const acknowledgements = draw.pick("acknowledgements", [1, 4]);
   return {
@@ -322,7 +352,10 @@ const unacknowledged: DrawPattern = (drawn, _, draw) => {
   };
 };
 
-/** The leader cannot replicate its writes, and receives an acknowledgement from its earlier term. Its successor reads them. */
+/**
+ * The leader cannot replicate its writes, and receives an acknowledgement from its earlier term. Its
+ * successor reads them.
+ */
 const misled: DrawPattern = (drawn, keys) => ({
   fault: { ...failover(drawn), lateAcknowledgement: "released" },
   sessions: [...strandedWrites(keys), ...reads("elected", "leader", keys.latest(1))],
@@ -334,7 +367,10 @@ const lateVote: DrawPattern = (drawn, keys, draw) => {
   return { fault: { ...fault, lateResponse: draw.pick("round", [1, 1, 2]) }, sessions };
 };
 
-/** Extends a pattern so that all machines lose power when the leader's term ends, except those with the roles in `spares`. */
+/**
+ * Extends a pattern so that all machines lose power when the leader's term ends, except those with the roles
+ * in `spares`.
+ */
 const thenRestart =
   (pattern: DrawPattern, ...spares: During["at"][]): DrawPattern =>
   (drawn, keys, draw) => {
@@ -380,8 +416,9 @@ const SEQUENCES: Readonly<Record<SequenceName, readonly DrawPattern[]>> = {
   "inherited-entries": [stranded, inheriting, reading({ ...OVERWRITES_DEPOSED, lingerMs: 100 }), reading()],
   "late-vote": [thenRestart(lateVote, "leader"), competing],
   "late-acknowledgement": [stranded, unacknowledged, leaderWrites(OVERWRITES_DEPOSED), unheard, misled],
-  // The old leader restarts and campaigns in the winner's term. Its request arrives after the winner's first message, which the
-  // voter rejects because its log lags. So only the voter's memory of its vote prevents a second leader.
+  // The old leader restarts and campaigns in the winner's term. Its request arrives after the winner's first
+  // message, which the voter rejects because its log lags. So only the voter's memory of its vote prevents a
+  // second leader.
   "second-candidate": [
     thenRestart(unfinished([UNTIL_RESPONSE]), "peer"),
     leaderWrites({ messages: 1, delays: true }),
@@ -390,8 +427,8 @@ const SEQUENCES: Readonly<Record<SequenceName, readonly DrawPattern[]>> = {
 };
 
 /**
- * Assigns a pattern of faults and operations to each leader term. The named sequences of patterns are shuffled, so that one run
- * includes many different ones.
+ * Assigns a pattern of faults and operations to each leader term. The named sequences of patterns are
+ * shuffled, so that one run includes many different ones.
  * @param recovers whether each sequence is followed by a term without faults
  */
 export function drawPatterns(

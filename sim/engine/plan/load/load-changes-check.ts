@@ -54,8 +54,8 @@ export function checkMembersStay(cluster: Plan["cluster"], changes: Scenario["ch
 }
 
 /**
- * Checks that membership changes leave enough machines when `cluster.discovery` is on. In that mode, a removed machine is
- * destroyed with its disk, and new machines know only the initial members.
+ * Checks that membership changes leave enough machines when `cluster.discovery` is on. In that mode, a
+ * removed machine is destroyed with its disk, and new machines know only the initial members.
  */
 function checkLostMachines(cluster: Plan["cluster"], changes: Scenario["changes"]): ContentProblem[] {
   if (cluster.discovery !== true) return [];
@@ -84,7 +84,10 @@ function checkLostMachines(cluster: Plan["cluster"], changes: Scenario["changes"
   return [...found, problem(["changes"], message)];
 }
 
-/** Rejects overlapping changes that name the same machine. Each is retried until it succeeds, so either one could take effect last. */
+/**
+ * Rejects overlapping changes that name the same machine. Each is retried until it succeeds, so either one
+ * could take effect last.
+ */
 function checkOverlaps(changes: Scenario["changes"]): ContentProblem[] {
   let underWay: readonly string[] = [];
   return changes.flatMap((change, index) => {
@@ -104,7 +107,10 @@ function checkContactedMachines({ machines }: Plan["cluster"], changes: readonly
   );
 }
 
-/** Checks that added machines are not yet members, that leaving machines are members, and that enough members remain. */
+/**
+ * Checks that added machines are not yet members, that leaving machines are members, and that enough members
+ * remain.
+ */
 function checkMoves(cluster: Plan["cluster"], changes: readonly Moves[]): ContentProblem[] {
   const members = new Set(membersAtFirst({ cluster }));
   return changes.flatMap((moves, index): ContentProblem[] => {
@@ -137,8 +143,8 @@ function checkMoves(cluster: Plan["cluster"], changes: readonly Moves[]): Conten
 }
 
 /**
- * The fewest members allowed between two membership changes. With `discovery` on, a majority of the replicas suffices, because a
- * departed member keeps its place in the cluster until a new machine replaces it.
+ * The fewest members allowed between two membership changes. With `discovery` on, a majority of the replicas
+ * suffices, because a departed member keeps its place in the cluster until a new machine replaces it.
  */
 function leastMembers({ discovery = false, replication }: Plan["cluster"]): number {
   return discovery ? replication - minorityOf(replication) : replication;

@@ -10,7 +10,10 @@ import type { Plan } from "../../contract/plan.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import { didYouMean } from "../../text/suggest.ts";
 
-/** Reads and loads a scenario file. Only this module reads files: the rest of loading consists of pure functions of the text. */
+/**
+ * Reads and loads a scenario file. Only this module reads files: the rest of loading consists of pure
+ * functions of the text.
+ */
 
 export function readScenario(file: string, known: Omit<KnownNames, "systems">): Loaded<Scenario> {
   const text = readTextFile(file, scenarioFile);
@@ -46,7 +49,10 @@ export function readTextFile(file: string, kind: FileKind): Loaded<string> {
 
 const CHUNK_BYTES = 65_536;
 
-/** Reads a file in chunks, since the size of a pipe or device is unknown in advance. Returns null if it exceeds `bytesMax`. */
+/**
+ * Reads a file in chunks, since the size of a pipe or device is unknown in advance. Returns null if it
+ * exceeds `bytesMax`.
+ */
 function readAtMost(file: string, bytesMax: number): Uint8Array | null {
   const descriptor = openSync(file, "r");
   try {
@@ -66,7 +72,9 @@ function readAtMost(file: string, bytesMax: number): Uint8Array | null {
   }
 }
 
-/** Explains why a file could not be read. `what` is the kind of file that was expected, such as "a scenario". */
+/**
+ * Explains why a file could not be read. `what` is the kind of file that was expected, such as "a scenario".
+ */
 export function whyUnreadable(
   file: string,
   error: { readonly code?: string | undefined; readonly message: string },

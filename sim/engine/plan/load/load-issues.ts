@@ -50,7 +50,8 @@ function unknownKey(path: Path, key: string, known: readonly string[], owner: un
 
 /** The alternative of a union that the author most likely meant, or null if that is not clear. */
 function likeliestBranch({ errors, message }: z.core.$ZodIssueInvalidUnion): Issue[] | null {
-  // Prefer an alternative whose outer shape matches the value, so that all of its errors are in nested fields.
+  // Prefer an alternative whose outer shape matches the value, so that all of its errors are in nested
+  // fields.
   const inside = errors.find((branch) => branch.every((inner) => inner.path.length > 0));
   if (inside !== undefined) return inside;
   if (message !== "Invalid input") return null;
@@ -148,8 +149,8 @@ function partOf(def: Definition, part: string | number | undefined): z.core.$Zod
 }
 
 /**
- * Removes wrappers such as `optional` and `default` from a schema. For a union, it picks the member that the value most likely
- * means.
+ * Removes wrappers such as `optional` and `default` from a schema. For a union, it picks the member that the
+ * value most likely means.
  */
 function unwrap(schema: z.core.$ZodType, value: unknown): z.core.$ZodType {
   const def = definition(schema);

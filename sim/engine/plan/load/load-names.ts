@@ -16,14 +16,20 @@ import type { ConfigurationFields, ScenarioConfiguration } from "../scenario/sce
  * knows neither systems nor invariants.
  */
 export interface KnownNames {
-  /** A stricter plan schema that also validates the system-specific fields, which the engine itself does not interpret. */
+  /**
+   * A stricter plan schema that also validates the system-specific fields, which the engine itself does not
+   * interpret.
+   */
   readonly planSchema?: typeof planSchema | undefined;
   readonly systems: readonly string[];
   readonly policies: readonly string[];
   /** What each policy or system under test declares about itself. It is used to validate their parameters. */
   readonly cards?: readonly SubjectGuarantees[];
   readonly invariants: readonly string[];
-  /** Whether `invariants` is complete for the system under test. If false, invariant names are not checked: see `withoutOwn`. */
+  /**
+   * Whether `invariants` is complete for the system under test. If false, invariant names are not checked:
+   * see `withoutOwn`.
+   */
   readonly hasAllInvariants?: boolean;
   /** Crash points in the code of the systems. Not checked if undefined. */
   readonly crashpoints?: readonly string[];
@@ -64,8 +70,8 @@ export type Configurator = (
 };
 
 /**
- * Disables the checks of names that only a system file can define, for use before that file is loaded: its crash points,
- * messages, states and invariants.
+ * Disables the checks of names that only a system file can define, for use before that file is loaded: its
+ * crash points, messages, states and invariants.
  */
 export function withoutOwn<Names extends Partial<KnownNames>>(known: Names): Names {
   const { steps: _steps, messages: _messages, crashpoints: _crashpoints, ...others } = known;
@@ -94,8 +100,8 @@ export function checkName(
 }
 
 /**
- * Validates the name of a policy or system under test, which is a known name or the path of a module. Its parameters must fit the
- * number of replicas.
+ * Validates the name of a policy or system under test, which is a known name or the path of a module. Its
+ * parameters must fit the number of replicas.
  */
 export function checkSubject(
   path: Path,

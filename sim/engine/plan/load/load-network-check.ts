@@ -6,7 +6,9 @@ import { checkDistinct, checkKey, checkMachines, checkName, type KnownNames, pro
 import type { ContentProblem, Path } from "./load-problem.ts";
 import { checkThresholds, checkTiming } from "./load-settings-check.ts";
 
-/** Finds problems in the zones and the network of a scenario or a plan whose fields are valid on their own. */
+/**
+ * Finds problems in the zones and the network of a scenario or a plan whose fields are valid on their own.
+ */
 
 export interface ZonedCluster {
   readonly machines: readonly string[];

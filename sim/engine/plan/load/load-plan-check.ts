@@ -84,8 +84,8 @@ function checkOrigin({ origin, application, measurement }: Plan): ContentProblem
 }
 
 /**
- * Checks the system's name. For a system file it only checks that the policy is one of its variants, since the file is not loaded
- * yet.
+ * Checks the system's name. For a system file it only checks that the policy is one of its variants, since
+ * the file is not loaded yet.
  */
 function checkSystem({ system, policy }: Plan, { systems }: KnownNames): ContentProblem[] {
   if (!isSubjectFile(system)) return checkName(["system"], "systems", system, systems);
@@ -120,7 +120,9 @@ function checkFaults(plan: Plan, given: KnownNames): ContentProblem[] {
   return found.length > 0 ? found : checkForgetting(plan);
 }
 
-/** Reports faults of kind `term` that share an id, because they would send the same client operations twice. */
+/**
+ * Reports faults of kind `term` that share an id, because they would send the same client operations twice.
+ */
 function checkTermIds({ faults }: Plan): ContentProblem[] {
   const ids = new Map<string, number>();
   return faults.flatMap((fault, index) => {
@@ -270,8 +272,8 @@ export function checkFault(plan: Plan, fault: Fault, index: number): ContentProb
 }
 
 /**
- * Returns the path of the field in which a fault names the machine, for an error message. The field's name depends on the kind of
- * fault.
+ * Returns the path of the field in which a fault names the machine, for an error message. The field's name
+ * depends on the kind of fault.
  */
 function placeOf(fault: Fault, machine: string, isSecond: boolean): (string | number)[] {
   const places = Object.entries(fault).flatMap(([field, value]): (string | number)[][] => {

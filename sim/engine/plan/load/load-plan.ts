@@ -51,7 +51,10 @@ function parsePlan(value: unknown, present = planSchema): Parsed {
   return { plan, pathOf: (path) => (isFormer ? formerPath(path, plan) : path) };
 }
 
-/** Replaces the problem's message with a hint if an operation uses a field name from version 1 of the plan format. */
+/**
+ * Replaces the problem's message with a hint if an operation uses a field name from version 1 of the plan
+ * format.
+ */
 function withAdvice(finding: ContentProblem): ContentProblem {
   const { path, at } = finding;
   if (path[0] !== "operations" || at !== "key" || !isFormerName(path[2])) return finding;

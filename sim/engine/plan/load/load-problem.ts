@@ -7,7 +7,10 @@ export type { Position };
 
 export interface Problem {
   readonly file: string;
-  /** The line and column, or null if the problem is the file itself: it does not exist, is a directory, or is too large. */
+  /**
+   * The line and column, or null if the problem is the file itself: it does not exist, is a directory, or is
+   * too large.
+   */
   readonly position: Position | null;
   /** The path within the content, such as `network.latency.kind`. Empty for the file as a whole. */
   readonly path: string;
@@ -21,7 +24,9 @@ export interface ContentProblem {
   /** Whether the key at that path is wrong, or its value. */
   readonly at: "key" | "value";
   readonly message: string;
-  /** True if the problem makes a run meaningless, because the plan names something unknown or cannot start. */
+  /**
+   * True if the problem makes a run meaningless, because the plan names something unknown or cannot start.
+   */
   readonly isVoid?: true;
 }
 
@@ -66,7 +71,10 @@ export function pathText(path: Path): string {
   }, "");
 }
 
-/** Formats a problem as one line, such as `partition.yaml:5:11 network.latency.kind: expected constant or uniform, got "uniforn"`. */
+/**
+ * Formats a problem as one line, such as `partition.yaml:5:11 network.latency.kind: expected constant or
+ * uniform, got "uniforn"`.
+ */
 export function renderProblem({ file, position, path, message }: Problem): string {
   const place = position === null ? file : `${file}:${position.line}:${position.column}`;
   return path === "" ? `${place}: ${message}` : `${place} ${path}: ${message}`;

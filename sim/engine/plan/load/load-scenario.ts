@@ -13,8 +13,8 @@ export const scenarioFile: FileKind = {
 };
 
 /**
- * Parses a scenario from the text of a YAML or JSON file. Returns the scenario, or everything that is wrong with it. The only
- * file that it reads is the one that `config` names.
+ * Parses a scenario from the text of a YAML or JSON file. Returns the scenario, or everything that is wrong
+ * with it. The only file that it reads is the one that `config` names.
  *
  * @param file the file name for error messages
  */

@@ -50,7 +50,10 @@ export function checkHookNames(path: Path, fault: object, known: Partial<KnownNa
   });
 }
 
-/** Reports a crash point, detour or process that no system has. Nothing is checked if the valid names are unknown. */
+/**
+ * Reports a crash point, detour or process that no system has. Nothing is checked if the valid names are
+ * unknown.
+ */
 export function checkHook(
   path: Path,
   what: "crashpoints" | "detours" | "processes",

@@ -90,8 +90,8 @@ function readJson(given: string, file: string, kind: FileKind): Read {
 }
 
 /**
- * Replaces comments, which some editors allow in JSON, with spaces, so that all other text keeps its position. A comment is
- * recognized only between tokens.
+ * Replaces comments, which some editors allow in JSON, with spaces, so that all other text keeps its
+ * position. A comment is recognized only between tokens.
  */
 function withoutComments(text: string): string {
   return text.replaceAll(STRING_OR_COMMENT, (part) =>

@@ -12,7 +12,10 @@ import { durationText, type Range } from "../../world/quantities/quantity-text.t
 import { checkMicros, checkName, problem } from "./load-names.ts";
 import type { ContentProblem, Path } from "./load-problem.ts";
 
-/** Validates the `when` field of faults and membership changes, so that none waits for a protocol step that cannot occur. */
+/**
+ * Validates the `when` field of faults and membership changes, so that none waits for a protocol step that
+ * cannot occur.
+ */
 
 const WHAT = { sends: "messages", receives: "messages", reaches: "probes and states" } as const;
 
@@ -44,7 +47,10 @@ export function checkOneStep(path: Path, when: Awaited, what: "fault" | "change"
   return [problem(path, `has ${given}: a ${what} waits for one step, so keep one`)];
 }
 
-/** Checks the `when` field of a fault in a scenario. `windowMs` is the length of the period in which the fault may happen. */
+/**
+ * Checks the `when` field of a fault in a scenario. `windowMs` is the length of the period in which the fault
+ * may happen.
+ */
 export function checkWhenSpec(
   path: Path,
   { kind, when, lasts }: Waiting<WhenSpec> & { readonly lasts: Range },

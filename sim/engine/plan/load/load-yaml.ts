@@ -22,7 +22,10 @@ export interface SyntaxProblem {
 
 type Read = { readonly source: ParsedSource } | { readonly problems: readonly SyntaxProblem[] };
 
-/** The alias limit: enough for hand-written files, but too low for a "billion laughs" attack with nested aliases. */
+/**
+ * The alias limit: enough for hand-written files, but too low for a "billion laughs" attack with nested
+ * aliases.
+ */
 const ALIASES_MAX = 100;
 
 /** Reads YAML 1.2, which includes JSON, and keeps all positions. */
@@ -96,7 +99,10 @@ interface Inspection {
   readonly complain: (node: Node, path: Path, message: string) => void;
 }
 
-/** Reports what YAML allows but cache-sim does not: duplicate keys, keys that are not scalars, and circular aliases. */
+/**
+ * Reports what YAML allows but cache-sim does not: duplicate keys, keys that are not scalars, and circular
+ * aliases.
+ */
 function inspect(node: unknown, path: Path, around: ReadonlySet<unknown>, inspection: Inspection): void {
   const { document, complain } = inspection;
   if (isAlias(node)) {
@@ -143,8 +149,8 @@ function offsetOfPath(document: Document, path: Path, at: "key" | "value"): numb
       : null;
     if (!pair) return offset;
     node = pair.value;
-    // Move to the value's position only at the end of the path. Until then use the key's position, so that a missing field is
-    // reported at the name of the mapping that lacks it.
+    // Move to the value's position only at the end of the path. Until then use the key's position, so that a
+    // missing field is reported at the name of the mapping that lacks it.
     const isWanted = depth === path.length - 1 && at === "value" && node !== null;
     offset = offsetOf((isWanted ? node : pair.key) as Node);
   }

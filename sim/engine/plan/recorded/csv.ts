@@ -11,7 +11,10 @@ export interface CsvReader {
   end(): CsvRecord[];
 }
 
-/** The maximum length of a record. A longer one probably has an unclosed quote, so the reader skips to the end of the line. */
+/**
+ * The maximum length of a record. A longer one probably has an unclosed quote, so the reader skips to the end
+ * of the line.
+ */
 const CHARACTERS_MAX = 65_536;
 
 type State = "start" | "plain" | "quoted" | "closed" | "padded" | "lost";

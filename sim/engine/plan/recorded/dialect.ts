@@ -9,7 +9,9 @@ import { dateOf, numberOf } from "./time-text.ts";
 /** The layout of a CSV file. It has to be detected, because no part of the file states it reliably. */
 export interface CsvDialect {
   readonly delimiter: string;
-  /** The number of the line with the column names, or 0 if there is none. Earlier lines are no data either. */
+  /**
+   * The number of the line with the column names, or 0 if there is none. Earlier lines are no data either.
+   */
   readonly headerLine: number;
   /** The index of each column among the fields of a row, or -1 for a column that is not used. */
   readonly places: Readonly<Record<TraceColumn, number>>;
@@ -144,7 +146,8 @@ function tableOf(file: string, tables: readonly Table[], columnCountMin: number)
   const regular = others.filter(isRegular);
   const [other] = regular;
   if (other === undefined || (isRegular(usual) && !usual.rows.every(hasCommasInNumbersOnly))) return usual;
-  // With a single column, only a tab is a certain delimiter, because a key may itself contain a semicolon or a bar.
+  // With a single column, only a tab is a certain delimiter, because a key may itself contain a semicolon or
+  // a bar.
   const isCertain = columnCountMin > 1 || other.delimiter === "\t";
   if (isCertain && regular.length === 1 && !isRegular(usual)) return other;
   const { line, fields } = other.rows[0] as CsvRecord;

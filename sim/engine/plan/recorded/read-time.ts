@@ -52,7 +52,8 @@ export function timeReader(
   const fitting = possible.filter((reading) => reading.fittingCount >= texts.length * FITTING_SHARE_MIN);
   const [first] = fitting;
   if (first === undefined) {
-    // No format fits well, so use the best one. The rows that it cannot read are reported later, with their line numbers.
+    // No format fits well, so use the best one. The rows that it cannot read are reported later, with their
+    // line numbers.
     const best = possible.reduce((best, next) => (next.fittingCount > best.fittingCount ? next : best));
     return best.fittingCount === 0 ? (text) => numberOf(text, given.decimal ?? ".") : best.read;
   }

@@ -48,7 +48,10 @@ export class RowCollector {
   private readonly keyOf: number[] = [];
   private readonly kindOf: number[] = [];
   private readonly times: number[] = [];
-  /** Messages for the first few unusable rows only, because building a good message is slower than detecting the problem. */
+  /**
+   * Messages for the first few unusable rows only, because building a good message is slower than detecting
+   * the problem.
+   */
   private readonly problems: string[] = [];
   private readCount = 0;
 
@@ -63,7 +66,8 @@ export class RowCollector {
   }
 
   /**
-   * @returns true if more rows would change nothing, because there are enough of them or too many are unusable
+   * @returns true if more rows would change nothing, because there are enough of them or too many are
+   * unusable
    * @throws RecordingError if a spreadsheet has rounded its numbers
    */
   take(record: CsvRecord): boolean {

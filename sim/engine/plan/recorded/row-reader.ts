@@ -25,8 +25,8 @@ export function createRowReader(file: string, spec: ScenarioTrace): RowReader {
   let collector: RowCollector | null = null;
   let isDone = false;
   /**
-   * Records buffered until the time format is known. Detecting it needs all of them, because the dates of a single day may not
-   * show which number is the month.
+   * Records buffered until the time format is known. Detecting it needs all of them, because the dates of a
+   * single day may not show which number is the month.
    */
   const waiting: CsvRecord[] = [];
 

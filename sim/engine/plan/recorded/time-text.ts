@@ -1,12 +1,15 @@
 /**
- * Parses times as programs and spreadsheets write them. Each function returns seconds or the unit of the trace, or NaN if the
- * text is not a time.
+ * Parses times as programs and spreadsheets write them. Each function returns seconds or the unit of the
+ * trace, or NaN if the text is not a time.
  */
 
 export type Decimal = "." | ",";
 export type DateOrder = "day-first" | "month-first";
 
-/** Parses a number. Thousands may be separated by spaces, apostrophes, or whichever of point and comma is not the decimal mark. */
+/**
+ * Parses a number. Thousands may be separated by spaces, apostrophes, or whichever of point and comma is not
+ * the decimal mark.
+ */
 export function numberOf(text: string, decimal: Decimal): number {
   const trimmed = text.trim();
   const grouped = decimal === "." ? POINT_GROUPED : COMMA_GROUPED;
@@ -22,8 +25,9 @@ const POINT_GROUPED = /^[+-]?[1-9]\d{0,2}(?:[\s'’,]\d{3})+(?:\.\d+)?$/;
 const COMMA_GROUPED = /^[+-]?[1-9]\d{0,2}(?:[\s'’.]\d{3})+(?:,\d+)?$/;
 
 /**
- * Parses a date, a time of day, or both, into seconds. It accepts ISO 8601 and the formats of common logs and spreadsheets. If a
- * date consists only of numbers with slashes or dashes, `order` says which one is the month.
+ * Parses a date, a time of day, or both, into seconds. It accepts ISO 8601 and the formats of common logs and
+ * spreadsheets. If a date consists only of numbers with slashes or dashes, `order` says which one is the
+ * month.
  */
 export function dateOf(text: string, order: DateOrder): number {
   const plain = text

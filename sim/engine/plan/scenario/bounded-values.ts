@@ -1,4 +1,7 @@
-/** Schemas for the plain fields of scenarios and studies. Each has an upper limit, so that oversized input is rejected. */
+/**
+ * Schemas for the plain fields of scenarios and studies. Each has an upper limit, so that oversized input is
+ * rejected.
+ */
 
 import { z } from "zod";
 

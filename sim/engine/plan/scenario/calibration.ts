@@ -1,6 +1,6 @@
 /**
- * The format of the file that `calibrate --cpu` writes. It holds the CPU costs of some policies as measured on one computer, and
- * how accurately those costs predict throughput.
+ * The format of the file that `calibrate --cpu` writes. It holds the CPU costs of some policies as measured
+ * on one computer, and how accurately those costs predict throughput.
  */
 import { z } from "zod";
 import { isSubjectFile } from "../../contract/subject-file.ts";
@@ -18,7 +18,10 @@ export const calibrationSchema = z.strictObject({
   computer: z.string().max(500),
   /** The relative error of predicted throughput, under conditions that were not used to fit the costs. */
   error: z.strictObject({
-    /** The error of the throughput ratio between two policies. `pairs` is the number of ratios that were compared. */
+    /**
+     * The error of the throughput ratio between two policies. `pairs` is the number of ratios that were
+     * compared.
+     */
     ratios: error,
     pairs: z.int().min(1),
     /** The relative error of the predicted throughput itself, as opposed to ratios between policies. */
@@ -31,8 +34,8 @@ export const calibrationSchema = z.strictObject({
 export type Calibration = z.infer<typeof calibrationSchema>;
 
 /**
- * The name under which a policy's costs are stored. A policy file goes by its base name, since its path depends on the working
- * directory.
+ * The name under which a policy's costs are stored. A policy file goes by its base name, since its path
+ * depends on the working directory.
  */
 export function calibratedName(policy: string): string {
   return isSubjectFile(subjectBaseName(policy)) ? policy.replace(/^.*[/\\]/, "") : policy;

@@ -1,4 +1,7 @@
-/** Divides the clients among the places of `workload.from`. All clients send at the same rate, so their numbers decide the shares. */
+/**
+ * Divides the clients among the places of `workload.from`. All clients send at the same rate, so their
+ * numbers decide the shares.
+ */
 import { z } from "zod";
 import { CLIENTS_MAX } from "../../contract/plan.ts";
 import { groupBy, sumOf } from "../../kernel/collections.ts";
@@ -11,7 +14,10 @@ export interface ClientPlace {
   readonly share: number;
 }
 
-/** The largest accepted difference between a requested share and the one that whole clients give. It lets 33% mean a third. */
+/**
+ * The largest accepted difference between a requested share and the one that whole clients give. It lets 33%
+ * mean a third.
+ */
 const SHARE_ERROR_MAX = 0.005;
 
 const placeName = textUpTo(64);
@@ -52,7 +58,9 @@ export function clientCounts(places: readonly ClientPlace[], clients: number): n
   return exact.map((count, index) => Math.floor(count) + Number(roundedUp.has(index)));
 }
 
-/** The smallest number of clients, from `least` on, that gives each place its share and at least one client. */
+/**
+ * The smallest number of clients, from `least` on, that gives each place its share and at least one client.
+ */
 export function fittingClientCount(places: readonly ClientPlace[], least: number): number {
   for (let clients = least; clients < CLIENTS_MAX; clients++) {
     const counts = clientCounts(places, clients);
@@ -62,7 +70,10 @@ export function fittingClientCount(places: readonly ClientPlace[], least: number
   return CLIENTS_MAX;
 }
 
-/** Says why the clients cannot be divided among the places, or returns null. Equal shares may differ by one client. */
+/**
+ * Says why the clients cannot be divided among the places, or returns null. Equal shares may differ by one
+ * client.
+ */
 export function divisionProblem(places: readonly ClientPlace[], clients: number): string | null {
   if (clients === 0) return null;
   const fitting = fittingClientCount(places, clients);

@@ -9,12 +9,12 @@ interface GracefulRestart extends FaultSpec {
 }
 
 /**
- * Returns a note for each rolling restart that the fault budget drops because of its `grace`. This is not an error: the other
- * faults still happen, and services keep their disks, so the same scenario suits them.
+ * Returns a note for each rolling restart that the fault budget drops because of its `grace`. This is not an
+ * error: the other faults still happen, and services keep their disks, so the same scenario suits them.
  */
 export function graceRemarks({ name, faults, cluster, budget, worlds }: Scenario): string[] {
-  // With `worlds: small`, each seed draws its own machines and fault budget, so it is not known in advance which faults are
-  // dropped.
+  // With `worlds: small`, each seed draws its own machines and fault budget, so it is not known in advance
+  // which faults are dropped.
   if (worlds === "small" || budget.mayBeExceeded === true) return [];
   const { forgetting, catchUpMs } = budget;
   return faults.flatMap((spec, index) => {
@@ -22,7 +22,8 @@ export function graceRemarks({ name, faults, cluster, budget, worlds }: Scenario
     const { grace, down, lasts, among } = spec;
     const count = machinesAt(createPlaces(cluster.machines, cluster.zones), among).length;
     if (count <= forgetting) return [];
-    // The time that the whole restart needs if at most `forgetting` machines may be without their data at once.
+    // The time that the whole restart needs if at most `forgetting` machines may be without their data at
+    // once.
     const needMs = (downMs: number): number => (count * (grace + downMs + catchUpMs)) / forgetting;
     const isNever = lasts.max <= needMs(down.min);
     if (!isNever && lasts.min >= needMs(down.max)) return [];
@@ -36,8 +37,8 @@ export function graceRemarks({ name, faults, cluster, budget, worlds }: Scenario
 }
 
 /**
- * Whether a fault is a rolling restart that loses disks and has a grace period. Faults with a `when` trigger are excluded,
- * because they are checked against the fault budget only during the run.
+ * Whether a fault is a rolling restart that loses disks and has a grace period. Faults with a `when` trigger
+ * are excluded, because they are checked against the fault budget only during the run.
  */
 function isForgetfulWithGrace(spec: FaultSpec): spec is GracefulRestart {
   const { kind, count, when, grace, disk } = spec as FaultSpec & { grace?: number; disk?: string };

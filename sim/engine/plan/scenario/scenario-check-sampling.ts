@@ -39,8 +39,8 @@ export function checkSampling(scenario: Scenario): ContentProblem[] {
 }
 
 /**
- * Lists the scenario's fields that prevent simulating only a sample of the workload. For example, a capacity limit would see only
- * a fraction of its real load, and never be reached.
+ * Lists the scenario's fields that prevent simulating only a sample of the workload. For example, a capacity
+ * limit would see only a fraction of its real load, and never be reached.
  */
 function unscalableFields(scenario: Scenario): string[] {
   const { workload, cluster, network, disk, cpu, faults, thresholds, configuration, strategy, worlds } =

@@ -263,8 +263,8 @@ function checkPhases({ phases, workload, cluster }: Scenario): ContentProblem[] 
     const message = `expected less than the settle phase of ${durationText(settleMs)}, got ${durationText(phases.earlyAuditMs)}`;
     found.push(problem(["phases", "earlyAudit"], message));
   }
-  // The audit phase must fit one deadline, the slack, and one microsecond for each final read, because those reads start at least
-  // that far apart.
+  // The audit phase must fit one deadline, the slack, and one microsecond for each final read, because those
+  // reads start at least that far apart.
   const needMs = workload.deadlineMs + AUDIT_SLACK_MS + (cluster.machines.length * keysMax(workload)) / 1000;
   if (auditMs < needMs) {
     const least = durationText(Math.ceil(needMs));
@@ -285,8 +285,8 @@ function keysMax({ keys, trace, clients, operations }: Scenario["workload"]): nu
 }
 
 function checkBudget({ budget, cluster, invariants }: Scenario): ContentProblem[] {
-  // Normally only a minority of replicas may lose their data. A scenario that lists its own invariants may allow all of them to,
-  // because it can omit the invariants that need a surviving copy.
+  // Normally only a minority of replicas may lose their data. A scenario that lists its own invariants may
+  // allow all of them to, because it can omit the invariants that need a surviving copy.
   const forgettingMax = invariants === undefined ? minorityOf(cluster.replication) : cluster.replication;
   if (budget.forgetting <= forgettingMax) return [];
   const message =
@@ -413,7 +413,9 @@ function checkFaultCount({ faults }: Scenario): ContentProblem[] {
     : [problem(["faults"], `expected at most ${FAULTS_MAX} faults together, got up to ${total}`)];
 }
 
-/** A sample fault drawn from a scenario's fault entry, with the number of machines that the entry may target. */
+/**
+ * A sample fault drawn from a scenario's fault entry, with the number of machines that the entry may target.
+ */
 interface Sample {
   readonly kind: AnyFaultKind;
   readonly fault: FaultWindow;

@@ -95,7 +95,10 @@ export const scenarioCluster = z
     };
   });
 
-/** Assigns machines to zones. If there are more zones than machines, one zone is left empty, which a later check rejects. */
+/**
+ * Assigns machines to zones. If there are more zones than machines, one zone is left empty, which a later
+ * check rejects.
+ */
 function zonesFrom(
   input: number | Record<string, string[]>,
   machines: readonly string[],

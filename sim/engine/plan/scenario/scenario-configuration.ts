@@ -25,8 +25,8 @@ export const configurationFields = {
 export type ConfigurationFields = { readonly [Field in keyof typeof configurationFields]?: unknown };
 
 /**
- * The parts of a deployed configuration that a loaded scenario keeps, besides the fields that it has filled in. It holds no
- * secrets.
+ * The parts of a deployed configuration that a loaded scenario keeps, besides the fields that it has filled
+ * in. It holds no secrets.
  */
 export interface ScenarioConfiguration {
   /** The options of each node, for a script that runs with this scenario. */

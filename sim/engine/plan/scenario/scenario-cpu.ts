@@ -5,7 +5,10 @@ import { type Calibration, handlersOf } from "./calibration.ts";
 import { textUpTo, wholeNumber } from "./bounded-values.ts";
 
 export interface ScenarioCpu extends CpuCosts {
-  /** The calibration file. `content` is set once the file has been read. `isDefault` marks the shipped file in a study. */
+  /**
+   * The calibration file. `content` is set once the file has been read. `isDefault` marks the shipped file in
+   * a study.
+   */
   readonly calibration?: { readonly file: string; readonly content?: Calibration; readonly isDefault?: true };
 }
 
@@ -44,7 +47,8 @@ export const scenarioCpu = z
   }));
 
 /**
- * The costs for the plans of a policy. A policy that the default calibration lacks borrows the costs of `quorum`.
+ * The costs for the plans of a policy. A policy that the default calibration lacks borrows the costs of
+ * `quorum`.
  *
  * @throws RangeError if the calibration lacks the policy, or has not been read
  */

@@ -71,8 +71,8 @@ export const scenarioFault: z.ZodType<FaultInput> = z.discriminatedUnion("kind",
 const USUAL_SHARE = { min: 0.05, max: 0.3 };
 
 /**
- * The period into which the fault must fit. If the fault has no `between`, the period begins at the latest start time that `at`
- * allows.
+ * The period into which the fault must fit. If the fault has no `between`, the period begins at the latest
+ * start time that `at` allows.
  */
 export function windowOf({ at, between }: Pick<FaultSpec, "at" | "between">, safetyMs: number): Range {
   return between ?? { min: at?.max ?? 0, max: safetyMs };

@@ -15,7 +15,8 @@ function perSecondOf(given: number | string): number {
   return Number(digits) * (thousands === "k" ? 1000 : 1);
 }
 
-// The JSON Schema metadata in this file is for editors. The transform below enforces the same rules with better messages.
+// The JSON Schema metadata in this file is for editors. The transform below enforces the same rules with
+// better messages.
 const POSITIVE_NUMBER = { type: "number", exclusiveMinimum: 0 };
 const POSITIVE_TEXT = { type: "string", pattern: `^(?=.*[1-9])${RATE.source.slice(1)}` };
 

@@ -1,6 +1,6 @@
 /**
- * Regions are zones with a matrix of round-trip times. A plan contains only the zones and link rules that are derived from the
- * matrix.
+ * Regions are zones with a matrix of round-trip times. A plan contains only the zones and link rules that are
+ * derived from the matrix.
  */
 import { z } from "zod";
 import { nameSchema } from "../../contract/plan.ts";
@@ -55,7 +55,10 @@ export function inRegions<Cluster extends { machines: string[]; zones?: Record<s
   return { ...cluster, zones: Object.fromEntries(zones) };
 }
 
-/** Converts regions to link rules for a plan. The scenario's own link rules come last, so they take precedence. */
+/**
+ * Converts regions to link rules for a plan. The scenario's own link rules come last, so they take
+ * precedence.
+ */
 export function withRegionLinks(scenario: {
   readonly network: RegionalNetwork;
   readonly cluster: { readonly zones?: Zones };
@@ -72,7 +75,9 @@ export function withRegionLinks(scenario: {
   return { ...network, links: [...links, ...(network.links ?? [])] };
 }
 
-/** The one-way latency between a region and each other one. If the two directions differ, it is their mean. */
+/**
+ * The one-way latency between a region and each other one. If the two directions differ, it is their mean.
+ */
 export function latenciesFrom(regions: Regions, from: string): Record<string, LatencyModel> {
   const others = regionNames(regions).filter((name) => name !== from);
   const meanMs = (to: string): number =>

@@ -72,7 +72,10 @@ function profileProblem(name: string): Mistake | null {
 
 const CLIENTS_MAX = 9000;
 const VALUE_LENGTH_MAX = 10_000;
-/** The shortest deadline that suffices for the workload operation named `model`, which runs a whole model-based test. */
+/**
+ * The shortest deadline that suffices for the workload operation named `model`, which runs a whole
+ * model-based test.
+ */
 export const MODEL_DEADLINE_MS = 300_000;
 
 const weight = z.number().min(0).max(1_000_000);
@@ -112,8 +115,8 @@ const mix = z.strictObject({
     .default(0)
     .describe("Subscribes to changes, and compares the notifications with the actual changes."),
   crowd: weight.default(0).describe("Writes many keys that expire at the same time."),
-  // The following weights have no default on purpose. A default would change every scenario's digest, and hunts (long searches)
-  // saved by earlier releases could then not be resumed.
+  // The following weights have no default on purpose. A default would change every scenario's digest, and
+  // hunts (long searches) saved by earlier releases could then not be resumed.
   own: weight
     .optional()
     .describe(
@@ -274,15 +277,17 @@ export function workloadFrom(input: z.infer<typeof scenarioWorkload>, isMeasurem
     ...(from !== undefined && { from }),
     ...keysOf(input),
     ...operationsOf(input),
-    /** Milliseconds from a response to the client's next operation. Undefined if clients act at fixed times. */
+    /**
+     * Milliseconds from a response to the client's next operation. Undefined if clients act at fixed times.
+     */
     think: input.think,
     /** The recorded trace that clients repeat. Its rows are read from the file before a plan is drawn. */
     trace,
     /** Milliseconds between two rounds of client operations. Undefined if the rounds are spread evenly. */
     gap: input.gap,
     /**
-     * Whether most rounds of client operations follow each other without a pause. Only the scenario setting `worlds: small` turns
-     * this on, and `gap` overrides it.
+     * Whether most rounds of client operations follow each other without a pause. Only the scenario setting
+     * `worlds: small` turns this on, and `gap` overrides it.
      */
     isHasty: undefined as boolean | undefined,
     /** How many members have clients. Undefined if all do. */
@@ -303,7 +308,10 @@ export function workloadFrom(input: z.infer<typeof scenarioWorkload>, isMeasurem
 }
 
 interface WorkloadKeys {
-  /** The keys of the workload. With `sample`, this is only a placeholder, because each seed draws its own keys. */
+  /**
+   * The keys of the workload. With `sample`, this is only a placeholder, because each seed draws its own
+   * keys.
+   */
   keys: string[];
   sample?: { readonly share: number | "auto"; readonly realKeys: number };
 }

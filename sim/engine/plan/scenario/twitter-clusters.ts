@@ -1,14 +1,18 @@
 export interface TwitterCluster {
-  /** The operation mix in percent. `gets` counts as get; add, prepend and incr count as set; cas counts as compareAndSet. */
+  /**
+   * The operation mix in percent. `gets` counts as get; add, prepend and incr count as set; cas counts as
+   * compareAndSet.
+   */
   readonly mix: Readonly<Partial<Record<"get" | "set" | "delete" | "compareAndSet", number>>>;
   /** The exponent of Zipf's law, fitted to the popularity of the keys. Null if none was published. */
   readonly exponent: number | null;
 }
 
 /**
- * Operations of cache clusters in production at Twitter, March 2020: J. Yang, Y. Yue, K. V. Rashmi, "A large scale
- * analysis of hundreds of in-memory cache clusters at Twitter", OSDI 2020; the statistics published with its traces
- * (https://github.com/twitter/cache-trace), CC BY 4.0. The kinds of operations are summed up as `mix` says.
+ * Operations of cache clusters in production at Twitter, March 2020: J. Yang, Y. Yue, K. V. Rashmi, "A large
+ * scale analysis of hundreds of in-memory cache clusters at Twitter", OSDI 2020; the statistics published
+ * with its traces (https://github.com/twitter/cache-trace), CC BY 4.0. The kinds of operations are summed up
+ * as `mix` says.
  */
 export const TWITTER_CLUSTERS: Readonly<Record<string, TwitterCluster>> = {
   cluster1: { mix: { get: 99 }, exponent: 2.6774 },

@@ -1,6 +1,7 @@
 /**
- * The strategy `guided` also runs variations of earlier plans. A variation's seed encodes the seed of the original plan, and one
- * number for each successive variation. So the seed alone is enough to draw any plan again.
+ * The strategy `guided` also runs variations of earlier plans. A variation's seed encodes the seed of the
+ * original plan, and one number for each successive variation. So the seed alone is enough to draw any plan
+ * again.
  */
 export interface SeedParts {
   readonly first: number;
@@ -24,8 +25,8 @@ export function partsOf(seed: number): SeedParts {
 }
 
 /**
- * Returns a seed that encodes the given seed plus one more variation of its plan. If the seed already encodes the maximum number
- * of variations, the new one replaces the last.
+ * Returns a seed that encodes the given seed plus one more variation of its plan. If the seed already encodes
+ * the maximum number of variations, the new one replaces the last.
  * @param share a number in [0, 1) that selects the variation
  */
 export function variedSeed(seed: number, share: number): number {

@@ -6,8 +6,9 @@ import type { Scenario } from "../scenario/scenario.ts";
 import { FIRST_COUNT, partsOf } from "./varied-seed.ts";
 
 /**
- * Generates the plan for a seed, and applies any variations that the seed encodes (see `varied-seed.ts`). A variation takes its
- * new operations or faults from another plan of the same scenario, and stays within the fault budget.
+ * Generates the plan for a seed, and applies any variations that the seed encodes (see `varied-seed.ts`). A
+ * variation takes its new operations or faults from another plan of the same scenario, and stays within the
+ * fault budget.
  * @param world the scenario, with the random sizes that the original seed chose for it
  * @param drawIn generates plans that differ only in their operations and faults
  */
@@ -60,7 +61,10 @@ function sameKey(plan: Plan, { draw }: Source): Varied {
   return { operations: plan.operations.map((each) => (moved.has(each) ? { ...each, key } : each)) };
 }
 
-/** Adds an operation on the key of the one nearest in time. It gets a new client, so that no other operation has to wait for it. */
+/**
+ * Adds an operation on the key of the one nearest in time. It gets a new client, so that no other operation
+ * has to wait for it.
+ */
 function oneMoreOperation(plan: Plan, { draw, crowded }: Source): Varied {
   const { clients, operations } = plan;
   if (clients.length >= CLIENTS_MAX) return {};
@@ -75,8 +79,8 @@ function oneMoreOperation(plan: Plan, { draw, crowded }: Source): Varied {
 }
 
 /**
- * Adds a random fault from the other plan. If it is a `term` fault (one leader's term) and this plan has one with the same id, it
- * replaces that fault.
+ * Adds a random fault from the other plan. If it is a `term` fault (one leader's term) and this plan has one
+ * with the same id, it replaces that fault.
  */
 function oneMoreFault({ faults }: Plan, { draw, other }: Source): Varied {
   const others = other().faults;
@@ -87,8 +91,8 @@ function oneMoreFault({ faults }: Plan, { draw, other }: Source): Varied {
 }
 
 /**
- * Picks a fault that is triggered by a protocol step, and replaces it with a fault from the other plan that keeps the same
- * trigger. If no fault of the other plan fits the time window, adds a fault instead.
+ * Picks a fault that is triggered by a protocol step, and replaces it with a fault from the other plan that
+ * keeps the same trigger. If no fault of the other plan fits the time window, adds a fault instead.
  */
 function otherFaultAtStep(plan: Plan, source: Source): Varied {
   const others = source.other().faults;

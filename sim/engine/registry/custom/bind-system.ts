@@ -18,8 +18,8 @@ import { createOwnWorkload } from "./own-workload.ts";
 import { isSystemModule, type OwnSystem, SystemFileError } from "./own-system.ts";
 
 /**
- * Builds the system under test from a user's module. The system is named by the file's path, and each of its variants is tested
- * under the name `FILE#VARIANT`. A system without variants is tested under the path alone.
+ * Builds the system under test from a user's module. The system is named by the file's path, and each of its
+ * variants is tested under the name `FILE#VARIANT`. A system without variants is tested under the path alone.
  * @param builtIn additional invariants to check, unless the system has its own of the same name
  * @throws SystemFileError for a module whose system cannot be used
  */
@@ -98,8 +98,8 @@ function invariantsOf(file: string, own: OwnSystem, levels: readonly IsolationLe
       );
     }
     const bound = invariantOf(`${file} (${name})`, { invariant });
-    // Set `isUnconditional` to false, so that a violation is a failure only for variants that list this invariant in their
-    // `promises`.
+    // Set `isUnconditional` to false, so that a violation is a failure only for variants that list this
+    // invariant in their `promises`.
     const check: Invariant["check"] = (run) => bound.check(run).map((each) => ({ ...each, invariant: name }));
     return { ...bound, name, isUnconditional: false, check };
   });

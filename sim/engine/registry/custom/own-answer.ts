@@ -14,7 +14,10 @@ export function isData(value: unknown, depth = 0): value is Data {
   return Object.values(value).every((part) => isData(part, depth + 1));
 }
 
-/** Converts the value that a user's `perform` returned to the simulator's form, or describes what is wrong with it. */
+/**
+ * Converts the value that a user's `perform` returned to the simulator's form, or describes what is wrong
+ * with it.
+ */
 export function readAnswer(answered: unknown): OperationAnswer | { readonly problem: string } {
   if (typeof answered !== "object" || answered === null) {
     return { problem: `expected { result: "ok", output } or the like, got ${kindOf(answered)}` };

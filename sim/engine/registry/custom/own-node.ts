@@ -17,7 +17,8 @@ export function startNode(file: string, own: OwnSystem, machine: MachineEnv, set
   }
   return {
     async perform({ f, key, input, deadlineMs }) {
-      // Round the deadline down: impatient clients draw fractional milliseconds, which the machine's clock rejects.
+      // Round the deadline down: impatient clients draw fractional milliseconds, which the machine's clock
+      // rejects.
       const answer = readAnswer(await node.perform({ f, key, input, deadlineMs: Math.floor(deadlineMs) }));
       if ("problem" in answer) {
         throw new SystemFileError(`${file}: perform answered "${f}" with something else: ${answer.problem}`);

@@ -20,24 +20,25 @@ export interface OwnSystem {
    */
   readonly isKeyed?: boolean;
   /**
-   * The operation that reads every key through every machine at the end of the run, when all machines must have recovered. It
-   * takes no input. By default there are no such reads.
+   * The operation that reads every key through every machine at the end of the run, when all machines must
+   * have recovered. It takes no input. By default there are no such reads.
    */
   readonly audit?: string;
   /**
-   * Configures the liveness check. When the faults end, only the machines given by `needs` are healed. A client of each healed
-   * machine then repeats `operations` in order, until each has succeeded. By default only the `audit` must succeed.
+   * Configures the liveness check. When the faults end, only the machines given by `needs` are healed. A
+   * client of each healed machine then repeats `operations` in order, until each has succeeded. By default
+   * only the `audit` must succeed.
    */
   readonly progress?: { readonly needs: "one" | "majority" | "all"; readonly operations: readonly string[] };
   /**
-   * The sequential specification of one key: the name of a built-in model, or a model made with `defineModel`. Without a model,
-   * only `invariants` check the responses.
+   * The sequential specification of one key: the name of a built-in model, or a model made with
+   * `defineModel`. Without a model, only `invariants` check the responses.
    */
   readonly model?: string | Model;
   /**
-   * The isolation level that the system guarantees, such as `serializable`, if its operations are transactions. Their input is a
-   * list of reads and writes, such as `[["r", "x", null], ["append", "y", 1]]`. They return the same list with the values that
-   * they read.
+   * The isolation level that the system guarantees, such as `serializable`, if its operations are
+   * transactions. Their input is a list of reads and writes, such as
+   * `[["r", "x", null], ["append", "y", 1]]`. They return the same list with the values that they read.
    */
   readonly isolation?: string;
   /** The initial value of each key. Default: the model's initial value. */
@@ -49,18 +50,25 @@ export interface OwnSystem {
    * build.
    */
   readonly variants?: Readonly<Record<string, OwnVariant>>;
-  /** Points in the system's code at which the simulator can intervene, by name, each with a sentence that explains it. */
+  /**
+   * Points in the system's code at which the simulator can intervene, by name, each with a sentence that
+   * explains it.
+   */
   readonly hooks?: Partial<SystemHooks>;
-  /** The message kinds that a fault can wait for. A message's kind is the `type` field of the object that `describeFrame` returns. */
+  /**
+   * The message kinds that a fault can wait for. A message's kind is the `type` field of the object that
+   * `describeFrame` returns.
+   */
   readonly messages?: readonly string[];
   /**
-   * Whether the nodes implement `hasRecovered`. If so, a fault that waits for a step can begin as soon as previously crashed
-   * machines have recovered.
+   * Whether the nodes implement `hasRecovered`. If so, a fault that waits for a step can begin as soon as
+   * previously crashed machines have recovered.
    */
   readonly tellsRecovery?: boolean;
   /**
-   * The kinds of loss of synced data that the system survives, on as many machines at a time as the fault budget allows:
-   * `disk-loss` (a machine restarts with an empty disk) and `bit-rot`. Default: none, so every crash keeps what was synced.
+   * The kinds of loss of synced data that the system survives, on as many machines at a time as the fault
+   * budget allows: `disk-loss` (a machine restarts with an empty disk) and `bit-rot`. Default: none, so every
+   * crash keeps what was synced.
    */
   readonly survives?: readonly DataLoss[];
   /** Describes a frame for people who read a trace. By default a trace shows its JSON, or its first bytes. */
@@ -85,11 +93,14 @@ export interface OwnVariant {
   /** One line for `cache-sim list`. */
   readonly summary: string;
   /**
-   * The isolation level that this variant guarantees, if it differs from the system's. The levels of other variants are only
-   * measured.
+   * The isolation level that this variant guarantees, if it differs from the system's. The levels of other
+   * variants are only measured.
    */
   readonly isolation?: string;
-  /** The invariants that this variant must never violate. Default: all. Violations of the others are measurements. */
+  /**
+   * The invariants that this variant must never violate. Default: all. Violations of the others are
+   * measurements.
+   */
   readonly promises?: readonly string[];
 }
 
@@ -122,8 +133,8 @@ export interface OwnCall {
   readonly key: string;
   readonly input: Data;
   /**
-   * How long this operation may take, in whole milliseconds. It is less than `setup.deadlineMs` if the simulated client gives up
-   * early.
+   * How long this operation may take, in whole milliseconds. It is less than `setup.deadlineMs` if the
+   * simulated client gives up early.
    */
   readonly deadlineMs: number;
 }
@@ -137,7 +148,10 @@ export type OwnAnswer =
   | { readonly result: "ok"; readonly output?: Data }
   | { readonly result: "fail" | "indeterminate"; readonly error: string };
 
-/** Thrown if a system file is invalid or throws an error. The message is one line that begins with the file's path. */
+/**
+ * Thrown if a system file is invalid or throws an error. The message is one line that begins with the file's
+ * path.
+ */
 export class SystemFileError extends Error {
   override readonly name = "SystemFileError";
 }

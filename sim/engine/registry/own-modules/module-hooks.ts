@@ -30,8 +30,8 @@ const TYPESCRIPT = /\.([cm]?)ts$/;
 const WRITTEN_AS_COMPILED = /\.([cm]?)js$/;
 
 /**
- * Matches TypeScript syntax that must be compiled, because stripping it would change the program. A false match only costs a
- * compilation.
+ * Matches TypeScript syntax that must be compiled, because stripping it would change the program. A false
+ * match only costs a compilation.
  */
 const NEEDS_COMPILING =
   /\b(?:enum|namespace|module)\s+\w+\s*\{|\bconstructor\s*\([^)]*\b(?:public|private|protected|readonly)\b|\bimport\s+\w+\s*=/;
@@ -82,8 +82,8 @@ function isInstalled(url: string): boolean {
 }
 
 /**
- * Resolves an import of `cache-sim` or `@phyxius/*` to a file of this package. Node's resolver cannot be used, because it calls
- * these hooks.
+ * Resolves an import of `cache-sim` or `@phyxius/*` to a file of this package. Node's resolver cannot be
+ * used, because it calls these hooks.
  */
 function ownPackage(specifier: string): string | undefined {
   const found = /^(?:cache-sim|@phyxius(?=\/))(\/.+)?$/.exec(specifier);
@@ -103,8 +103,8 @@ function writtenFile(specifier: string, parent: string | undefined): string | un
 }
 
 /**
- * Replaces TypeScript types with spaces, so that lines and columns stay the same. Falls back to a full compilation for enums and
- * similar syntax.
+ * Replaces TypeScript types with spaces, so that lines and columns stay the same. Falls back to a full
+ * compilation for enums and similar syntax.
  */
 function withoutTypes(source: string, url: string): string {
   const { transformSync } = require("@swc/wasm-typescript") as typeof TypeStripper;
@@ -122,8 +122,8 @@ function withoutTypes(source: string, url: string): string {
 }
 
 /**
- * Converts what the compiler threw, which is not an `Error`, to a `SyntaxError`. Its stack starts with the file, line and column,
- * as in Node's own syntax errors.
+ * Converts what the compiler threw, which is not an `Error`, to a `SyntaxError`. Its stack starts with the
+ * file, line and column, as in Node's own syntax errors.
  */
 function syntaxError(thrown: unknown, url: string): SyntaxError {
   const { message, startLine, startColumn } = thrown as {

@@ -1,4 +1,7 @@
-/** Injects faults of the kind `aimed`, which wait for a particular step of a program or a particular message of a policy. */
+/**
+ * Injects faults of the kind `aimed`, which wait for a particular step of a program or a particular message
+ * of a policy.
+ */
 import {
   ANSWER,
   CLIENT_RESULT,
@@ -22,8 +25,8 @@ import { createRoutine } from "./routine.ts";
 import { createTargetMatcher } from "./target-matcher.ts";
 
 /**
- * The most distinct step names to record, separately for sent messages and for reached code points. Names can contain
- * unrecognized ids or arbitrary output, so with a shared limit one group could crowd out the other.
+ * The most distinct step names to record, separately for sent messages and for reached code points. Names can
+ * contain unrecognized ids or arbitrary output, so with a shared limit one group could crowd out the other.
  */
 const KINDS_MAX = { sends: 200, reaches: 40 };
 
@@ -52,15 +55,15 @@ export function aimFaults(simulation: Simulation): AddAimed {
   const awaited = plan.faults.flatMap(({ when }) => (when && stepOf(when)) ?? []);
   const nameOf = system.createMessageNamer?.();
   const senders: string[] = [];
-  // Injected faults with the same label share one `Cause` object. That object numbers their random choices consecutively, so that
-  // no two of them get the same random value.
+  // Injected faults with the same label share one `Cause` object. That object numbers their random choices
+  // consecutively, so that no two of them get the same random value.
   const causes = new Map<string, Cause>();
   const causeOf = hasRule(plan, "independent-hits")
     ? (label: string) => memoized(causes, label, () => backgroundCause(label))
     : backgroundCause;
   const builtIn = new Set(Object.values(stepNamesOf([system])).flat());
-  // Register each awaited step name, so that the campaign can report those that never occurred. Misspellings cannot be detected
-  // earlier.
+  // Register each awaited step name, so that the campaign can report those that never occurred. Misspellings
+  // cannot be detected earlier.
   for (const name of [...named, ...awaited.flatMap(({ names }) => names)])
     if (named.has(name) || !builtIn.has(name)) behaviour.happened(watchFeature("step", name, false));
 
@@ -89,8 +92,8 @@ export function aimFaults(simulation: Simulation): AddAimed {
     message: Outgoing | undefined,
   ): void {
     const { nowUs } = kernel;
-    // The step's name omits which instance took it, because all nodes run the same policy and all instances of a service run the
-    // same program.
+    // The step's name omits which instance took it, because all nodes run the same policy and all instances
+    // of a service run the same program.
     const name = `${nameOf === undefined ? machine.replace(/-\d+$/, "") : "node"} ${verb} ${what}`;
     let kind = kinds.get(name);
     if (kind === undefined) {
@@ -135,7 +138,9 @@ export function aimFaults(simulation: Simulation): AddAimed {
   }
 }
 
-/** Reports the messages and results of a policy as steps. Programs, which have no `nameOf`, report their own. */
+/**
+ * Reports the messages and results of a policy as steps. Programs, which have no `nameOf`, report their own.
+ */
 function listenToPolicy(
   { plan, kernel, world, observed }: Simulation,
   nameOf: ReturnType<NonNullable<Simulation["system"]["createMessageNamer"]>> | undefined,
@@ -159,8 +164,8 @@ function busiestOf(senders: readonly string[]): string | undefined {
 }
 
 /**
- * Reports file writes, renames and removals as steps, because a power cut right after one may undo it. Programs report syncs
- * themselves.
+ * Reports file writes, renames and removals as steps, because a power cut right after one may undo it.
+ * Programs report syncs themselves.
  */
 function noteFileSteps({ system, world }: Simulation): void {
   for (const machine of system.machines?.services ?? []) {
@@ -177,8 +182,8 @@ function noteFileSteps({ system, world }: Simulation): void {
 }
 
 /**
- * Records that a fault was injected at a step. `startUs` is halfway between the step's previous occurrence and this one, so that
- * a fault waiting from then still hits this occurrence if shrinking moves it slightly.
+ * Records that a fault was injected at a step. `startUs` is halfway between the step's previous occurrence
+ * and this one, so that a fault waiting from then still hits this occurrence if shrinking moves it slightly.
  */
 function hitOf(fault: number, machine: string, { name, timesUs }: StepKind, fromUs: number): Hit {
   const atUs = timesUs.at(-1) as number;

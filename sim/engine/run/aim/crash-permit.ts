@@ -1,6 +1,6 @@
 /**
- * Keeps crashes within the limit that the system is meant to tolerate. It covers crashes that a protocol step or a leader change
- * triggers, whose times are not known when the plan is generated.
+ * Keeps crashes within the limit that the system is meant to tolerate. It covers crashes that a protocol step
+ * or a leader change triggers, whose times are not known when the plan is generated.
  */
 import { clusterOf } from "../../contract/plan.ts";
 import { minorityOf } from "../../plan/scenario/scenario.ts";
@@ -8,9 +8,9 @@ import { kindOfFault, outagesOf } from "../../world/faults/index.ts";
 import type { Simulation } from "../simulation.ts";
 
 /**
- * Decides whether the machines may crash now. A crash must not overlap another outage of the same machine. Without a write-ahead
- * log, only a limited number of machines may lose their memory in the whole run, because the simulator cannot see when a policy
- * has finished recovering.
+ * Decides whether the machines may crash now. A crash must not overlap another outage of the same machine.
+ * Without a write-ahead log, only a limited number of machines may lose their memory in the whole run,
+ * because the simulator cannot see when a policy has finished recovering.
  * @returns whether the crash is allowed. If so, the outage is recorded
  */
 export function mayCrash(simulation: Simulation, victims: readonly string[], untilUs: number): boolean {

@@ -1,6 +1,6 @@
 /**
- * Applies a fault's effect to one step of a program. Both `aimed` faults and the systematic tests of requests (trials) use this
- * code. They differ only in how they choose the step.
+ * Applies a fault's effect to one step of a program. Both `aimed` faults and the systematic tests of requests
+ * (trials) use this code. They differ only in how they choose the step.
  */
 import { backgroundCause, type Cause } from "../../kernel/cause.ts";
 import { type Scheduled, WORLD_LANE } from "../../kernel/kernel.ts";
@@ -10,8 +10,8 @@ import { NEXT } from "../schedule-faults.ts";
 import type { Simulation } from "../simulation.ts";
 
 /**
- * The effects that cannot be ended early. A held message already has its arrival time, and a process that got SIGTERM is entitled
- * to its whole grace period.
+ * The effects that cannot be ended early. A held message already has its arrival time, and a process that got
+ * SIGTERM is entitled to its whole grace period.
  */
 const CANNOT_END_EARLY: ReadonlySet<FaultEffect> = new Set(["delay", "overlap", "stall", "terminate"]);
 
@@ -59,8 +59,9 @@ export function carryOut(
 }
 
 /**
- * Returns the machines that the fault would hit at this step. The list is empty if the fault targets the message's receiver, and
- * that machine never fails. If the fault's `on` is `busiest`, the caller must pass the busiest machine as `machine`.
+ * Returns the machines that the fault would hit at this step. The list is empty if the fault targets the
+ * message's receiver, and that machine never fails. If the fault's `on` is `busiest`, the caller must pass
+ * the busiest machine as `machine`.
  */
 export function victimsOf(
   { system, plan }: Simulation,
@@ -75,7 +76,10 @@ export function victimsOf(
   return services.filter((each) => each === receiver);
 }
 
-/** The actions of an effect: `start` runs right after the event that contains the step, and `stop` runs when the effect ends. */
+/**
+ * The actions of an effect: `start` runs right after the event that contains the step, and `stop` runs when
+ * the effect ends.
+ */
 interface FaultActions {
   readonly start?: () => void;
   readonly stop?: (() => void) | undefined;
@@ -97,7 +101,9 @@ export function possibleEffects(isService: boolean, message: Outgoing | undefine
   ];
 }
 
-/** Applies an effect to the step's message, which has not been sent yet, and returns the actions to schedule. */
+/**
+ * Applies an effect to the step's message, which has not been sent yet, and returns the actions to schedule.
+ */
 function inject(
   { world, clients, system }: Simulation,
   effect: FaultEffect,

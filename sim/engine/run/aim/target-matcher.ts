@@ -1,15 +1,18 @@
 /**
- * Decides which step an aimed fault hits. It learns the steps from the run itself, so drawing a plan needs no earlier run, and a
- * later fault can hit the steps with which the system recovers from an earlier one. The targets are:
+ * Decides which step an aimed fault hits. It learns the steps from the run itself, so drawing a plan needs no
+ * earlier run, and a later fault can hit the steps with which the system recovers from an earlier one. The
+ * targets are:
  *
- * - `any`: one of the step kinds so far, each equally likely, so a vote gets as many faults as all heartbeats together.
+ * - `any`: one of the step kinds so far, each equally likely, so a vote gets as many faults as all heartbeats
+ *   together.
  * - `rare`: the next step of a kind that has hardly occurred yet.
  * - `each`: a different step kind for each seed, in rotation.
  * - `internal`: like `any`, but without client requests and their responses.
  * - `unusual`: a fraction of the steps that are not periodic (see `routine.ts`).
  * - `random`: like `unusual`, but periodic steps count too, such as the poll that happens to return a job.
  * - `request`: a fraction of the unusual steps that are requests between programs, one at a time.
- * - `busiest`: a request of the machine that sends the most, which finds a leader without knowing the protocol.
+ * - `busiest`: a request of the machine that sends the most, which finds a leader without knowing the
+ *   protocol.
  * - `result`: a fraction of a policy's successful client responses.
  */
 import { ANSWER, CLIENT_RESULT, type StepKind } from "../../contract/program-steps.ts";
@@ -32,22 +35,23 @@ import {
 
 const RARE_COUNT_MAX = 3;
 /**
- * The fraction of a fault's time window after which it may choose a new target step. It does so if its target has not occurred in
- * the second half of the run so far, because some steps, such as those at startup, never recur.
+ * The fraction of a fault's time window after which it may choose a new target step. It does so if its target
+ * has not occurred in the second half of the run so far, because some steps, such as those at startup, never
+ * recur.
  */
 const PATIENCE = 0.3;
 
 /**
- * How often one fault may be triggered. Crashes are limited more: a crash at a startup step triggers the next one at once, and
- * each restart costs much CPU time.
+ * How often one fault may be triggered. Crashes are limited more: a crash at a startup step triggers the next
+ * one at once, and each restart costs much CPU time.
  */
 const hitsMax = (effect: FaultEffect): number => (CRASHING.includes(effect) ? 4 : 100);
 
 const GOLDEN_RATIO = 1.618_033_988_75;
 
 /**
- * Picks one of the step kinds for the rotation index `turn`. Multiples of the golden ratio spread the picks evenly over the list,
- * even if its length varies between runs.
+ * Picks one of the step kinds for the rotation index `turn`. Multiples of the golden ratio spread the picks
+ * evenly over the list, even if its length varies between runs.
  */
 function inTurn(kinds: StepKind[], turn: number): StepKind | undefined {
   return kinds.sort((a, b) => (a.name < b.name ? -1 : 1))[
@@ -77,8 +81,8 @@ function createBusiestMatcher({ effect, startMs }: AimedFault): Matcher {
 }
 
 /**
- * The factor that lowers the chance of injecting a fault at a disk or log step. One event-loop turn often has several such steps,
- * and a fault at any of them has the same effect.
+ * The factor that lowers the chance of injecting a fault at a disk or log step. One event-loop turn often has
+ * several such steps, and a fault at any of them has the same effect.
  */
 const WITHOUT_MESSAGE = 0.25;
 
@@ -93,10 +97,16 @@ function createUnusualMatcher({ target, effect, pick = 0, share = 1 }: AimedFaul
   };
 }
 
-/** The minimum pause between the end of one injected fault and the next injection, so that the machine's reaction can be observed. */
+/**
+ * The minimum pause between the end of one injected fault and the next injection, so that the machine's
+ * reaction can be observed.
+ */
 const AFTERMATH_US = 400_000;
 
-/** Hits one request at a time, so that the other machines can make progress meanwhile. Rare request kinds are hit more often. */
+/**
+ * Hits one request at a time, so that the other machines can make progress meanwhile. Rare request kinds are
+ * hit more often.
+ */
 function createRequestMatcher({ effect, pick = 0, share = 1, lastsMs }: AimedFault): Matcher {
   const draw = createDraw(pick);
   const hit = new Set<StepKind>();
@@ -113,8 +123,8 @@ function createRequestMatcher({ effect, pick = 0, share = 1, lastsMs }: AimedFau
 }
 
 /**
- * Triggers the fault just after a client has received a success, when the write must already be durable. Because it waits for
- * successes, it adapts to failovers of any length.
+ * Triggers the fault just after a client has received a success, when the write must already be durable.
+ * Because it waits for successes, it adapts to failovers of any length.
  */
 function createResultMatcher({ effect, pick = 0, share = 1 }: AimedFault): Matcher {
   const draw = createDraw(pick);
@@ -144,7 +154,8 @@ export function createTargetMatcher(fault: AimedFault, kinds: ReadonlyMap<string
     const isRecent = ({ timesUs }: StepKind): boolean => (timesUs.at(-1) as number) > nowUs / 2;
     const isOpen =
       chosen === undefined || (!isRecent(chosen) && nowUs - chosenUs > (endMs - startMs) * 1000 * PATIENCE);
-    // Choose a target only when a step repeats. While new kinds are still appearing, the list of candidates is incomplete.
+    // Choose a target only when a step repeats. While new kinds are still appearing, the list of candidates
+    // is incomplete.
     if (isOpen && kind.timesUs.length > 1) {
       const candidates = [...kinds.values()].filter(
         (each) =>

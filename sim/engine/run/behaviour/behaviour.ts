@@ -1,13 +1,22 @@
 import { finalize, fold, mixInt, mixString } from "../../kernel/mix.ts";
 import type { SystemNote } from "../../contract/system-note.ts";
 
-/** The coverage of a run: which faults, messages and states occurred. It can be merged with that of other runs. */
+/**
+ * The coverage of a run: which faults, messages and states occurred. It can be merged with that of other
+ * runs.
+ */
 export interface Behaviour {
-  /** The sorted names of everything that happened at least once, such as `fault/crash` or `state/health healthy>degraded`. */
+  /**
+   * The sorted names of everything that happened at least once, such as `fault/crash` or
+   * `state/health healthy>degraded`.
+   */
   readonly features: readonly string[];
   /** How often each counted feature occurred, sorted by feature. */
   readonly counts: readonly (readonly [feature: string, count: number])[];
-  /** Transitions of the cluster's abstract state, as 32-bit hashes in ascending order. See {@link BehaviourRecorder}. */
+  /**
+   * Transitions of the cluster's abstract state, as 32-bit hashes in ascending order. See
+   * {@link BehaviourRecorder}.
+   */
   readonly transitions: readonly number[];
 }
 
@@ -26,12 +35,14 @@ const TRANSITIONS_MAX = 4096;
 const FEATURES_MAX = 1000;
 
 /**
- * Tracks the abstract state of a cluster. For each machine, the state says whether it is up, whether it has restarted, how many
- * peers have each health status, and which states the system reports. It also contains the active faults. It has no machine
- * names, so runs that differ only in the roles of machines are equivalent. A transition consists of a state, the type of the
- * journal entry written in it, and the next state. A run has found something new if it has a transition that no earlier run had.
+ * Tracks the abstract state of a cluster. For each machine, the state says whether it is up, whether it has
+ * restarted, how many peers have each health status, and which states the system reports. It also contains
+ * the active faults. It has no machine names, so runs that differ only in the roles of machines are
+ * equivalent. A transition consists of a state, the type of the journal entry written in it, and the next
+ * state. A run has found something new if it has a transition that no earlier run had.
  *
- * The hash of a state is a sum over the machines, so an entry costs one addition and one set lookup, whatever the cluster's size.
+ * The hash of a state is a sum over the machines, so an entry costs one addition and one set lookup, whatever
+ * the cluster's size.
  */
 export class BehaviourRecorder {
   private readonly features = new Set<string>();
@@ -133,7 +144,8 @@ export class BehaviourRecorder {
   }
 
   /**
-   * Stores the new state under `key`, and records the transition from the previous state as observed behaviour.
+   * Stores the new state under `key`, and records the transition from the previous state as observed
+   * behaviour.
    * @returns whether the state has changed
    */
   private enter(known: Map<string, string>, key: string, value: string, aspect: string): boolean {

@@ -6,17 +6,23 @@ interface Dispatcher {
   dispatch: (...args: unknown[]) => unknown;
 }
 
-/** A setup file may have replaced `fetch` before this module loaded, so the real one is recognized by the internal module that it calls. */
+/**
+ * A setup file may have replaced `fetch` before this module loaded, so the real one is recognized by the
+ * internal module that it calls.
+ */
 export function isFetchStubbed(): boolean {
   const found: unknown = Reflect.get(globalThis, "fetch");
   if (typeof found !== "function") return false;
   return !Function.prototype.toString.call(originalOf(found)).includes("internal/deps/undici");
 }
 
-/** A stub may pass a request on to the real `fetch`, as a spy does. This blocks such requests. @returns a function that unblocks them */
+/**
+ * A stub may pass a request on to the real `fetch`, as a spy does. This blocks such requests. @returns a
+ * function that unblocks them
+ */
 export function blockRealRequests(loop: ScriptLoop): () => void {
-  // Force Node.js to create the global dispatcher of `fetch`, which is patched below. It does so when a class such as `Headers`
-  // is first used.
+  // Force Node.js to create the global dispatcher of `fetch`, which is patched below. It does so when a class
+  // such as `Headers` is first used.
   void new Headers();
   const restores = Object.getOwnPropertySymbols(globalThis)
     .filter(({ description }) => description?.startsWith("undici.globalDispatcher."))

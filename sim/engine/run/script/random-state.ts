@@ -1,6 +1,7 @@
 /**
- * Warns about random ids that do not depend on the seed alone. A script's modules are loaded only once, before the simulator
- * replaces the random number functions. Any random state or function that a module has saved by then cannot be replaced.
+ * Warns about random ids that do not depend on the seed alone. A script's modules are loaded only once,
+ * before the simulator replaces the random number functions. Any random state or function that a module has
+ * saved by then cannot be replaced.
  */
 // oxlint-disable-next-line no-restricted-imports -- The real random bytes are never used.
 import { randomFill } from "node:crypto";
@@ -33,7 +34,10 @@ export function watchRandomState(loop: ScriptLoop, fill: Fill): Fill {
   };
 }
 
-/** Replaces the `run` method of Node's native random-bytes job. It adds a warning, and then lets the original method run. */
+/**
+ * Replaces the `run` method of Node's native random-bytes job. It adds a warning, and then lets the original
+ * method run.
+ */
 export function warnOfRealBytes(loop: ScriptLoop): typeof FORBIDDEN {
   loop.warnings.add(
     `the code ${callerPlace()} stored a function of node:crypto before the script, so its random bytes do not come from the seed, ` +
@@ -50,7 +54,10 @@ function callerPlace(): string {
 
 let randomJob: Promise<object | null> | undefined;
 
-/** Finds an instance of the native job that Node.js uses to generate random bytes. The job is only visible from inside its own callback. */
+/**
+ * Finds an instance of the native job that Node.js uses to generate random bytes. The job is only visible
+ * from inside its own callback.
+ */
 export function findRandomJob(): Promise<object | null> {
   return (randomJob ??= new Promise((resolve) => {
     randomFill(new Uint8Array(1), function filled(this: object | undefined) {

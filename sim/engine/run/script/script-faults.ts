@@ -19,8 +19,9 @@ type ScriptAim = Omit<WithoutTimes<AimedFault>, "number" | "lastsMs"> & {
 };
 
 /**
- * A fault with the fields that it has in a plan. It starts at once, and without `lastsMs` it lasts until it is stopped. An `aimed`
- * fault waits for its step, and `lastsMs` is the length of its effect. With `persists`, it also stops waiting after that time.
+ * A fault with the fields that it has in a plan. It starts at once, and without `lastsMs` it lasts until it
+ * is stopped. An `aimed` fault waits for its step, and `lastsMs` is the length of its effect. With
+ * `persists`, it also stops waiting after that time.
  */
 export type ScriptFault = (WithoutTimes<Exclude<Fault, { kind: "aimed" | "term" }>> | ScriptAim) & {
   readonly lastsMs?: number | undefined;
@@ -42,7 +43,10 @@ export interface FaultTrigger {
   readonly hasHit: () => boolean;
   /** Explains that the fault has hit nothing. */
   readonly problem: () => string;
-  /** Set if a miss can be harmless. It is then reported only if every run misses, and fails the test only if this returns true. */
+  /**
+   * Set if a miss can be harmless. It is then reported only if every run misses, and fails the test only if
+   * this returns true.
+   */
   readonly isFatal?: () => boolean;
 }
 
@@ -65,7 +69,10 @@ export interface ScriptFaults {
   readonly actions: ReadonlyMap<Fault, FaultAction>;
   /** Whether the script has started an `aimed` fault that waits for a step. */
   hasAimed: boolean;
-  /** Whether the script has used `sim.program`. A command without any effect then fails the test, instead of causing a warning. */
+  /**
+   * Whether the script has used `sim.program`. A command without any effect then fails the test, instead of
+   * causing a warning.
+   */
   isStrict: boolean;
   startAction(effect: FaultEffect, action: FaultAction): ActiveFault;
   readonly all: Fault[];
@@ -107,7 +114,7 @@ export function createScriptFaults(simulation: Simulation, loop: ScriptLoop): Sc
     const events = active.get(fault);
     if (events === undefined) return;
     active.delete(fault);
-    // The only step of a stale-dns fault restarts its machine, so it must still happen if the fault ends early.
+    // The only step of a stale-dns fault restarts its machine, even if the fault ends early.
     const [restart] = fault.kind === "stale-dns" ? events : [];
     if (restart !== undefined && restart.place >= 0) loop.outside(() => restart.fire());
     for (const event of events) kernel.cancel(event);

@@ -1,4 +1,7 @@
-/** The event loop of a script. It tracks timers and open calls, so that it can report what a stuck script is waiting for. */
+/**
+ * The event loop of a script. It tracks timers and open calls, so that it can report what a stuck script is
+ * waiting for.
+ */
 // oxlint-disable-next-line no-restricted-imports -- AsyncResource only carries the script's async context.
 import { AsyncResource } from "node:async_hooks";
 import { OWN_FRAME } from "../../kernel/caller.ts";
@@ -46,12 +49,15 @@ type Callee = (...args: never[]) => unknown;
 const LIMIT_MS = 3_600_000;
 const STEPS_MAX = 20_000;
 /**
- * How many minutes a script may stay idle. Even without timers of its own, it may be waiting for an event in the system, such as
- * an expiry.
+ * How many minutes a script may stay idle. Even without timers of its own, it may be waiting for an event in
+ * the system, such as an expiry.
  */
 const IDLE_MINUTES_MAX = 10;
 const STEPS_SHOWN = 5;
-/** How long open work may go on after the script has returned. Background loops always reach one of these limits. */
+/**
+ * How long open work may go on after the script has returned. Background loops always reach one of these
+ * limits.
+ */
 const SETTLING = { ms: 5000, steps: 100 };
 /** The limits while a `sim.eventually` is still open. They let it reach its default timeout. */
 const SETTLING_ASSERTIONS = { ms: 65_000, steps: 3000 };
@@ -80,15 +86,18 @@ export class ScriptLoop {
   isOver = false;
   /** When the script ended. The kernel runs in slices, so `run` may return later. */
   endUs = Infinity;
-  /** Switches from the programs' runtime to the script's, at the start of each script event. Only set when the machines run programs. */
+  /**
+   * Switches from the programs' runtime to the script's, at the start of each script event. Only set when the
+   * machines run programs.
+   */
   beginTurn: (() => void) | undefined;
   /** Returns how many more microseconds a due timer must wait before it fires. */
   latenessUs: ((timer: DueTimer) => number) | undefined;
   /** How many calls of `sim.eventually` have neither passed nor failed yet. */
   openAssertions = 0;
   /**
-   * Describes the calls that the script seems to have forgotten to await. Set only if they did not finish after the script
-   * returned.
+   * Describes the calls that the script seems to have forgotten to await. Set only if they did not finish
+   * after the script returned.
    */
   unawaited: string | null = null;
   unsettled: string[] = [];
@@ -101,7 +110,10 @@ export class ScriptLoop {
     readonly stepsMax: number;
     readonly forgotten: ScriptStep[];
   } | null = null;
-  /** The reads and sleeps started since the script last resumed, which suggest a missing `await` if it returns now. Older ones may be deliberate background work. */
+  /**
+   * The reads and sleeps started since the script last resumed, which suggest a missing `await` if it returns
+   * now. Older ones may be deliberate background work.
+   */
   private readonly toAwait = new Set<ScriptStep>();
   private readonly limits: ScriptLimits;
   private readonly cause = backgroundCause("script");
@@ -129,7 +141,8 @@ export class ScriptLoop {
         this.fail(error);
       }
     };
-    // Start the script in a promise job, like an async test, so that `nextTick` callbacks and promises run in the same order as there.
+    // Start the script in a promise job, like an async test, so that `nextTick` callbacks and promises run in
+    // the same order as there.
     this.schedule(0, () => void Promise.resolve().then(main));
     const hasEnded = (): boolean => {
       if (!this.isOver && this.settling === null) this.checkProgress(startUs);
@@ -158,8 +171,8 @@ export class ScriptLoop {
   }
 
   /**
-   * Runs a function that may execute code of the simulated machines. If they have their own JavaScript runtime, the function is
-   * deferred until the script's current event has ended.
+   * Runs a function that may execute code of the simulated machines. If they have their own JavaScript
+   * runtime, the function is deferred until the script's current event has ended.
    */
   outside(work: () => void): void {
     if (this.beginTurn === undefined) work();
@@ -252,7 +265,10 @@ export class ScriptLoop {
     this.finish();
   }
 
-  /** As in Node.js, open calls and timers go on after the script returns, so the assertions that follow them still run. */
+  /**
+   * As in Node.js, open calls and timers go on after the script returns, so the assertions that follow them
+   * still run.
+   */
   private beginSettling(): void {
     if (this.isOver) return;
     const { ms, steps } = this.openAssertions > 0 ? SETTLING_ASSERTIONS : SETTLING;

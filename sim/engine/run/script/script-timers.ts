@@ -50,8 +50,8 @@ export function scriptNextTick(loop: ScriptLoop): (callback: Callback, ...args: 
 }
 
 /**
- * Vitest assigns the real `process.nextTick` whenever it reports to its main process, and restores the guard late or never. The kernel
- * would not wait for ticks then, so assignments are ignored during a script.
+ * Vitest assigns the real `process.nextTick` whenever it reports to its main process, and restores the guard
+ * late or never. The kernel would not wait for ticks then, so assignments are ignored during a script.
  *
  * @returns a function that allows them again
  */

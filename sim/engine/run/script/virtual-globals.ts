@@ -1,6 +1,7 @@
 /**
- * Virtual time and randomness for application code in a script. The guards call these functions in place of the real ones, and only
- * while the kernel runs events. So a test runner, or another test in the same file, never sees them.
+ * Virtual time and randomness for application code in a script. The guards call these functions in place of
+ * the real ones, and only while the kernel runs events. So a test runner, or another test in the same file,
+ * never sees them.
  */
 /* oxlint-disable no-restricted-globals, no-restricted-imports -- This file replaces them. */
 import { scheduler } from "node:timers/promises";
@@ -23,11 +24,17 @@ import { pinNextTick, scriptNextTick, scriptTimers } from "./script-timers.ts";
 type Functions = Substitutes["functions"];
 
 const [RealDate, clearRealTimeout, clearRealImmediate] = [Date, clearTimeout, clearImmediate];
-/** These functions do no I/O, though some depend on the locale, the time zone or the process. Applications and assertion libraries use them freely. */
+/**
+ * These functions do no I/O, though some depend on the locale, the time zone or the process. Applications and
+ * assertion libraries use them freely.
+ */
 const ALLOWED =
   /^(?:new )?(?:Date\b|Intl\b|String#|Number#|BigInt#|WeakRef|FinalizationRegistry|RandomBytesJob#|Request\b|Response\b|process\.p?pid|os\.hostname)/;
 const ALLOWED_WITH_FETCH = new RegExp(`${ALLOWED.source}|^fetch\\b`);
-/** Only scripts need guards for these methods of `performance`, because no other simulated code can create performance entries. */
+/**
+ * Only scripts need guards for these methods of `performance`, because no other simulated code can create
+ * performance entries.
+ */
 const TIMELINE = ["clearMarks", "clearMeasures", "getEntries", "getEntriesByName", "getEntriesByType"];
 
 /** @param fetch replaces the global `fetch`, unless the test has stubbed that */

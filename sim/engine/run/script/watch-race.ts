@@ -1,6 +1,6 @@
 /**
- * Matches a stack trace in which `Promise.race` or `Promise.any` called `then`. This shows that a script races a promise, since a
- * plain `await` does not call `then`.
+ * Matches a stack trace in which `Promise.race` or `Promise.any` called `then`. This shows that a script
+ * races a promise, since a plain `await` does not call `then`.
  */
 
 const RACE_FRAME = /^.*\n\s+at (?:\w+\.)?(?:race|any) \(<anonymous>/;

@@ -7,9 +7,14 @@ import type { Outgoing } from "../../world/moments.ts";
 import type { Simulation } from "../simulation.ts";
 import type { TermStage } from "./stage.ts";
 
-/** The drift of a clock, unless the system declares its own limit. A lease that keeps a tenth of its time as a margin survives it. */
+/**
+ * The drift of a clock, unless the system declares its own limit. A lease that keeps a tenth of its time as a
+ * margin survives it.
+ */
 const DRIFT_PPM = 50_000;
-/** How late messages arrive. A leader should stay in office despite its lag, and a follower should time out. */
+/**
+ * How late messages arrive. A leader should stay in office despite its lag, and a follower should time out.
+ */
 const LAG_MS = { leader: 100, follower: 1000 };
 
 /** A placeholder for the times of a fault, which are set when the case injects it. */
@@ -28,14 +33,16 @@ export function crashOf(machine: string, keepsDisk = true): Fault {
 }
 
 /**
- * A wrong clock does harm when a lease must expire, so each clock fault comes with a partition. A machine whose clock is behind is
- * cut off, because it may rely on a lease for too long. If a clock is ahead, the leader is cut off, because the others may replace
- * it too early. That takes a majority, so the clocks of all followers are then ahead. While some clocks drift, the rest drift in the
- * opposite direction. A pause stops timers, so a machine that is paused while idle is cut off too, and wakes up without any news.
+ * A wrong clock does harm when a lease must expire, so each clock fault comes with a partition. A machine
+ * whose clock is behind is cut off, because it may rely on a lease for too long. If a clock is ahead, the
+ * leader is cut off, because the others may replace it too early. That takes a majority, so the clocks of all
+ * followers are then ahead. While some clocks drift, the rest drift in the opposite direction. A pause stops
+ * timers, so a machine that is paused while idle is cut off too, and wakes up without any news.
  *
  * The clock errors stay within what the plan and the policy declare, so no guarantee is waived.
  *
- * @returns the faults, of which the first makes the machine `outsider` unavailable. A sequence injects its own faults
+ * @returns the faults, of which the first makes the machine `outsider` unavailable. A sequence injects its
+ * own faults
  */
 export function faultsOfCase(
   { plan, system }: Simulation,
@@ -68,7 +75,10 @@ export function faultsOfCase(
   return { outsider, faults: [cut, ...errors] };
 }
 
-/** Delays the messages to a machine, and holds those from it unless it is to hand over. Its view of who leads becomes outdated. */
+/**
+ * Delays the messages to a machine, and holds those from it unless it is to hand over. Its view of who leads
+ * becomes outdated.
+ */
 export function delaysOf({ plan }: Simulation, { moment }: SimpleCase, to: string): Fault[] {
   const addedMs = moment === "late-follower" ? LAG_MS.follower : LAG_MS.leader;
   const senders = plan.cluster.machines.filter((each) => each !== to);
@@ -83,7 +93,10 @@ export function delaysOf({ plan }: Simulation, { moment }: SimpleCase, to: strin
   return moment === "handover" ? lags : [{ kind: "clog", ...UNTIMED, from: to }, ...lags];
 }
 
-/** `kind` is null if the message does not belong to the protocol. For a program, `message.kind` gives it instead. */
+/**
+ * `kind` is null if the message does not belong to the protocol. For a program, `message.kind` gives it
+ * instead.
+ */
 type SendListener = (from: string, message?: Outgoing, kind?: string | null) => void;
 
 function listenToSends({ system, world }: Simulation, stage: TermStage, listener: SendListener): void {
@@ -96,7 +109,10 @@ function listenToSends({ system, world }: Simulation, stage: TermStage, listener
   };
 }
 
-/** Learns which kinds of messages are sent before the fault. Until the case ends, drops the first message of any other kind on each link. */
+/**
+ * Learns which kinds of messages are sent before the fault. Until the case ends, drops the first message of
+ * any other kind on each link.
+ */
 export function loseUnusualMessages(simulation: Simulation, term: Fault, stage: TermStage): void {
   const { kernel, observed } = simulation;
   const [usualKinds, lost] = [new Set<string>(), new Set<string>()];

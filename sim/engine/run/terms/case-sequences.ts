@@ -1,13 +1,16 @@
 /**
- * The simple cases that need two or three faults in a certain order. Each starts in a healthy cluster, and may leave faults active:
- * the caller heals them, and reads from every node.
+ * The simple cases that need two or three faults in a certain order. Each starts in a healthy cluster, and
+ * may leave faults active: the caller heals them, and reads from every node.
  */
 import type { Fault } from "../../world/faults/index.ts";
 import type { CaseSequence } from "../../world/faults/simple-case.ts";
 import { cutOf, oneWayCutOf, recordMessagesTo, UNTIMED } from "./case-faults.ts";
 import { BRIEF_MS, type CaseSteps, LASTING_MS, type Steps } from "./case-steps.ts";
 
-/** `target` has the role of the case. One of `target` and `peer` is the leader, and `other` is another follower. */
+/**
+ * `target` has the role of the case. One of `target` and `peer` is the leader, and `other` is another
+ * follower.
+ */
 type Machines = Readonly<Record<"leader" | "target" | "peer" | "other", string>>;
 type Sequence = (run: CaseSteps, machines: Machines) => Steps;
 
@@ -25,15 +28,21 @@ function cutOff(run: CaseSteps, machine: string, ...kept: Fault[]): void {
   run.demandWithout(machine);
 }
 
-/** Cuts off `outsider` and restarts other machines. One that has no journal may take long to recover, so it counts as absent. */
+/**
+ * Cuts off `outsider` and restarts other machines. One that has no journal may take long to recover, so it
+ * counts as absent.
+ */
 function* cutOffAndRestart(run: CaseSteps, outsider: string, machines: string[], ...kept: Fault[]): Steps {
   yield* run.restart(machines, [isolation(run, outsider), ...kept]);
   run.demandWithout(outsider, ...(run.simulation.budget.isDurable ? [] : machines));
 }
 
-/** Completes a write, and then sends a read to the machine that is cut off, without waiting for its response. */
+/**
+ * Completes a write, and then sends a read to the machine that is cut off, without waiting for its response.
+ */
 function* overwrite(run: CaseSteps, writer: string, outsider: string): Steps {
-  // A program rejects a write that comes before the election, and the retry would come after the old lease has ended.
+  // A program rejects a write that comes before the election, and the retry would come after the old lease
+  // has ended.
   if (run.simulation.system.machines) yield* run.waitWhile(() => run.findLeader() === outsider, LASTING_MS);
   yield run.atEach([writer], "write");
   run.call("read", outsider);
@@ -44,7 +53,10 @@ function* writeRepeatedly(run: CaseSteps, machine: string, count: number): Steps
   for (let index = 0; index < count; index++) yield run.atEach([machine], "write");
 }
 
-/** Makes `heir` the only up-to-date follower by writing another key, cuts off the leader, and reads from the rest. */
+/**
+ * Makes `heir` the only up-to-date follower by writing another key, cuts off the leader, and reads from the
+ * rest.
+ */
 function* failOverTo(run: CaseSteps, heir: string): Steps {
   const known = run.findLeader();
   const leader = known === undefined || known === heir ? (run.allBut(heir)[0] as string) : known;
@@ -83,10 +95,14 @@ const lateResponses: Sequence = function* (run, { target, peer }) {
   yield run.sleep(BRIEF_MS);
 };
 
-/** A candidate is already waiting when the voter restarts, so it can win while the lease of the old leader still runs. */
+/**
+ * A candidate is already waiting when the voter restarts, so it can win while the lease of the old leader
+ * still runs.
+ */
 const voterRestarts: Sequence = function* (run, { leader, peer: voter, other: candidate }) {
   const sent = recordMessagesTo(run.simulation, run.stage, voter);
-  // A request on a connection cannot be copied. So a program's candidate is paused, and its overdue timer fires after the restart.
+  // A request on a connection cannot be copied. So a program's candidate is paused, and its overdue timer
+  // fires after the restart.
   const pause: Fault = { kind: "pause", ...UNTIMED, machine: candidate };
   const paused = run.simulation.system.machines ? [pause] : [];
   run.inject([cutOf(leader, [candidate]), ...paused]);
@@ -99,7 +115,10 @@ const voterRestarts: Sequence = function* (run, { leader, peer: voter, other: ca
   yield* overwrite(run, candidate, leader);
 };
 
-/** Nobody notices the cut, so only a retry repairs its losses. If leadership follows the load, each leader in turn is cut off. */
+/**
+ * Nobody notices the cut, so only a retry repairs its losses. If leadership follows the load, each leader in
+ * turn is cut off.
+ */
 const briefCut: Sequence = function* (run, { leader, target }) {
   for (const machine of target === leader ? [leader, ...run.allBut(leader)] : [target]) {
     if (machine !== target) yield* run.readUntilNewLeader(machine);
@@ -112,7 +131,10 @@ const briefCut: Sequence = function* (run, { leader, target }) {
   }
 };
 
-/** A write needs the target's bad disk for its majority. The target then loses power, and the only other copy is cut off. */
+/**
+ * A write needs the target's bad disk for its majority. The target then loses power, and the only other copy
+ * is cut off.
+ */
 const badDisk = (faultOf: (machine: string) => Fault): Sequence =>
   function* (run, { leader, target, peer, other }) {
     run.inject([isolation(run, other), faultOf(target)]);
@@ -122,7 +144,10 @@ const badDisk = (faultOf: (machine: string) => Fault): Sequence =>
     yield run.atEach([target, other], "read");
   };
 
-/** A follower gets no response to its write, and still retries it after a newer write, when the leader has lost its office or memory. */
+/**
+ * A follower gets no response to its write, and still retries it after a newer write, when the leader has
+ * lost its office or memory.
+ */
 const lateRetry = (restarts: boolean): Sequence =>
   function* (run, { leader, peer, other }) {
     let hasEnded = false;
@@ -138,7 +163,9 @@ const lateRetry = (restarts: boolean): Sequence =>
     yield run.atEach([other], "read");
   };
 
-/** A node that numbers its requests from 1 after each start must not have its new writes taken for duplicates. */
+/**
+ * A node that numbers its requests from 1 after each start must not have its new writes taken for duplicates.
+ */
 const ownWrites: Sequence = function* (run, { target, other }) {
   yield* writeRepeatedly(run, target, FEW);
   yield* run.restart([target]);
@@ -150,7 +177,8 @@ const ownWrites: Sequence = function* (run, { target, other }) {
 
 /** A TTL must not start again when a follower catches up, or when the nodes replay their logs. */
 const expiry: Sequence = function* (run, { leader, target }) {
-  // Nodes stop serving a value early, by the skew that their clocks may have. A revived value must outlast that and an election.
+  // Nodes stop serving a value early, by the skew that their clocks may have. A revived value must outlast
+  // that and an election.
   const ttlMs = (run.simulation.plan.clockSkewMs ?? 0) + 2 * LASTING_MS;
   cutOff(run, target);
   yield run.atEach([leader], "write", { ttlMs });
@@ -160,9 +188,9 @@ const expiry: Sequence = function* (run, { leader, target }) {
 };
 
 /**
- * Two candidates that cannot reach each other get the leader's responses in lockstep, so both are one step from winning the same
- * term. When one has won, the voter restarts and gets the request of the other. The network repeats that request, because a
- * restarted voter may ignore candidates for a while.
+ * Two candidates that cannot reach each other get the leader's responses in lockstep, so both are one step
+ * from winning the same term. When one has won, the voter restarts and gets the request of the other. The
+ * network repeats that request, because a restarted voter may ignore candidates for a while.
  */
 const twoCandidates: Sequence = function* (run, { leader: voter, peer, other }) {
   const sent = recordMessagesTo(run.simulation, run.stage, voter);
@@ -210,7 +238,10 @@ const longBacklog: Sequence = function* (run, { leader, target }) {
   yield* failOverTo(run, target);
 };
 
-/** After a restart of all nodes, nobody knows where the logs diverge, so the old leader gets its whole log again in batches. */
+/**
+ * After a restart of all nodes, nobody knows where the logs diverge, so the old leader gets its whole log
+ * again in batches.
+ */
 const divergedLog: Sequence = function* (run, { leader, peer }) {
   yield* writeRepeatedly(run, leader, BACKLOG_LENGTH);
   cutOff(run, leader);

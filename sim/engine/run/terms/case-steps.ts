@@ -1,4 +1,7 @@
-/** The steps of which simple cases are made: inject faults, wait, and send reads and writes to chosen machines. */
+/**
+ * The steps of which simple cases are made: inject faults, wait, and send reads and writes to chosen
+ * machines.
+ */
 import { PROGRESS_CLIENT } from "../../contract/history.ts";
 import { membersAtFirst } from "../../contract/members.ts";
 import type { PlanOperation } from "../../contract/plan.ts";
@@ -14,7 +17,9 @@ import { crashOf } from "./case-faults.ts";
 import type { Leaders } from "./leaders.ts";
 import { TermStage } from "./stage.ts";
 
-/** The pause between two probes, the time for which a restarting machine is down, and the interval of polls. */
+/**
+ * The pause between two probes, the time for which a restarting machine is down, and the interval of polls.
+ */
 export const BRIEF_MS = 20;
 /** How long a fault lasts at least if messages are lost, so that failure detectors have time to react. */
 export const LASTING_MS = 2000;
@@ -31,7 +36,10 @@ export class CaseSteps {
   readonly simulation: Simulation;
   readonly term: TermFault;
   readonly members: readonly string[];
-  /** Whether the operations that the case waits for must succeed. They are then retried, and a failure violates liveness. */
+  /**
+   * Whether the operations that the case waits for must succeed. They are then retried, and a failure
+   * violates liveness.
+   */
   isDemanding = true;
   /** Whether the situation that the case is about has arisen. Otherwise the case does not count as run. */
   isSetUp = false;
@@ -54,7 +62,10 @@ export class CaseSteps {
     return this.simulation.kernel.nowUs / 1000;
   }
 
-  /** Demands progress from now on only if the policy declares that operations on the key succeed without these machines. */
+  /**
+   * Demands progress from now on only if the policy declares that operations on the key succeed without these
+   * machines.
+   */
   demandWithout(...absent: string[]): void {
     const { simulation, members } = this;
     const { plan, system, guarantees, observed } = simulation;
@@ -95,7 +106,10 @@ export class CaseSteps {
     this.inject(this.active.slice(0, keptCount));
   }
 
-  /** Restarts the machines, with the faults `kept` in place of the active ones. Without a journal, only the first one restarts. */
+  /**
+   * Restarts the machines, with the faults `kept` in place of the active ones. Without a journal, only the
+   * first one restarts.
+   */
   *restart(machines: readonly string[], kept = this.active): Steps {
     const { nodes, budget } = this.simulation;
     const victims = budget.isDurable ? machines : machines.slice(0, 1);

@@ -5,9 +5,10 @@ import type { Simulation } from "../simulation.ts";
 import { type TermStage, TURNAROUND_MS } from "./stage.ts";
 
 /**
- * Holds the response to a candidate's request number `round` until the candidate repeats that request in its next election. The
- * voter is paused, so that it neither learns of that election nor starts its own. With a pre-vote, the pause begins only at the
- * repeated request, because the voter must grant the second pre-vote. Returns a function that ends the fault.
+ * Holds the response to a candidate's request number `round` until the candidate repeats that request in its
+ * next election. The voter is paused, so that it neither learns of that election nor starts its own. With a
+ * pre-vote, the pause begins only at the repeated request, because the voter must grant the second pre-vote.
+ * Returns a function that ends the fault.
  */
 export function delayResponse(simulation: Simulation, stage: TermStage, round: number, leader: string) {
   const { kernel, world } = simulation;

@@ -1,6 +1,6 @@
 /**
- * Tracks which machines become leader during a run. Faults of kind `term` use this to assign roles (such as leader and deposed
- * leader) to machines, and to choose a network partition.
+ * Tracks which machines become leader during a run. Faults of kind `term` use this to assign roles (such as
+ * leader and deposed leader) to machines, and to choose a network partition.
  */
 import { membersAtFirst } from "../../contract/members.ts";
 import { minorityOf } from "../../plan/scenario/scenario.ts";
@@ -40,8 +40,8 @@ export class Leaders {
   }
 
   /**
-   * Records the machines that have newly become leader, and returns whether there were any. A new leader counts even if its term
-   * is not the highest, which can happen in a faulty protocol.
+   * Records the machines that have newly become leader, and returns whether there were any. A new leader
+   * counts even if its term is not the highest, which can happen in a faulty protocol.
    */
   findNew({ key }: TermFault): boolean {
     const { kernel, nodes, observed } = this.simulation;
@@ -63,8 +63,8 @@ export class Leaders {
   }
 
   /**
-   * If no machine has ever claimed to be the leader, appoints the machine in the `peer` role, which then coordinates the next
-   * operations.
+   * If no machine has ever claimed to be the leader, appoints the machine in the `peer` role, which then
+   * coordinates the next operations.
    */
   rotateIfLeaderless(fault: TermFault): void {
     if (this.terms.size === 0) this.appoint(this.roles(fault).peer);
@@ -79,7 +79,10 @@ export class Leaders {
     return { leader: this.latest ?? rival, deposed, peer, rival, voter };
   }
 
-  /** Returns the network partition that the fault asks for. Null if it asks for none, or if no leader is known yet. */
+  /**
+   * Returns the network partition that the fault asks for. Null if it asks for none, or if no leader is known
+   * yet.
+   */
   cut(fault: TermFault): Cut | null {
     if (this.latest === undefined || fault.cut === undefined) return null;
     const { leader, peer } = this.roles(fault);

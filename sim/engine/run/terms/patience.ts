@@ -2,16 +2,16 @@
 const FACTOR = 3;
 
 /**
- * Learns how long a protocol takes to elect a leader. A `term` fault uses this to avoid waiting long when its partition causes no
- * election.
+ * Learns how long a protocol takes to elect a leader. A `term` fault uses this to avoid waiting long when its
+ * partition causes no election.
  */
 export class ElectionTimeout {
   private longestMs = 0;
   private hasTriedFailover = false;
 
   /**
-   * How long a `term` fault waits for a leader to be elected. There is no limit until one failover has been tried, because the
-   * first leader may have been appointed without any election timeout.
+   * How long a `term` fault waits for a leader to be elected. There is no limit until one failover has been
+   * tried, because the first leader may have been appointed without any election timeout.
    */
   limitMs(needsElection: boolean): number {
     return needsElection && !this.hasTriedFailover ? Infinity : FACTOR * this.longestMs;

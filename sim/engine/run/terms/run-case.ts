@@ -1,4 +1,7 @@
-/** Runs a `term` fault that holds a simple case: set up the role and the moment, inject the fault, probe every node, and heal. */
+/**
+ * Runs a `term` fault that holds a simple case: set up the role and the moment, inject the fault, probe every
+ * node, and heal.
+ */
 import { backgroundCause } from "../../kernel/cause.ts";
 import {
   caseName,
@@ -17,7 +20,10 @@ import { TermStage, TURNAROUND_MS } from "./stage.ts";
 const FIRST_PROBE_MS = 5;
 
 export class CaseRun extends CaseSteps {
-  /** If no leader has been recognized among the replicas of a program, the roles are guesses, and the case counts as not run. */
+  /**
+   * If no leader has been recognized among the replicas of a program, the roles are guesses, and the case
+   * counts as not run.
+   */
   private readonly hasRoles =
     this.simulation.system.machines === undefined || this.simulation.observed.leadership !== "unseen";
 
@@ -87,21 +93,28 @@ export class CaseRun extends CaseSteps {
     }
   }
 
-  /** Writes the key, and waits until all machines have joined. @returns false if the case would lose data that it may not lose */
+  /**
+   * Writes the key, and waits until all machines have joined. @returns false if the case would lose data that
+   * it may not lose
+   */
   private *warmUp({ role, fault }: SimpleCase): Steps<boolean> {
     const { plan, kernel, nodes, budget, guarantees } = this.simulation;
     const crashes = role === "restarted" || crashesIn(fault);
     const forgets = fault === "disk-loss" || (crashes && !budget.isDurable);
     if (forgets && guarantees?.supports?.diskLoss === false) return false;
     yield this.atEach(this.members.slice(0, 1), "write");
-    // A policy may not report its recovery, so also wait for a deadline before data is lost, and after an earlier case.
+    // A policy may not report its recovery, so also wait for a deadline before data is lost, and after an
+    // earlier case.
     if (forgets || this.term !== plan.faults[0]) yield this.sleep(plan.deadlineMs);
     const isStarting = (machine: string): boolean => nodes.get(machine)?.hasRecovered?.() === false;
     yield* this.waitWhile(() => kernel.inspect(() => this.members.some(isStarting)));
     return true;
   }
 
-  /** Gives two followers in turn all the load, because leadership may follow the load. @returns the leader to cut off */
+  /**
+   * Gives two followers in turn all the load, because leadership may follow the load. @returns the leader to
+   * cut off
+   */
   private *shiftLoad(listed: SimpleCase, first: string): Steps<string> {
     const { simulation, stage } = this;
     const followers = this.allBut(first);
@@ -120,7 +133,9 @@ export class CaseRun extends CaseSteps {
     return listed.moment === "handover" ? leader : (this.findLeader() ?? leader);
   }
 
-  /** @returns whether the moment came. A write that ends before any message has arrived was never under way */
+  /**
+   * @returns whether the moment came. A write that ends before any message has arrived was never under way
+   */
   private *reachMoment({ role, moment, loses }: SimpleCase, leader: string, machine: string): Steps<boolean> {
     const { simulation, term } = this;
     // Show the messages of a write to the message loss, so that they count as usual.
@@ -149,17 +164,20 @@ export class CaseRun extends CaseSteps {
     const { members } = this;
     const quorum = this.allBut(outsider);
     const writesFirst = moment !== "acknowledged" && moment !== "writing";
-    // Reads may wait for a blocked write at the same node, which would hide an expired lease. So these cases spare the outsider.
+    // Reads may wait for a blocked write at the same node, which would hide an expired lease. So these cases
+    // spare the outsider.
     const writer = writesFirst && !loses && leader === outsider ? (quorum[0] as string) : leader;
     if (moment !== "writing") this.call("write", writer);
     yield this.sleep(FIRST_PROBE_MS);
     for (const machine of members) this.call("read", machine);
     yield this.sleep(BRIEF_MS);
-    // Drift makes two leases overlap only briefly, so do not wait for the policy's own retries to find a new leader.
+    // Drift makes two leases overlap only briefly, so do not wait for the policy's own retries to find a new
+    // leader.
     if (writer !== leader && this.active[1]?.kind === "clock-drift") yield* this.readUntilNewLeader(writer);
     if (!PLAIN_MOMENTS.includes(moment)) yield* this.readUntilNewLeader(outsider);
-    // Read first, because the next write would hide a lost one, or one that a node has served too early. After an idle moment, write
-    // at once instead, so that the write is acknowledged as early as possible, perhaps while an old lease still runs.
+    // Read first, because the next write would hide a lost one, or one that a node has served too early.
+    // After an idle moment, write at once instead, so that the write is acknowledged as early as possible,
+    // perhaps while an old lease still runs.
     const rounds = writesFirst ? ["write", ...(loses === true ? ["wait"] : [])] : ["read", "write"];
     for (const round of rounds) {
       if (round === "wait") yield this.sleep(LASTING_MS);

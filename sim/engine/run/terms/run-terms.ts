@@ -1,4 +1,7 @@
-/** Carries out the `term` faults of a plan, one after the other: partition, election, a few messages, interruption. */
+/**
+ * Carries out the `term` faults of a plan, one after the other: partition, election, a few messages,
+ * interruption.
+ */
 import { hasRule, type PlanOperation } from "../../contract/plan.ts";
 import { CLIENTS } from "../../contract/program-steps.ts";
 import { backgroundCause } from "../../kernel/cause.ts";
@@ -17,7 +20,9 @@ import { TermStage } from "./stage.ts";
 /** Between two terms, all links are cut for this long, so that the messages in flight are lost. */
 const INTERRUPTION_MS = 20;
 const SLOW_DISK_FACTOR = 50;
-/** How long to wait for a sync to start, because a machine may batch its writes briefly before it syncs them. */
+/**
+ * How long to wait for a sync to start, because a machine may batch its writes briefly before it syncs them.
+ */
 const SYNC_START_MS = 1;
 const PROBE_PAUSE_MS = 100;
 /** How long a leader gets to append the writes of a term before a late acknowledgement reaches it. */
@@ -155,7 +160,8 @@ class Term {
       election.send([operation], progress.leaders.roles(fault), (_, hasSucceeded) => {
         if (check()) return;
         if (hasSucceeded) this.lead("available");
-        // Retry only the workload's audit operation, which is a read. Other operations are not safe to repeat.
+        // Retry only the workload's audit operation, which is a read. Other operations are not safe to
+        // repeat.
         else if (first.f === this.simulation.system.workload.audit) probe(first, attempt + 1);
       });
     };
@@ -170,7 +176,10 @@ class Term {
     election.after(Math.min(fault.waitMs, patienceMs), () => this.lead("stalled"));
   }
 
-  /** @param outcome `available` if the peer serves clients without an election, `stalled` if nothing has happened in time */
+  /**
+   * @param outcome `available` if the peer serves clients without an election, `stalled` if nothing has
+   * happened in time
+   */
   private lead(outcome: "elected" | "available" | "stalled"): void {
     const { fault } = this;
     const { whole, election } = this.stages;
@@ -232,7 +241,10 @@ class Term {
     if (this.fault.acknowledgements !== undefined) this.countAcknowledgements();
   }
 
-  /** Unlike the number of messages, this count does not depend on how many requests a leader needs to find the end of a log. */
+  /**
+   * Unlike the number of messages, this count does not depend on how many requests a leader needs to find the
+   * end of a log.
+   */
   private countAcknowledgements(): void {
     const { simulation, fault, progress } = this;
     const { whole } = this.stages;
@@ -273,13 +285,13 @@ class Term {
     stages.election.close();
     const moment = `${messageCount} message${messageCount === 1 ? "" : "s"} after ${this.countedFrom}`;
     this.progress.moment = moment;
-    // If the fault waits for disk syncs (`syncing`), interrupt the network only briefly, so that the next term begins before
-    // those syncs end.
+    // If the fault waits for disk syncs (`syncing`), interrupt the network only briefly, so that the next
+    // term begins before those syncs end.
     const pauseMs = fault.syncing === undefined ? INTERRUPTION_MS : SYNC_START_MS;
     const untilUs = Math.round(Math.min(fault.endMs, this.nowMs + pauseMs) * 1000);
     actual.endMs = untilUs / 1000;
-    // Crash no machine if this `term` fault has reached its time limit, because the run may end at that time and leave the
-    // machine down.
+    // Crash no machine if this `term` fault has reached its time limit, because the run may end at that time
+    // and leave the machine down.
     const victims = actual.endMs < fault.endMs ? this.chooseVictims(untilUs) : [];
     world.network.impose(this, { matches: this.mayCut, isBlocked: true });
     if (victims.length > 0) this.note(`${moment}, ${victims.join(" and ")} lost power`);
@@ -291,8 +303,8 @@ class Term {
       this.undo?.();
       for (const machine of victims) world.restart(machine);
       switchFault(simulation, actual, "stop");
-      // Without durable disks, a restarted machine must recover from its peers. Wait for that, because another partition now
-      // would leave no quorum.
+      // Without durable disks, a restarted machine must recover from its peers. Wait for that, because
+      // another partition now would leave no quorum.
       const hasStarted = victims.length > 0 || fault === simulation.plan.faults.find(isTerm);
       if (hasStarted && !simulation.budget.isDurable)
         stages.interruption.after(simulation.plan.deadlineMs, this.onEnd);
@@ -301,8 +313,8 @@ class Term {
   }
 
   /**
-   * Restores the speed of the disks that this term slowed down. A disk that the next term also slows stays slow, so that a sync
-   * can last from one term into the next.
+   * Restores the speed of the disks that this term slowed down. A disk that the next term also slows stays
+   * slow, so that a sync can last from one term into the next.
    */
   private liftSlowDisks(victims: readonly string[]): void {
     const { simulation, fault, actual, progress } = this;

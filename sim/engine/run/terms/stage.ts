@@ -8,14 +8,14 @@ import type { Simulation } from "../simulation.ts";
 import type { Roles } from "./leaders.ts";
 
 /**
- * The pause between a response and the client's next call. Without it, most checkers would treat the two operations as
- * concurrent, and excuse a stale read.
+ * The pause between a response and the client's next call. Without it, most checkers would treat the two
+ * operations as concurrent, and excuse a stale read.
  */
 export const TURNAROUND_MS = 0.001;
 
 /**
- * Holds the timers and listeners of one stage of a leader term. Each callback runs as a separate event, and none runs after
- * `close`.
+ * Holds the timers and listeners of one stage of a leader term. Each callback runs as a separate event, and
+ * none runs after `close`.
  */
 export class TermStage {
   private readonly simulation: Simulation;
@@ -45,8 +45,8 @@ export class TermStage {
   }
 
   /**
-   * Calls `work` after each protocol message that is not a background message. It uses the mechanism with which a fault's `when`
-   * field waits for a message.
+   * Calls `work` after each protocol message that is not a background message. It uses the mechanism with
+   * which a fault's `when` field waits for a message.
    */
   onMessage(verb: StepVerb, work: () => void): void {
     this.listen(verb, this.protocolMessages, () => this.after(0, work));
@@ -58,7 +58,9 @@ export class TermStage {
     return messages.filter((name) => backgroundMessages?.has(name) !== true);
   }
 
-  /** Calls `work` in the middle of the event in which a step happens, so that it can still hold the message. */
+  /**
+   * Calls `work` in the middle of the event in which a step happens, so that it can still hold the message.
+   */
   listen(verb: StepVerb, names: string[], work: (machine: string, message?: Outgoing) => void): void {
     const step = { machine: undefined, verb, names, number: 1 };
     this.waits.push(step);

@@ -1,8 +1,8 @@
 import type { Kernel } from "../../kernel/kernel.ts";
 
 /**
- * A machine's hardware clock. It keeps running across incarnations, since a crash often ends only a process. It counts whole
- * microseconds on two tracks:
+ * A machine's hardware clock. It keeps running across incarnations, since a crash often ends only a process.
+ * It counts whole microseconds on two tracks:
  * - The monotonic track runs at its own rate and never goes back.
  * - The wall track is the monotonic one plus an offset, which may jump.
  *
@@ -17,15 +17,18 @@ export interface HardwareClock {
   /** The current reading of the wall clock, in microseconds since the start of the run. */
   wallUs(): number;
   /**
-   * Returns the first virtual time at which the monotonic or wall clock will show `trackUs` or more, unless its rate or offset
-   * changes.
+   * Returns the first virtual time at which the monotonic or wall clock will show `trackUs` or more, unless
+   * its rate or offset changes.
    */
   dueUs(track: "mono" | "wall", trackUs: number): number;
-  /** Adds an error to the clock until `lift` is called with the same owner, usually a fault. Errors of several owners add up. */
+  /**
+   * Adds an error to the clock until `lift` is called with the same owner, usually a fault. Errors of several
+   * owners add up.
+   */
   impose(owner: object, error: ClockError): void;
   /**
-   * Removes the clock error that a fault had imposed. The wall clock jumps back to the correct offset, while the monotonic clock
-   * keeps any drift that it gained.
+   * Removes the clock error that a fault had imposed. The wall clock jumps back to the correct offset, while
+   * the monotonic clock keeps any drift that it gained.
    */
   lift(owner: object): void;
 }
@@ -33,7 +36,10 @@ export interface HardwareClock {
 export interface ClockError {
   /** How far the wall clock is ahead, in whole microseconds. Negative if it is behind. */
   readonly aheadUs?: number;
-  /** How much too fast the wall clock and the monotonic clock run, in parts per million. Negative if they run too slow. */
+  /**
+   * How much too fast the wall clock and the monotonic clock run, in parts per million. Negative if they run
+   * too slow.
+   */
   readonly ppm?: number;
 }
 
@@ -122,7 +128,9 @@ const MILLION = 1_000_000;
  */
 const FAR_US = 3_155_760_000_000_000;
 
-/** The monotonic reading at a virtual time within a period. It is rounded down, and never decreases with time. */
+/**
+ * The monotonic reading at a virtual time within a period. It is rounded down, and never decreases with time.
+ */
 function shown({ fromUs, monoUs, ppm }: RatePeriod, us: number): number {
   const elapsedUs = us - fromUs;
   return monoUs + elapsedUs + Math.floor((elapsedUs * ppm) / MILLION);

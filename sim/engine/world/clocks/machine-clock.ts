@@ -35,7 +35,10 @@ interface RingLink {
   after: RingLink;
 }
 
-/** One-shot timers, like those of an operating system. The timers of a busy machine fire when it is free again. */
+/**
+ * One-shot timers, like those of an operating system. The timers of a busy machine fire when it is free
+ * again.
+ */
 export interface MachineTimers extends TimerHost<MachineTimer> {
   /** The number of pending timers. */
   count(): number;
@@ -44,13 +47,16 @@ export interface MachineTimers extends TimerHost<MachineTimer> {
 }
 
 class MachineTimer implements RingLink {
-  // The fields use `declare` and are assigned in the constructor, because V8 is slower at defining class fields.
+  // The fields use `declare` and are assigned in the constructor, because V8 is slower at defining class
+  // fields.
   declare before: RingLink;
   declare after: RingLink;
   declare readonly track: Track;
   declare trackUs: number;
   declare readonly fire: () => void;
-  /** The kernel event that will fire the timer, either at its due time or when the busy machine becomes free. */
+  /**
+   * The kernel event that will fire the timer, either at its due time or when the busy machine becomes free.
+   */
   declare scheduled: Scheduled | null;
 
   constructor(track: Track, trackUs: number, fire: () => void) {
@@ -78,12 +84,13 @@ class MachineTimer implements RingLink {
 }
 
 /**
- * The time and the timers of one incarnation of a machine. Timers are kernel events in the machine's lane, so a crash drops all
- * of them. Both tracks show fractions of a millisecond, so an expiry that is a microsecond early can be detected.
+ * The time and the timers of one incarnation of a machine. Timers are kernel events in the machine's lane, so
+ * a crash drops all of them. Both tracks show fractions of a millisecond, so an expiry that is a microsecond
+ * early can be detected.
  *
- * Timers follow the machine's own time: a machine whose clock runs slow sleeps longer. When the clock is set or its rate changes,
- * all timers are rescheduled, and those that are due fire at once. A timer on a fast clock may fire a microsecond late, because
- * the kernel counts whole microseconds, but never early.
+ * Timers follow the machine's own time: a machine whose clock runs slow sleeps longer. When the clock is set
+ * or its rate changes, all timers are rescheduled, and those that are due fire at once. A timer on a fast
+ * clock may fire a microsecond late, because the kernel counts whole microseconds, but never early.
  *
  * @param stillFromUs the virtual time from which the clock freezes for `STILL_US`, after which it catches up
  * @param startMs the wall time at the start of the run
@@ -95,7 +102,8 @@ export function createMachineTimers(
   startMs = WALL_START_MS,
 ): MachineTimers {
   const { hardware, processor, lane, monoStartUs } = owner;
-  // The sentinel of the list of pending timers. A Set's internal tables would keep these short-lived objects in memory.
+  // The sentinel of the list of pending timers. A Set's internal tables would keep these short-lived objects
+  // in memory.
   const waiting = new MachineTimer("mono", 0, () => {});
   let shown: Instant | null = null;
   let shownAtUs = -1;
@@ -177,14 +185,17 @@ export function createMachineTimers(
   };
 }
 
-/** The tie-breaker for a due time. One machine's timers fire in the order in which they were set, and machines in random order. */
+/**
+ * The tie-breaker for a due time. One machine's timers fire in the order in which they were set, and machines
+ * in random order.
+ */
 function tieAt(lane: number, us: number): number {
   return mixInt(lane, us);
 }
 
 /**
- * Creates the `Clock` of one incarnation. As with the system clock, an interval keeps its cadence, and a tick is skipped while
- * the previous tick's callback is still running.
+ * Creates the `Clock` of one incarnation. As with the system clock, an interval keeps its cadence, and a tick
+ * is skipped while the previous tick's callback is still running.
  */
 export function createMachineClock(timers: MachineTimers, owner: ClockOwner): Clock {
   const clock = createClock(timers, {
@@ -198,7 +209,10 @@ export function createMachineClock(timers: MachineTimers, owner: ClockOwner): Cl
     : clock;
 }
 
-/** Queues a function behind the input that is waiting for the processor, as `setImmediate` does. This lets batches grow under load. */
+/**
+ * Queues a function behind the input that is waiting for the processor, as `setImmediate` does. This lets
+ * batches grow under load.
+ */
 function afterQueue(owner: ClockOwner, work: () => void): void {
   const guarded = (): void => {
     try {

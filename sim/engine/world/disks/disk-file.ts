@@ -4,7 +4,10 @@ export class DiskFile {
   /** How many bytes from the start of the file survive any crash. */
   safeLength = 0;
   protected bytes: Uint8Array = new Uint8Array(0);
-  /** Set after a failed sync. Until the file is replaced, no further bytes become durable, even if later syncs succeed. */
+  /**
+   * Set after a failed sync. Until the file is replaced, no further bytes become durable, even if later syncs
+   * succeed.
+   */
   private hasFailedSync = false;
   private fresh: NewFile | null = null;
 
@@ -35,7 +38,10 @@ export class DiskFile {
     this.hasFailedSync = true;
   }
 
-  /** @param count the number of parts to write immediately; the rest are pulled from the iterator when the replacement ends */
+  /**
+   * @param count the number of parts to write immediately; the rest are pulled from the iterator when the
+   * replacement ends
+   */
   beginReplacing(parts: Iterable<Uint8Array>, count: number): void {
     this.fresh = { written: [], left: parts[Symbol.iterator]() };
     write(this.fresh, count);

@@ -1,8 +1,8 @@
 import type { FileTree } from "./file-tree.ts";
 
 /**
- * One incarnation's access to its machine's disk. The disk has a single log-like file, and a file tree for programs that need
- * more.
+ * One incarnation's access to its machine's disk. The disk has a single log-like file, and a file tree for
+ * programs that need more.
  */
 export interface DiskPort {
   /** The number of this disk, from 1. After a fault destroys a disk, the machine gets a new, empty one. */
@@ -15,11 +15,16 @@ export interface DiskPort {
   append(bytes: Uint8Array): Promise<void>;
   /** Resolves when everything that was appended before survives a crash. */
   sync(): Promise<void>;
-  /** A blocking sync. The caller must let `tookUs` pass. After a `power-cut` result, the caller's incarnation has ended. */
+  /**
+   * A blocking sync. The caller must let `tookUs` pass. After a `power-cut` result, the caller's incarnation
+   * has ended.
+   */
   syncNow(): BlockingSync;
   /** Replaces the whole file. A crash leaves either the old one or the new one. */
   replace(parts: Iterable<Uint8Array>): Promise<void>;
-  /** The file tree. Changes are visible at once; to make them durable, call `sync` within `files.beginSync`. */
+  /**
+   * The file tree. Changes are visible at once; to make them durable, call `sync` within `files.beginSync`.
+   */
   readonly files: FileTree;
   /**
    * Reserves disk space. Call it before a file of the tree grows.

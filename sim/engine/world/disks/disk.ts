@@ -9,11 +9,14 @@ import { FileTree } from "./file-tree.ts";
 import { type LatencyModel, type LatencySampler, latencySampler } from "../network/latency.ts";
 
 /**
- * The effect of a fault on a disk. With several faults, the largest delay applies, and failure probabilities combine
- * independently.
+ * The effect of a fault on a disk. With several faults, the largest delay applies, and failure probabilities
+ * combine independently.
  */
 export interface DiskCondition {
-  /** Multiplies the disk's latency, by 1 or more. When the fault ends, work in progress continues at full speed. */
+  /**
+   * Multiplies the disk's latency, by 1 or more. When the fault ends, work in progress continues at full
+   * speed.
+   */
   readonly delayFactor?: number;
   /** The latest time at which the delay ends. A blocking sync needs to know that in advance. */
   readonly untilUs?: number;
@@ -65,11 +68,15 @@ const POWER_CUT: BlockingSync = { result: "power-cut", tookUs: 0 };
 
 /** One call to the disk: the identity of its random choices, and the promise for its result. */
 class Call<Result = never> {
-  // The fields use `declare` and are assigned in the constructor, because V8 is slower at defining class fields.
+  // The fields use `declare` and are assigned in the constructor, because V8 is slower at defining class
+  // fields.
   declare readonly cause: Cause;
   declare readonly ordinal: number;
   declare readonly ended: Promise<Result>;
-  /** The machine whose CPU must be free before the result is delivered. Null while the code that made the call is still running. */
+  /**
+   * The machine whose CPU must be free before the result is delivered. Null while the code that made the call
+   * is still running.
+   */
   declare host: DiskHost | null;
   declare private onResult: (result: Result) => void;
   declare private onFailure: (error: unknown) => void;
@@ -97,7 +104,9 @@ class Call<Result = never> {
 
 type Identity = Pick<Call, "cause" | "ordinal">;
 
-/** One unit of disk work: a read, a replacement, or a sync shared by all calls that arrived before it began. */
+/**
+ * One unit of disk work: a read, a replacement, or a sync shared by all calls that arrived before it began.
+ */
 interface Work {
   startUs: number;
   dueUs: number;
@@ -119,14 +128,17 @@ interface PowerCut {
 }
 
 /**
- * The disk of a machine, which does one thing at a time. A sync or a replacement takes a time drawn from the latency model, and
- * calls that arrive meanwhile wait. Appending takes no time, because it only fills a buffer.
+ * The disk of a machine, which does one thing at a time. A sync or a replacement takes a time drawn from the
+ * latency model, and calls that arrive meanwhile wait. Appending takes no time, because it only fills a
+ * buffer.
  *
- * Each call completes as its own kernel event, in the machine's lane and with the cause of the call. So a crash drops it, and a
- * busy machine receives the result when it is free again. `DiskFile` decides which bytes survive a crash.
+ * Each call completes as its own kernel event, in the machine's lane and with the cause of the call. So a
+ * crash drops it, and a busy machine receives the result when it is free again. `DiskFile` decides which
+ * bytes survive a crash.
  *
- * After a failed sync, nothing written since the last successful one becomes durable until the file is replaced, even if later
- * syncs succeed. Real kernels behave this way when they mark pages as clean that they could not write.
+ * After a failed sync, nothing written since the last successful one becomes durable until the file is
+ * replaced, even if later syncs succeed. Real kernels behave this way when they mark pages as clean that they
+ * could not write.
  */
 export class SimulatedDisk {
   readonly file = new DiskFile();
@@ -137,8 +149,8 @@ export class SimulatedDisk {
   syncCount = 0;
   private number = 1;
   /**
-   * Saved disk images: backups, keyed by the fault that made them, and disks of earlier clusters, keyed by how often that cluster
-   * was resized.
+   * Saved disk images: backups, keyed by the fault that made them, and disks of earlier clusters, keyed by
+   * how often that cluster was resized.
    */
   private images: Map<object | number, DiskImage> | null = null;
   private readonly kernel: Kernel;
@@ -153,7 +165,9 @@ export class SimulatedDisk {
   private failure = 0;
   private powerLossCount = 0;
   private works: Work[] = [];
-  /** Calls that arrived during a replacement, and run when it is done. Null if no replacement is in progress. */
+  /**
+   * Calls that arrived during a replacement, and run when it is done. Null if no replacement is in progress.
+   */
   private later: (() => void)[] | null = null;
   private powerCut: PowerCut | null = null;
 
@@ -173,7 +187,9 @@ export class SimulatedDisk {
     this.failureSite = this.siteOf("failure");
   }
 
-  /** Creates the disk interface for one incarnation. Its calls never complete once that incarnation has ended. */
+  /**
+   * Creates the disk interface for one incarnation. Its calls never complete once that incarnation has ended.
+   */
   port(user: DiskUser): DiskPort {
     return {
       number: this.number,
@@ -205,7 +221,10 @@ export class SimulatedDisk {
     return this.works.some(({ isSync, dueUs }) => isSync && dueUs > this.kernel.nowUs);
   }
 
-  /** Arranges a power cut at a random moment of the next sync. It can be cancelled with the same `owner` before then. */
+  /**
+   * Arranges a power cut at a random moment of the next sync. It can be cancelled with the same `owner`
+   * before then.
+   */
   armPowerCut(owner: object, cut: () => void): void {
     this.powerCut = { owner, cut, event: null };
   }
@@ -286,7 +305,9 @@ export class SimulatedDisk {
     return !this.isFull && bytes <= this.freeBytes();
   }
 
-  /** Whether the new file fits beside the old one, which keeps its space until the replacement is complete. */
+  /**
+   * Whether the new file fits beside the old one, which keeps its space until the replacement is complete.
+   */
   private replacementFits(): boolean {
     return (
       this.capacityBytes === Infinity ||
@@ -404,8 +425,8 @@ export class SimulatedDisk {
   }
 
   /**
-   * Draws how many parts of a new file are written as soon as its replacement begins. The remaining parts are requested from the
-   * program later, while it keeps running, as with real files.
+   * Draws how many parts of a new file are written as soon as its replacement begins. The remaining parts are
+   * requested from the program later, while it keeps running, as with real files.
    */
   private partsAtOnce({ cause, ordinal }: Identity): number {
     const quantile = this.kernel.chooser.quantile(this.siteOf("parts"), cause, ordinal);
@@ -448,7 +469,9 @@ export class SimulatedDisk {
     return work;
   }
 
-  /** Schedules the completion of a call, attributed to the operation or background work that made the call. */
+  /**
+   * Schedules the completion of a call, attributed to the operation or background work that made the call.
+   */
   private complete({ dueUs, events }: Work, { cause, ordinal }: Identity, fire: () => void): void {
     const tie = mixInt(fold(this.latencySite.hash, cause.hash), ordinal);
     events.push(this.kernel.schedule(dueUs, tie, this.host.lane, cause, fire));
@@ -525,7 +548,7 @@ function never(user: DiskUser): Promise<never> {
 }
 
 /**
- * An offset for the sequence numbers of the disk's random choices. It numbers them separately from other choices with the same
- * cause, so that an extra choice of one kind does not renumber the other kind.
+ * An offset for the sequence numbers of the disk's random choices. It numbers them separately from other
+ * choices with the same cause, so that an extra choice of one kind does not renumber the other kind.
  */
 const DISK_PLACES = 0x18000000;

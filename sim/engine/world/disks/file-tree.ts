@@ -1,7 +1,10 @@
 /** Simulates the files and folders on a disk, including what a crash does to them. */
 import type { Attributes, StoredFile } from "./stored-file.ts";
 
-/** The file system's journal commit interval, as on a typical Linux system. Older directory changes are durable. */
+/**
+ * The file system's journal commit interval, as on a typical Linux system. Older directory changes are
+ * durable.
+ */
 const COMMITTED_US = 5_000_000;
 
 /** A marker for a file or folder that was on the disk from the start and has been removed. */
@@ -52,12 +55,15 @@ interface Change {
 }
 
 /**
- * A tree of files and folders. A crash undoes some of the latest directory changes that no sync has covered. File contents are
- * tracked separately, so after a crash a new file may exist while its bytes are lost.
+ * A tree of files and folders. A crash undoes some of the latest directory changes that no sync has covered.
+ * File contents are tracked separately, so after a crash a new file may exist while its bytes are lost.
  */
 export class FileTree {
   root = createRoot();
-  /** If true, a sync makes only the directory changes that `coveredBy` finds durable. Otherwise it makes all of them durable. */
+  /**
+   * If true, a sync makes only the directory changes that `coveredBy` finds durable. Otherwise it makes all
+   * of them durable.
+   */
   readonly isStrict: boolean;
   private readonly now: () => number;
   private unsafe: Change[] = [];
@@ -183,8 +189,9 @@ export class FileTree {
 }
 
 /**
- * The directory changes that a sync makes durable. Syncing a folder covers the changes to its entries. Syncing a file covers its
- * creation, but no rename. Both include the earlier changes that these depend on, so that undoing the rest leaves a valid tree.
+ * The directory changes that a sync makes durable. Syncing a folder covers the changes to its entries.
+ * Syncing a file covers its creation, but no rename. Both include the earlier changes that these depend on,
+ * so that undoing the rest leaves a valid tree.
  */
 function coveredBy(synced: Entry, changes: readonly Change[]): ReadonlySet<Change> {
   const covered = new Set<Change>();

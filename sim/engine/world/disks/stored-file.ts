@@ -19,19 +19,25 @@ type Span = [from: number, to: number];
 interface Hole {
   spans: Span[];
   readonly old: Uint8Array | null;
-  /** True once a later sync has succeeded without writing these ranges. Until then they are ordinary unsynced bytes. */
+  /**
+   * True once a later sync has succeeded without writing these ranges. Until then they are ordinary unsynced
+   * bytes.
+   */
   isSkipped: boolean;
 }
 
 /**
- * A file that can be written at any offset. A crash may lose unsynced changes: a suffix of the appended bytes, or all overwrites
- * of earlier bytes. It never shortens the durable content, unless the file was truncated.
+ * A file that can be written at any offset. A crash may lose unsynced changes: a suffix of the appended
+ * bytes, or all overwrites of earlier bytes. It never shortens the durable content, unless the file was
+ * truncated.
  */
 export class StoredFile extends DiskFile {
   readonly kind = "file";
   readonly attributes: Attributes;
   private unsafeSinceUs: number | null = null;
-  /** The last durable content, if it has been overwritten or truncated since. Null if there were only appends. */
+  /**
+   * The last durable content, if it has been overwritten or truncated since. Null if there were only appends.
+   */
   private before: Uint8Array | null = null;
   /** The shortest length since the file was last durable. At least this many bytes survive any crash. */
   private shortest = 0;
@@ -75,8 +81,8 @@ export class StoredFile extends DiskFile {
   }
 
   /**
-   * Handles a failed sync. As on Linux, the dirty bytes can still be read, but later syncs skip them unless they are written
-   * again. After a crash they show the old content, or zeros.
+   * Handles a failed sync. As on Linux, the dirty bytes can still be read, but later syncs skip them unless
+   * they are written again. After a crash they show the old content, or zeros.
    */
   dropDirty(): void {
     this.holes.push({ spans: this.dirty.splice(0), old: this.before, isSkipped: false });
@@ -126,13 +132,15 @@ export class StoredFile extends DiskFile {
     return this.unsafeSinceUs !== null || this.holes.length > 0;
   }
 
-  /** Prepares for a change that starts at `offset`, saving the durable content if the change overwrites it. */
+  /**
+   * Prepares for a change that starts at `offset`, saving the durable content if the change overwrites it.
+   */
   private change(offset: number, nowUs: number): void {
     this.writeBack(nowUs);
     this.unsafeSinceUs ??= nowUs;
     if (offset >= this.safeLength) return;
-    // This is the first overwrite of durable bytes. Save the old content for a crash to restore, because from now on no byte
-    // counts as durable.
+    // This is the first overwrite of durable bytes. Save the old content for a crash to restore, because from
+    // now on no byte counts as durable.
     this.before = this.read(0, this.safeLength);
     this.shortest = this.safeLength;
     this.safeLength = 0;

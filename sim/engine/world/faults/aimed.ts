@@ -29,8 +29,8 @@ export type FaultEffect = (typeof EFFECTS)[number];
 const USUAL: FaultEffect[] = ["lose", "delay", "overlap", "crash", "power-cut", "pause", "isolate", "stall"];
 
 /**
- * Which machines an effect hits: the one that took the step, the receiver of its message, all that run the same program, or the
- * busiest recent sender.
+ * Which machines an effect hits: the one that took the step, the receiver of its message, all that run the
+ * same program, or the busiest recent sender.
  */
 const VICTIMS = ["self", "receiver", "replicas", "busiest"] as const;
 
@@ -133,17 +133,20 @@ export const aimed = defineFault({
   fields: {
     effect,
     /**
-     * The program step that triggers the fault. Either a kind of step, as reports name it, or one of the selectors `any`, `each`,
-     * `internal`, `rare`, `busiest`, `unusual`, `random`, `request` and `result`.
+     * The program step that triggers the fault. Either a kind of step, as reports name it, or one of the
+     * selectors `any`, `each`, `internal`, `rare`, `busiest`, `unusual`, `random`, `request` and `result`.
      */
     target,
     /** The machine that the effect hits. Default: `self`. */
     on: victim.optional(),
-    /** For `unusual`, `random`, `request` and `result`: the probability of hitting each such step until `endMs`. Default: 1. */
+    /**
+     * For `unusual`, `random`, `request` and `result`: the probability of hitting each such step until
+     * `endMs`. Default: 1.
+     */
     share: z.number().min(0).max(1).optional(),
     /**
-     * A random number that selects the kind of step if `target` is `any`, `each` or `internal`. If `share` is set, it selects which
-     * of the matching steps are hit.
+     * A random number that selects the kind of step if `target` is `any`, `each` or `internal`. If `share` is
+     * set, it selects which of the matching steps are hit.
      */
     pick: z.int().min(0).optional(),
     /** Which occurrence of the target the fault hits, counted from `startMs`. */
@@ -177,8 +180,8 @@ export const aimed = defineFault({
       ...(target === EACH && { pick: Math.floor(turn / spec.effect.length) + (turn % spec.effect.length) }),
       number: target === RARE ? draw.int("number", 1, 4) : 1,
       ...(spec.persists === true && { persists: true }),
-      // Short effects expose races, and long ones expose timeouts, so draw both. Unless `persists` is set, about three in ten
-      // last until the fault ends.
+      // Short effects expose races, and long ones expose timeouts, so draw both. Unless `persists` is set,
+      // about three in ten last until the fault ends.
       lastsMs: wholeMicros(
         spec.each === undefined
           ? (endMs - startMs) * Math.min(1, (spec.persists === true ? 0.3 : 2) * length * length)

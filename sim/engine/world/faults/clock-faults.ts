@@ -95,8 +95,8 @@ export const clockDrift = machineFault({
 });
 
 /**
- * The scenario fields of `clock-offset` and `clock-jump`, which shift the wall clock by a constant and leave the monotonic clock
- * alone.
+ * The scenario fields of `clock-offset` and `clock-jump`, which shift the wall clock by a constant and leave
+ * the monotonic clock alone.
  */
 
 interface StepSpec {
@@ -161,7 +161,10 @@ export const clockOffset = machineFault({
 
 const JUMP: Direction = ["forward", "backward", "either"];
 
-/** Whether the cluster's only clock is set back permanently. No other clock can disagree, so the skew budget does not apply. */
+/**
+ * Whether the cluster's only clock is set back permanently. No other clock can disagree, so the skew budget
+ * does not apply.
+ */
 function isNewTime({ direction, corrected }: JumpSpec, { machines }: Setting): boolean {
   return machines.length === 1 && direction === "backward" && !corrected;
 }

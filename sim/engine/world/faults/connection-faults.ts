@@ -29,7 +29,10 @@ export const reset = linkFault({
     "Connections break with some probability while something is sent, often in the middle of it. Causes: a proxy that restarts, a firewall that loses its state, a load balancer that closes old connections.",
   specShape: { share: shareRange.prefault("1%..20%") },
   fields: {
-    /** The probability that sending a piece of data breaks the connection. The break may come after any byte of that piece. */
+    /**
+     * The probability that sending a piece of data breaks the connection. The break may come after any byte
+     * of that piece.
+     */
     share: probability,
   },
   needsConnections: true,
@@ -51,8 +54,8 @@ export const idleTimeout = linkFault({
   },
   needsConnections: true,
   checkSpec: ({ after }) => (after.min === 0 ? [{ field: "after", message: "expected more than 0ms" }] : []),
-  // Subtract the random share from the maximum, so that a smaller random number gives a milder fault, which here means a longer
-  // idle time.
+  // Subtract the random share from the maximum, so that a smaller random number gives a milder fault, which
+  // here means a longer idle time.
   draw: (spec, { draw }) => ({
     afterMs: wholeMicros(spec.after.max - draw.between("after", 0, 1) * (spec.after.max - spec.after.min)),
   }),

@@ -62,8 +62,8 @@ export const killProcess = machineFault({
     /** The name of one of the system's background processes. With "any", the run chooses one. */
     process: processName,
   },
-  // Treat this fault like a network fault, because without the killed process the machine may be unable to catch up with its
-  // peers.
+  // Treat this fault like a network fault, because without the killed process the machine may be unable to
+  // catch up with its peers.
   impairsNetwork: true,
   draw: (spec) => ({ process: spec.process }),
   start: (world, fault) =>

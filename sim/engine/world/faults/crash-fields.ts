@@ -23,7 +23,9 @@ interface Crash {
   readonly keepsDisk?: boolean | undefined;
 }
 
-/** Converts a scenario's `disk` field to a plan's `keepsDisk` field, which is omitted unless the disk is kept. */
+/**
+ * Converts a scenario's `disk` field to a plan's `keepsDisk` field, which is omitted unless the disk is kept.
+ */
 export function keepsDiskOf({ disk }: DiskSpec): { keepsDisk?: true } {
   return disk === "kept" ? { keepsDisk: true } : {};
 }
@@ -44,7 +46,9 @@ export const crashEffect = {
   needsJournal: wantsDisk,
 };
 
-/** The scenario fields of crashes that may also kill only the process, and leave the machine's kernel running. */
+/**
+ * The scenario fields of crashes that may also kill only the process, and leave the machine's kernel running.
+ */
 export const crashShape = {
   disk: keptOrLost,
   stops: z
@@ -60,7 +64,10 @@ export const crashFields = { ...keepsDiskField, keepsKernel: z.boolean().optiona
 
 export type StopsSpec = Pick<ValuesOf<typeof crashShape>, "stops">;
 
-/** Converts a scenario's `crashShape` to a plan's `crashFields`. `keepsKernel` is omitted unless only the process stops. */
+/**
+ * Converts a scenario's `crashShape` to a plan's `crashFields`. `keepsKernel` is omitted unless only the
+ * process stops.
+ */
 export function crashOf(spec: ValuesOf<typeof crashShape>): { keepsDisk?: true; keepsKernel?: true } {
   return { ...keepsDiskOf(spec), ...(spec.stops === "process" && { keepsKernel: true }) };
 }

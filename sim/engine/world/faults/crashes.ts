@@ -120,7 +120,10 @@ export const powerLoss = defineFault({
     "All machines stop at the same moment and restart together with their disks, without what was not synced. Causes: a data centre that loses power, a hypervisor that reboots.",
   specShape: {},
   fields: {
-    /** The machines that keep their power because they are in another location, such as those of a payment provider. */
+    /**
+     * The machines that keep their power because they are in another location, such as those of a payment
+     * provider.
+     */
     spared: z.array(machineName).optional(),
   },
   impairsNetwork: false,

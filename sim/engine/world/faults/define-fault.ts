@@ -66,7 +66,10 @@ function completed(
   };
 }
 
-/** Defines a fault kind. By default it needs one machine, names no machine, destroys no data, and does nothing at its start and end. */
+/**
+ * Defines a fault kind. By default it needs one machine, names no machine, destroys no data, and does nothing
+ * at its start and end.
+ */
 export function defineFault<
   const Kind extends string,
   Shape extends z.ZodRawShape,
@@ -81,8 +84,8 @@ export function defineFault<
 }
 
 /**
- * Defines a fault kind that hits one machine, drawn from those that `among` allows. `fields` are its plan fields besides the
- * times and the machine. By default it destroys no data.
+ * Defines a fault kind that hits one machine, drawn from those that `among` allows. `fields` are its plan
+ * fields besides the times and the machine. By default it destroys no data.
  */
 export function machineFault<
   const Kind extends string,
@@ -114,8 +117,8 @@ interface LinkDefinition<Spec, Own> extends Pick<
 }
 
 /**
- * Defines a fault kind that affects all links, or those that `from` and `to` select. `specShape` and `fields` are its other
- * fields in a scenario and in a plan.
+ * Defines a fault kind that affects all links, or those that `from` and `to` select. `specShape` and `fields`
+ * are its other fields in a scenario and in a plan.
  */
 export function linkFault<
   const Kind extends string,

@@ -19,7 +19,10 @@ export const staleDns = machineFault({
   specShape: { ...crashShape, ...amongShape },
   fields: {
     ...crashFields,
-    /** If true, another host has the old address and refuses connections. Otherwise packets to it get no response. */
+    /**
+     * If true, another host has the old address and refuses connections. Otherwise packets to it get no
+     * response.
+     */
     isTaken: z.boolean().optional(),
   },
   machinesMin: 2,

@@ -18,12 +18,14 @@ export const timeSpan = { startMs: millis, endMs: millis };
 export const machineName = z.string().min(1).max(64);
 
 /**
- * Aims a fault at the machine that leads `key` when the fault begins. That leader then replaces the machine name `placeholder` in
- * the fault's fields.
+ * Aims a fault at the machine that leads `key` when the fault begins. That leader then replaces the machine
+ * name `placeholder` in the fault's fields.
  */
 const leaderSchema = z.strictObject({ key: z.string(), placeholder: machineName });
 
-/** The fields of every fault in a plan: when it starts and ends, and the step for which it waits in between. */
+/**
+ * The fields of every fault in a plan: when it starts and ends, and the step for which it waits in between.
+ */
 export const faultWindow = { ...timeSpan, when: whenSchema.optional(), leader: leaderSchema.optional() };
 
 export interface FaultWindow {
@@ -59,7 +61,9 @@ export interface FaultContext extends FaultWindow, Setting {
   readonly crashpoints: readonly string[];
   readonly releases?: readonly string[] | undefined;
   readonly draw: Draw;
-  /** How many faults have been drawn from this scenario entry before, counted across all seeds. Default: 0. */
+  /**
+   * How many faults have been drawn from this scenario entry before, counted across all seeds. Default: 0.
+   */
   readonly turn?: number;
 }
 
@@ -95,7 +99,8 @@ export interface FieldProblem {
 }
 
 /**
- * A fault kind: its fields in a scenario and in a plan, how to draw the plan's from the scenario's, and its effect on the world.
+ * A fault kind: its fields in a scenario and in a plan, how to draw the plan's from the scenario's, and its
+ * effect on the world.
  *
  * @typeParam Spec its fields in a scenario (ranges), without those that all kinds share
  * @typeParam Fault its fields in a plan (exact values)
@@ -120,11 +125,14 @@ export interface FaultKind<Spec, Fault extends FaultWindow> {
   /** The machines that lose everything they stored. The fault budget counts them. */
   forgets(fault: Fault, cluster: FaultyCluster): readonly string[];
   /**
-   * The periods in which the fault keeps machines down, so that no other fault may. By default, the machines of `forgets` are
-   * down throughout.
+   * The periods in which the fault keeps machines down, so that no other fault may. By default, the machines
+   * of `forgets` are down throughout.
    */
   outages?(fault: Fault, cluster: FaultyCluster): readonly Outage[];
-  /** True if the fault's machines are down from its start to its end. Other faults may then crash them at any time in between. */
+  /**
+   * True if the fault's machines are down from its start to its end. Other faults may then crash them at any
+   * time in between.
+   */
   readonly isOneCrash?: boolean;
   /** Whether a fault with these fields requires machines with a write-ahead log. Default: no. */
   needsJournal?(fields: Spec | Fault): boolean;

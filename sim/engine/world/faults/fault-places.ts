@@ -3,7 +3,10 @@ import type { LinkCondition } from "../network/link-conditions.ts";
 import { ANYWHERE, machinesAt, type Places } from "../network/places.ts";
 import type { FieldProblem } from "./fault-kind.ts";
 
-/** The fields that hold machine and zone names in every fault kind, so that unknown names can be rejected in one place. */
+/**
+ * The fields that hold machine and zone names in every fault kind, so that unknown names can be rejected in
+ * one place.
+ */
 export const PLACE_FIELDS = ["among", "from", "to"] as const;
 
 const placeName = z.string().min(1).max(64);
@@ -36,7 +39,10 @@ export interface LinksSpec {
   readonly to?: string | undefined;
 }
 
-/** Copies a network fault's `from` and `to` fields from the scenario for use in a plan, omitting those that are not set. */
+/**
+ * Copies a network fault's `from` and `to` fields from the scenario for use in a plan, omitting those that
+ * are not set.
+ */
 export function linksOf({ from, to }: LinksSpec): { from?: string; to?: string } {
   return { ...(from !== undefined && { from }), ...(to !== undefined && { to }) };
 }

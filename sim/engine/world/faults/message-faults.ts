@@ -9,8 +9,8 @@ import { defineFault, linkFault, machineFault } from "./define-fault.ts";
 import { amongShape, checkLinks, linksShape, matchesLinks } from "./fault-places.ts";
 
 /**
- * Defines a fault that makes links lose, duplicate, reorder or corrupt messages with some probability, on top of the network's
- * own.
+ * Defines a fault that makes links lose, duplicate, reorder or corrupt messages with some probability, on top
+ * of the network's own.
  */
 
 function shareFault<const Kind extends string>(

@@ -40,8 +40,8 @@ export const foreignDisk = machineFault({
   },
   fields: {
     /**
-     * The fault mounts a disk from a different cluster. This is how many times that cluster grew and shrank again, which makes
-     * the membership stored on the disk look newer.
+     * The fault mounts a disk from a different cluster. This is how many times that cluster grew and shrank
+     * again, which makes the membership stored on the disk look newer.
      */
     resizes: z.number().int().min(0).max(RESIZES_MAX),
   },

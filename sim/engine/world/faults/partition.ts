@@ -30,7 +30,9 @@ type Shape = (typeof SHAPES)[number];
 /** The shapes from which a scenario draws by default. */
 const USUAL: readonly Shape[] = ["halves", "isolate-one", "one-way"];
 
-/** The minimum cluster sizes. With fewer machines a bridge has no two sides, and a majority ring cuts no link. */
+/**
+ * The minimum cluster sizes. With fewer machines a bridge has no two sides, and a majority ring cuts no link.
+ */
 const MACHINES_MIN: Readonly<Partial<Record<Shape, number>>> = { bridge: 3, "majority-ring": 4 };
 
 /** The shapes that cut some machines off from all others. */
@@ -188,7 +190,10 @@ function namedSidesProblems(spec: PartitionSpec, places: Places): FieldProblem[]
     : [{ field, message: "expected at least 1 machine on each side" }];
 }
 
-/** The shortest flapping period. It lets something happen between two cuts, and keeps the number of events small. */
+/**
+ * The shortest flapping period. It lets something happen between two cuts, and keeps the number of events
+ * small.
+ */
 const PERIOD_MS_MIN = 10;
 const PERIODS_MAX = 100_000;
 
@@ -293,8 +298,8 @@ export const partition = defineFault({
   steps(fault) {
     const steps: FaultStep[] = [];
     for (const [index, cut] of cutsOf(fault).entries()) {
-      // The first interval of a flapping partition needs no step here, because `start` below begins it. Likewise, `stop` ends the
-      // last interval.
+      // The first interval of a flapping partition needs no step here, because `start` below begins it.
+      // Likewise, `stop` ends the last interval.
       if (index > 0)
         steps.push({
           atMs: cut.startMs,

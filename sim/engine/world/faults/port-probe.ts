@@ -11,7 +11,10 @@ const CALLS_MAX = 1000;
 
 const REQUEST = new TextEncoder().encode("GET / HTTP/1.0\r\n\r\n");
 
-/** The behaviours that successive probes cycle through: disconnect, stay silent, reset, or send an HTTP request. */
+/**
+ * The behaviours that successive probes cycle through: disconnect, stay silent, reset, or send an HTTP
+ * request.
+ */
 const WAYS: readonly ((socket: Socket) => void)[] = [
   (socket) => socket.end(),
   () => {},

@@ -21,8 +21,9 @@ const fields = {
   /** The machines in restart order. Each gets an equal share of the fault's time. */
   machines: z.array(machineName).min(1).max(1000),
   /**
-   * How long each machine stays down. The fault's duration is split equally among the machines, and each goes down at the start
-   * of its part. If a part is shorter than this, the outages overlap, and the last one ends with the fault.
+   * How long each machine stays down. The fault's duration is split equally among the machines, and each goes
+   * down at the start of its part. If a part is shorter than this, the outages overlap, and the last one ends
+   * with the fault.
    */
   downMs: positiveMillis,
   /**
@@ -110,7 +111,10 @@ export const rollingRestart = defineFault({
   steps(fault) {
     const { graceMs } = fault;
     const stop = (world: World, machine: string): void => world.crash(machine, fault);
-    /** For each machine, the incarnation that got SIGTERM, so that a later incarnation is not killed when the grace period ends. */
+    /**
+     * For each machine, the incarnation that got SIGTERM, so that a later incarnation is not killed when the
+     * grace period ends.
+     */
     const signalled = new Map<string, number>();
     const stopIfStillThere = (world: World, machine: string): void => {
       if (signalled.get(machine) === world.machine(machine).incarnation) stop(world, machine);

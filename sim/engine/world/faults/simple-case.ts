@@ -1,4 +1,7 @@
-/** A simple case: one fault, or a short sequence of faults, that hits one role at one moment. The field `case` of a `term` fault holds it. */
+/**
+ * A simple case: one fault, or a short sequence of faults, that hits one role at one moment. The field `case`
+ * of a `term` fault holds it.
+ */
 import { z } from "zod";
 
 /** Each list has its likeliest causes of bugs first. The values are the phrases of a case's name. */
@@ -24,7 +27,10 @@ const FAULTS = {
   "clock-slow": "has a slow clock",
   "clock-fast": "has a fast clock",
 };
-/** Some bugs need two or three faults in a certain order. A sequence starts while the cluster is idle. The slowest come last. */
+/**
+ * Some bugs need two or three faults in a certain order. A sequence starts while the cluster is idle. The
+ * slowest come last.
+ */
 const SEQUENCES = {
   "others-restart": "is cut off while the others restart",
   "late-responses": "is cut off, and gets old responses during a read",

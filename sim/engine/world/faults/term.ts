@@ -1,6 +1,7 @@
 /**
- * The fault `term` forces an election, and interrupts the new leader after a number of messages. The terms of a plan run one after the
- * other. Scheduling faults by protocol rounds is the idea of Twins (Bano et al., 2021) and ByzzFuzz (Winter et al., 2023).
+ * The fault `term` forces an election, and interrupts the new leader after a number of messages. The terms of
+ * a plan run one after the other. Scheduling faults by protocol rounds is the idea of Twins (Bano et al.,
+ * 2021) and ByzzFuzz (Winter et al., 2023).
  */
 import { z } from "zod";
 import type { Draw } from "../../kernel/draw.ts";
@@ -14,14 +15,20 @@ const termId = z.string().min(1).max(64);
 const role = z.enum(["leader", "deposed", "peer", "rival", "voter"]);
 
 /**
- * The schema of an operation's `during` field, which ties it to a `term` fault. The operation is not sent if the plan has no such
- * fault, or if the term ends first.
+ * The schema of an operation's `during` field, which ties it to a `term` fault. The operation is not sent if
+ * the plan has no such fault, or if the term ends first.
  */
 export const duringSchema = z.strictObject({
   term: termId,
-  /** When the operation is sent: at the `start` of the term, repeatedly while `electing`, or once a leader is `elected`. */
+  /**
+   * When the operation is sent: at the `start` of the term, repeatedly while `electing`, or once a leader is
+   * `elected`.
+   */
   stage: z.enum(["start", "electing", "elected"]),
-  /** The machine to call: the latest leader, the leader before it, one of two other members, or a `voter`, which is neither leader. */
+  /**
+   * The machine to call: the latest leader, the leader before it, one of two other members, or a `voter`,
+   * which is neither leader.
+   */
   at: role,
 });
 
@@ -67,7 +74,10 @@ const CUTS = [
   "followers",
   "bridge",
 ] as const;
-/** How long a term continues after its last response by default, so that the leader can finish replicating in the background. */
+/**
+ * How long a term continues after its last response by default, so that the leader can finish replicating in
+ * the background.
+ */
 export const LINGER_MS = 300;
 
 function misplacedTriggers(given: { readonly when?: unknown; readonly leader?: unknown }): FieldProblem[] {
@@ -114,52 +124,80 @@ export const term = defineFault({
     id: termId,
     /** Leadership is per key. This fault acts on whichever machine leads this key. */
     key: z.string().min(1).max(1024),
-    /** The machine order that assigns roles. Among the members that do not lead, the first is `peer` and the last is `rival`. */
+    /**
+     * The machine order that assigns roles. Among the members that do not lead, the first is `peer` and the
+     * last is `rival`.
+     */
     order: z.array(machineName).min(2),
     /**
-     * The partition that starts the term. It cuts off the old leader, the leader with a minority, a minority of followers, or only
-     * the link between the leader and `peer`. With `bridge`, two halves of the followers reach the old leader but not each other.
+     * The partition that starts the term. It cuts off the old leader, the leader with a minority, a minority
+     * of followers, or only the link between the leader and `peer`. With `bridge`, two halves of the
+     * followers reach the old leader but not each other.
      */
     cut: z.enum(["leader", "minority", "followers", "link", "bridge"]).optional(),
     /** The partition delays messages until it heals, instead of dropping them. */
     delays: z.boolean().optional(),
     /** The partition heals at the election, instead of at the end of the term. */
     heals: z.boolean().optional(),
-    /** When the partition heals, the link between the old and the new leader stays cut, so both compete for the same followers. */
+    /**
+     * When the partition heals, the link between the old and the new leader stays cut, so both compete for
+     * the same followers.
+     */
     separatesLeaders: z.boolean().optional(),
-    /** When the partition heals, the `voter` is cut off. The deposed leader then has the better log, and wins the next election. */
+    /**
+     * When the partition heals, the `voter` is cut off. The deposed leader then has the better log, and wins
+     * the next election.
+     */
     favorsDeposed: z.boolean().optional(),
-    /** In a program, the response to this request of the first candidate arrives only in its next election. A pre-vote is request 1. */
+    /**
+     * In a program, the response to this request of the first candidate arrives only in its next election. A
+     * pre-vote is request 1.
+     */
     lateResponse: z.int().min(1).max(MESSAGES_MAX).optional(),
     slowDisks: z.array(machineName).optional(),
     /** How many times longer the slow disks take. Default: 50. */
     slowFactor: z.number().min(1).max(1000).optional(),
-    /** The time limit for a leader to be elected. The same limit then applies to waiting for the end of the term. */
+    /**
+     * The time limit for a leader to be elected. The same limit then applies to waiting for the end of the
+     * term.
+     */
     waitMs: millis,
     /** The term ends when this many protocol messages have arrived since the election. */
     messages: z.int().min(0).max(MESSAGES_MAX).optional(),
-    /** The term ends when this many operations have succeeded since the election. Those that began in earlier terms count too. */
+    /**
+     * The term ends when this many operations have succeeded since the election. Those that began in earlier
+     * terms count too.
+     */
     responses: z.int().min(1).max(MESSAGES_MAX).optional(),
-    /** The term ends with this many acknowledgements. An acknowledgement is the first message of the `voter` after a disk sync. */
+    /**
+     * The term ends with this many acknowledgements. An acknowledgement is the first message of the `voter`
+     * after a disk sync.
+     */
     acknowledgements: z.int().min(1).max(MESSAGES_MAX).optional(),
-    /** With `held`, the last acknowledgement waits for a term with `released`, whose partition lets messages reach the leader. */
+    /**
+     * With `held`, the last acknowledgement waits for a term with `released`, whose partition lets messages
+     * reach the leader.
+     */
     lateAcknowledgement: z.enum(["held", "released"]).optional(),
     /** The term ends at the first message after which this many machines are waiting for their disks. */
     syncing: z.int().min(1).max(MESSAGES_MAX).optional(),
     /**
-     * If true, `messages` and `responses` count from the start of the term instead of from the election, so the term may end during
-     * the election.
+     * If true, `messages` and `responses` count from the start of the term instead of from the election, so
+     * the term may end during the election.
      */
     interruptsElection: z.boolean().optional(),
-    /** The longest time that the term continues after the operations that were sent once the leader was elected. */
+    /**
+     * The longest time that the term continues after the operations that were sent once the leader was
+     * elected.
+     */
     lingerMs: millis,
     /** The machines that lose power at the end of the term, as far as the fault budget allows. */
     crashes: z.array(machineName).optional(),
     /** The machines in these roles keep their power, even if `crashes` names them. */
     spares: z.array(role).optional(),
     /**
-     * Runs a simple case in place of an election. The case sends its own operations on `key`, and is idle for `lingerMs` if its
-     * moment is `idle`. The other optional fields have no effect.
+     * Runs a simple case in place of an election. The case sends its own operations on `key`, and is idle for
+     * `lingerMs` if its moment is `idle`. The other optional fields have no effect.
      */
     case: simpleCaseSchema.optional(),
     /** A description of what happened, for the run's report. It has no effect on the run. */

@@ -4,26 +4,29 @@ import { type StepPattern, STEP_VERBS, type StepVerb } from "../moments.ts";
 import { countRangeBetween, durationRange } from "../quantities/quantity.ts";
 
 /**
- * The field `when` of a fault: it begins right after a step of the protocol, not at a certain time. Such steps
- * last microseconds, so faults at random times hardly ever hit them.
+ * The field `when` of a fault: it begins right after a step of the protocol, not at a certain time. Such
+ * steps last microseconds, so faults at random times hardly ever hit them.
  */
 
 const NUMBER_MAX = 1000;
 const NAMES_MAX = 100;
-/** The name of a protocol step. The length limit is high because the name may be that of a message in a user's system. */
+/**
+ * The name of a protocol step. The length limit is high because the name may be that of a message in a user's
+ * system.
+ */
 const stepName = z.string().min(1).max(1000);
 const stepNames = z.array(stepName).min(1).max(NAMES_MAX);
 
 /**
- * The schema of a fault's `when` field in a plan. From its `startMs` on, the fault waits for this protocol step. It ends by its
- * `endMs` at the latest.
+ * The schema of a fault's `when` field in a plan. From its `startMs` on, the fault waits for this protocol
+ * step. It ends by its `endMs` at the latest.
  */
 export const whenSchema = z.strictObject({
   /** The machine that must take the step. */
   machine: z.string().min(1).max(64),
   /**
-   * Set exactly one of `sends`, `receives` and `reaches`. The first two list message kinds, and `reaches` lists named points in
-   * the code (probes) or states. Any listed name matches.
+   * Set exactly one of `sends`, `receives` and `reaches`. The first two list message kinds, and `reaches`
+   * lists named points in the code (probes) or states. Any listed name matches.
    */
   sends: stepNames.optional(),
   receives: stepNames.optional(),
@@ -36,7 +39,10 @@ export const whenSchema = z.strictObject({
 
 export type When = z.infer<typeof whenSchema>;
 
-/** The `when` field of a membership change. The change waits for a step of any machine, and begins anyway if none comes. */
+/**
+ * The `when` field of a membership change. The change waits for a step of any machine, and begins anyway if
+ * none comes.
+ */
 export const changeWhenSchema = whenSchema
   .omit({ machine: true, lastsMs: true })
   .extend({ withinMs: whenSchema.shape.lastsMs });
@@ -65,7 +71,9 @@ const names = z
 
 const WITHIN_USUAL = "200ms..2s";
 
-/** The scenario field `when`. If it sets several of `sends`, `receives` and `reaches`, the seed chooses one. */
+/**
+ * The scenario field `when`. If it sets several of `sends`, `receives` and `reaches`, the seed chooses one.
+ */
 export const whenSpecSchema = z
   .strictObject({
     sends: names.describe(

@@ -1,4 +1,7 @@
-/** Compares facts on which all machines must agree, such as the entry at a log index. Claims outlive the machine that made them. */
+/**
+ * Compares facts on which all machines must agree, such as the entry at a log index. Claims outlive the
+ * machine that made them.
+ */
 import { isDeepStrictEqual } from "node:util";
 
 export type ClaimKind = "commit" | "leader";
@@ -17,11 +20,14 @@ export interface Claim {
 export interface ComparedClaims {
   /** When each position was first claimed. */
   readonly firstAtUs: readonly number[];
-  /** The first claim of each position, in no particular order. The record of a run keeps them only for elections. */
+  /**
+   * The first claim of each position, in no particular order. The record of a run keeps them only for
+   * elections.
+   */
   readonly firstClaims?: readonly Claim[];
   /**
-   * The times at which one machine's claim about a position was checked for a conflict with the claim of another machine or
-   * incarnation.
+   * The times at which one machine's claim about a position was checked for a conflict with the claim of
+   * another machine or incarnation.
    */
   readonly comparedAtUs: readonly number[];
   /** Whether two different machines claimed one position at any time of the run. */

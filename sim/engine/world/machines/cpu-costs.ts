@@ -1,4 +1,6 @@
-/** The CPU time that a machine needs for its work. Without it, a machine does any amount of work in no time. */
+/**
+ * The CPU time that a machine needs for its work. Without it, a machine does any amount of work in no time.
+ */
 import { z } from "zod";
 import { DURATION_MS_MAX } from "../quantities/quantity-text.ts";
 
@@ -32,7 +34,10 @@ const messageCostSchema = z.strictObject({ eachUs: measuredUs, recordUs: measure
 
 /** The CPU costs of one policy's code, in microseconds. */
 export const handlerCostsSchema = z.strictObject({
-  /** The cost of an operation on the machine that the client calls, including reading the request. All but `get` count as `set`. */
+  /**
+   * The cost of an operation on the machine that the client calls, including reading the request. All but
+   * `get` count as `set`.
+   */
   getUs: measuredUs,
   setUs: measuredUs,
   /** The cost of receiving each kind of message, per message and per record in it. */

@@ -1,4 +1,7 @@
-/** Turns what a machine does into CPU time, by the costs of the plan. `docs/decisions/0051-cpu-costs.md` describes both models. */
+/**
+ * Turns what a machine does into CPU time, by the costs of the plan. `docs/decisions/0051-cpu-costs.md`
+ * describes both models.
+ */
 import type { Kernel } from "../../kernel/kernel.ts";
 import type { DiskPort } from "../disks/disk-port.ts";
 import type { CpuCosts, HandlerCosts, MessageWork, SystemCosts } from "./cpu-costs.ts";
@@ -79,12 +82,18 @@ interface Write {
 /** The gap between the deliveries of two frames that share one write, which keeps them in order. */
 const BEHIND_US = 1;
 
-/** The measured cost model, of a Node.js process that handles all waiting input and then writes once to each peer. */
+/**
+ * The measured cost model, of a Node.js process that handles all waiting input and then writes once to each
+ * peer.
+ */
 class EventLoop implements CpuMeter {
   private readonly parts: EventLoopParts;
   private readonly writes = new Map<string, Write>();
   private readonly heardAtUs = new Map<string, number>();
-  /** The fraction of a microsecond that has not been charged yet, because the kernel counts whole microseconds. */
+  /**
+   * The fraction of a microsecond that has not been charged yet, because the kernel counts whole
+   * microseconds.
+   */
   private restUs = 0;
 
   constructor(parts: EventLoopParts) {
@@ -115,7 +124,8 @@ class EventLoop implements CpuMeter {
 
   send(to: string, frame: Uint8Array, transmit: Transmit): void {
     const { writes } = this;
-    // Queue the flush after this event's promise jobs, so that it follows any work that they defer to the end of the turn.
+    // Queue the flush after this event's promise jobs, so that it follows any work that they defer to the end
+    // of the turn.
     if (writes.size === 0) void Promise.resolve().then(() => this.parts.processor.enter(() => this.flush()));
     const write = writes.get(to) ?? { bytes: 0, frames: [] };
     writes.set(to, write);
@@ -132,7 +142,10 @@ class EventLoop implements CpuMeter {
     this.spend(this.parts.system.syncUs);
   }
 
-  /** A sync takes two turns of the event loop: one to start and one to finish. All syncs requested meanwhile share the next one. */
+  /**
+   * A sync takes two turns of the event loop: one to start and one to finish. All syncs requested meanwhile
+   * share the next one.
+   */
   paced(disk: DiskPort): DiskPort {
     const turn = (): Promise<void> => new Promise((resolve) => this.parts.processor.enter(resolve));
     let last: Promise<unknown> = Promise.resolve();

@@ -5,15 +5,18 @@ import { Moments } from "../moments.ts";
 import { memoized } from "../../kernel/collections.ts";
 
 /**
- * The functions that the system's code calls at its hook points; `SystemHooks` explains each. The harness knows the points only
- * by name.
+ * The functions that the system's code calls at its hook points; `SystemHooks` explains each. The harness
+ * knows the points only by name.
  */
 export interface MachineHooks {
   /** Whether to take a detour (a rare but legal code path) now. The plan sets the probability. */
   maybe(detour: string): boolean;
   /** Records that something rare has happened. */
   sometimes(probe: string): void;
-  /** Marks a step of the code at which a fault can be triggered. Unlike `sometimes`, it does not count towards coverage. */
+  /**
+   * Marks a step of the code at which a fault can be triggered. Unlike `sometimes`, it does not count towards
+   * coverage.
+   */
   reaches?(step: string): void;
   /** Records an event that checks need to know about, such as an eviction. It is not traced. */
   onKey?(event: string, key: string): void;
@@ -23,7 +26,9 @@ export interface MachineHooks {
   crashpoint(point: string): void;
 }
 
-/** Thrown to unwind the code of a machine that has just crashed. Anything that code still does has no effect. */
+/**
+ * Thrown to unwind the code of a machine that has just crashed. Anything that code still does has no effect.
+ */
 export class MachineStopped extends Error {
   override readonly name = "MachineStopped";
 }
@@ -81,8 +86,8 @@ interface Trap {
 }
 
 /**
- * The offset at which random choices of detours (rare code paths) are numbered. It separates them from the other random choices
- * with the same cause, so that neither shifts the other's numbers.
+ * The offset at which random choices of detours (rare code paths) are numbered. It separates them from the
+ * other random choices with the same cause, so that neither shifts the other's numbers.
  */
 const DETOUR_PLACES = 0x08000000;
 const DETOUR_PLACE_MASK = 0x07ffffff;

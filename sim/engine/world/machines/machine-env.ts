@@ -27,7 +27,9 @@ export interface JournalNote {
   readonly [further: string]: unknown;
 }
 
-/** Everything that one incarnation of a machine may use. None of it works after the end of that incarnation. */
+/**
+ * Everything that one incarnation of a machine may use. None of it works after the end of that incarnation.
+ */
 export interface MachineEnv {
   readonly id: string;
   /** The name that the program uses instead of `id`, after a `new-name` fault. */
@@ -37,7 +39,9 @@ export interface MachineEnv {
   /** The release of the system that the machine runs: `present`, or the name of another one. */
   readonly release: string;
   readonly clock: Clock;
-  /** The true time of the run in microseconds. Only checks may use it, since no real machine could know it. */
+  /**
+   * The true time of the run in microseconds. Only checks may use it, since no real machine could know it.
+   */
   trueUs(): number;
   /** The timers behind the clock, for programs with a clock of their own. */
   readonly timers: MachineTimers;
@@ -48,7 +52,10 @@ export interface MachineEnv {
   readonly disk: DiskPort;
   /** Returns a uniform number in [0, 1), derived from the plan's seed. */
   random(): number;
-  /** Blocks the machine for `us` microseconds from now, as a long computation would. Overlapping calls do not add up. */
+  /**
+   * Blocks the machine for `us` microseconds from now, as a long computation would. Overlapping calls do not
+   * add up.
+   */
   keepBusy(us: number): void;
   readonly hooks: MachineHooks;
   /** Reports an entry of the machine's audit log to the harness. */

@@ -1,4 +1,6 @@
-/** A machine keeps its id for the whole run. The fault `new-name` changes only the name that its program uses. */
+/**
+ * A machine keeps its id for the whole run. The fault `new-name` changes only the name that its program uses.
+ */
 
 /** A character that no machine id contains. */
 const SEPARATOR = "~";

@@ -1,7 +1,7 @@
 /**
- * A machine and its incarnations. A crash ends an incarnation and drops its timers, and a restart begins the next one. Each
- * incarnation boots the system with the same options, and only its number shows that there was an earlier one. Actions of an
- * incarnation that has ended are dropped and counted.
+ * A machine and its incarnations. A crash ends an incarnation and drops its timers, and a restart begins the
+ * next one. Each incarnation boots the system with the same options, and only its number shows that there was
+ * an earlier one. Actions of an incarnation that has ended are dropped and counted.
  */
 import { backgroundCause } from "../../kernel/cause.ts";
 import { site, type Site } from "../../kernel/choices.ts";
@@ -28,7 +28,10 @@ export interface MachineObserver {
   /** Sends SIGTERM to the program of a machine. Returns false if the machine runs none. */
   terminate?(machine: string): boolean;
   processes(machine: string): readonly string[];
-  /** The names of all background processes that the system can have, on any machine and with any policy or variant. */
+  /**
+   * The names of all background processes that the system can have, on any machine and with any policy or
+   * variant.
+   */
   readonly allProcesses: readonly string[];
   /** Makes a background process fail. */
   kill(machine: string, process: string): void;
@@ -39,7 +42,10 @@ export interface MachineObserver {
 export interface CrashOptions {
   /** Whether the disk survives the crash. Otherwise the machine restarts with an empty one. */
   readonly keepsDisk?: boolean | undefined;
-  /** If true, only the process is killed: unsynced data stays in the kernel, and connections close as after an exit. */
+  /**
+   * If true, only the process is killed: unsynced data stays in the kernel, and connections close as after an
+   * exit.
+   */
   readonly keepsKernel?: boolean | undefined;
   /** If true, peers get no resets, and the machine's address is unresponsive until it restarts. */
   readonly isSilent?: boolean | undefined;
@@ -66,8 +72,8 @@ interface MachineOptions {
   readonly observer: MachineObserver;
   readonly createDisk: (host: DiskHost) => SimulatedDisk;
   /**
-   * The monotonic clock's reading at the start of the run, if each later incarnation's clock starts at 0. Null if one clock runs
-   * through all incarnations.
+   * The monotonic clock's reading at the start of the run, if each later incarnation's clock starts at 0.
+   * Null if one clock runs through all incarnations.
    */
   readonly uptimeUs: number | null;
   /** The time from which the machine's clock stands still; see `createMachineTimers`. */
@@ -78,7 +84,9 @@ interface MachineOptions {
   readonly createCpuMeter: CreateCpuMeter | null;
 }
 
-/** A class instead of a closure, so that the machines of all runs share one V8 hidden class; see `kernel.ts`. */
+/**
+ * A class instead of a closure, so that the machines of all runs share one V8 hidden class; see `kernel.ts`.
+ */
 export class Machine implements Endpoint {
   readonly id: string;
   readonly lane: number;
@@ -388,7 +396,8 @@ export class Machine implements Endpoint {
 }
 
 /**
- * Added to the counter id for a machine's random numbers, so that they are numbered separately from the network's random choices
- * with the same cause. An extra random number then does not change those choices, and vice versa.
+ * Added to the counter id for a machine's random numbers, so that they are numbered separately from the
+ * network's random choices with the same cause. An extra random number then does not change those choices,
+ * and vice versa.
  */
 const RANDOM_PLACES = 0x10000000;

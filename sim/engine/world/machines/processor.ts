@@ -5,14 +5,15 @@ import type { TimeSpan } from "../../kernel/time-span.ts";
 import type { SharedCores } from "./shared-cores.ts";
 
 /**
- * Decides when the code of a machine runs. While the machine is busy, arrivals, timers, calls and resets wait in a queue. When it
- * is free again, each runs as one kernel event, in order. Time and the machine's clock go on meanwhile. Two kinds of faults use
- * this:
+ * Decides when the code of a machine runs. While the machine is busy, arrivals, timers, calls and resets wait
+ * in a queue. When it is free again, each runs as one kernel event, in order. Time and the machine's clock go
+ * on meanwhile. Two kinds of faults use this:
  * - A pause: nothing runs until it is over. Then everything in the queue runs at once, in order.
- * - A slow processor: each event takes effect at the end of the time that it costs, so even an idle machine responds late.
+ * - A slow processor: each event takes effect at the end of the time that it costs, so even an idle machine
+ *   responds late.
  *
- * The CPU costs of a plan use the same queue. An arrival or a call takes effect at the end of its cost, and any CPU time that it
- * then spends delays the next event.
+ * The CPU costs of a plan use the same queue. An arrival or a call takes effect at the end of its cost, and
+ * any CPU time that it then spends delays the next event.
  */
 
 /** A fault's load on a processor. With several, any pause stops it, and the largest cost applies. */
@@ -37,11 +38,14 @@ export const createProcessor: CreateProcessor = (kernel, machine, lane) =>
 const AT_ONCE = -1;
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** A class instead of a closure, so that the processors of all runs share one V8 hidden class; see `kernel.ts`. */
+/**
+ * A class instead of a closure, so that the processors of all runs share one V8 hidden class; see
+ * `kernel.ts`.
+ */
 export class Processor {
   /**
-   * True if no fault slows the processor, no event is queued, and no `countDown` is running. Callers may then run their event
-   * directly.
+   * True if no fault slows the processor, no event is queued, and no `countDown` is running. Callers may then
+   * run their event directly.
    */
   isFree = true;
   /** The CPU time used so far, not counting delays imposed by faults. */
@@ -102,8 +106,8 @@ export class Processor {
     this.usedUs += us;
     this.spentUntilUs = this.endOf(us);
     const event = this.first();
-    // Delay the next queued event by the duration of this work. With shared cores, that event has already reserved a core, so it
-    // only has to end after this work does.
+    // Delay the next queued event by the duration of this work. With shared cores, that event has already
+    // reserved a core, so it only has to end after this work does.
     if (event !== undefined && event.due !== NEVER)
       kernel.reschedule(event, Math.max(event.due + us, this.spentUntilUs));
     return this.spentUntilUs;
@@ -194,7 +198,9 @@ export class Processor {
     }
   }
 
-  /** Schedules the first event of the queue. `leftUsMax` caps its cost if it has already been partly served. */
+  /**
+   * Schedules the first event of the queue. `leftUsMax` caps its cost if it has already been partly served.
+   */
   private serveNext(leftUsMax = NEVER): void {
     const { kernel } = this;
     const event = this.first();

@@ -1,4 +1,7 @@
-/** Cores that several machines share, as the containers of one host do. Work waits for a free one, and is not preempted. */
+/**
+ * Cores that several machines share, as the containers of one host do. Work waits for a free one, and is not
+ * preempted.
+ */
 export class SharedCores {
   private readonly freeAtUs: number[];
 
@@ -10,8 +13,8 @@ export class SharedCores {
   run(readyUs: number, us: number): number {
     if (us === 0) return readyUs;
     const { freeAtUs } = this;
-    // Among the free cores, take the one that became free last. Calls may not come in order of `readyUs`, so this leaves the
-    // other cores for work that can start sooner.
+    // Among the free cores, take the one that became free last. Calls may not come in order of `readyUs`, so
+    // this leaves the other cores for work that can start sooner.
     const free = freeAtUs.filter((atUs) => atUs <= readyUs);
     const core = freeAtUs.indexOf(free.length > 0 ? Math.max(...free) : Math.min(...freeAtUs));
     return (freeAtUs[core] = Math.max(readyUs, freeAtUs[core] as number) + us);

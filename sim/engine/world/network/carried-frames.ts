@@ -60,7 +60,8 @@ export class CarriedFrames {
     const { kernel } = this;
     const sent = this.underWay.get(`${from}>${machine.id}`) ?? [];
     const place = sent.findIndex((each) => Buffer.compare(each.frame, frame) === 0);
-    // A connection keeps the order, so any earlier frame that has not arrived was lost with an earlier connection.
+    // A connection keeps the order, so any earlier frame that has not arrived was lost with an earlier
+    // connection.
     const [own] = sent.splice(0, place + 1).slice(-1);
     if (kernel.isTracing) {
       kernel.trace("net.deliver", machine.id, { from, message: this.describe(frame) }, own?.event);

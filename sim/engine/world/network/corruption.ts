@@ -3,7 +3,10 @@ import { type Chooser, site, type Site } from "../../kernel/choices.ts";
 import type { Kernel } from "../../kernel/kernel.ts";
 import { type Endpoint, type Link, linkLabel } from "./link.ts";
 
-/** The most bits flipped in one frame. Any good checksum detects this many, but a weak one sometimes misses them. */
+/**
+ * The most bits flipped in one frame. Any good checksum detects this many, but a weak one sometimes misses
+ * them.
+ */
 export const FLIPS_MAX = 3;
 
 export interface CorruptionSites {

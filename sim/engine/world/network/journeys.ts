@@ -7,15 +7,15 @@ import type { NetworkOptions } from "./network-settings.ts";
 export type KindOf = (frame: Uint8Array) => string | null;
 
 /**
- * Message delays that depend on more than the link: on the kind of message, and on which machine the setting `near` picks as the
- * closest.
+ * Message delays that depend on more than the link: on the kind of message, and on which machine the setting
+ * `near` picks as the closest.
  */
 export interface Journeys {
   /** The latency of this kind of message, or null if that of the link applies. */
   sampler(frame: Uint8Array): LatencySampler | null;
   /**
-   * Returns the extra delay in microseconds for a message to or from a machine that `near.machines` lists, but that was not
-   * chosen as the nearby one.
+   * Returns the extra delay in microseconds for a message to or from a machine that `near.machines` lists,
+   * but that was not chosen as the nearby one.
    */
   extraUs(from: string, to: string, chooser: Chooser, cause: Cause): number;
 }
@@ -42,11 +42,12 @@ export function createJourneys(
         : (samplers.get(ownKindOf?.(frame) ?? "") ?? samplers.get(kindOf(frame) ?? "") ?? null),
     extraUs(from, to, chooser, cause) {
       if (from === to && slowLoopback !== true) return 0;
-      // Of the message's two ends, find the one that `near.machines` lists, preferring the receiver. One listed machine is drawn
-      // as the nearby one, and messages to or from the others get an extra delay.
+      // Of the message's two ends, find the one that `near.machines` lists, preferring the receiver. One
+      // listed machine is drawn as the nearby one, and messages to or from the others get an extra delay.
       const machine = isListed.has(to) ? to : from;
       if (!isListed.has(machine)) return 0;
-      // The random choice of the nearby machine is keyed by `cause`, so it is the same for all messages of one operation.
+      // The random choice of the nearby machine is keyed by `cause`, so it is the same for all messages of
+      // one operation.
       const place = Math.floor(chooser.quantile(nearest, cause, 0) * machines.length);
       return machines[place] === machine ? 0 : awayUs;
     },

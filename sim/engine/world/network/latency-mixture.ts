@@ -22,7 +22,10 @@ const CELLS = 2 * ODDS_MAX * CELLS_PER_UNIT;
 const ERROR_MAX = 1e-14;
 /** The iteration limit of the solver, which is more than bisection alone would need. */
 const STEPS_MAX = 200;
-/** Widens the bracket by more than the error of the parts' own quantile functions, so that it contains the solution. */
+/**
+ * Widens the bracket by more than the error of the parts' own quantile functions, so that it contains the
+ * solution.
+ */
 const SLACK = 1e-8;
 
 /** @returns milliseconds for a quantile in [0, 1) */
@@ -35,7 +38,10 @@ class Mixture {
   private readonly curve: SurvivalCurve;
   private readonly partQuantiles: readonly ((quantile: number) => number)[];
   private readonly leastMs: number;
-  /** The lookup table: the delay at each boundary between two cells of the quantile range. NaN if not computed yet. */
+  /**
+   * The lookup table: the delay at each boundary between two cells of the quantile range. NaN if not computed
+   * yet.
+   */
   private readonly edgesMs = new Float64Array(CELLS + 1).fill(Number.NaN);
 
   constructor(parts: readonly WeightedLatency[]) {
@@ -66,8 +72,8 @@ class Mixture {
   }
 
   /**
-   * Solves without the table, using the fact that a mixture's quantile lies between the smallest and largest of its parts'
-   * quantiles.
+   * Solves without the table, using the fact that a mixture's quantile lies between the smallest and largest
+   * of its parts' quantiles.
    */
   private solveAnywhere(quantile: number, survival: number): number {
     const delaysMs = this.partQuantiles.map((quantileOf) => quantileOf(quantile));
@@ -95,7 +101,8 @@ class Mixture {
       const nextMs = ms + excess / curve.density;
       if (nextMs >= lowMs && nextMs <= highMs) {
         const stepMs = Math.abs(nextMs - ms);
-        // Newton's method converges quadratically, so stop if the predicted next step is within the tolerance.
+        // Newton's method converges quadratically, so stop if the predicted next step is within the
+        // tolerance.
         if (stepMs * stepMs * stepMs <= ERROR_MAX * nextMs * lastStepMs * lastStepMs) return nextMs;
         lastStepMs = stepMs;
         ms = nextMs;

@@ -3,37 +3,38 @@ import type { Link } from "./link.ts";
 /**
  * The effect of a fault on the links that it matches, from `impose` until `lift`.
  *
- * **Several conditions on one link.** A link is blocked while any condition blocks it, and clogged while any condition clogs it.
- * Probabilities combine independently, with each other and with the link's own. The largest delay factor and jitter, the smallest
- * bandwidth and the smallest queue apply.
+ * **Several conditions on one link.** A link is blocked while any condition blocks it, and clogged while any
+ * condition clogs it. Probabilities combine independently, with each other and with the link's own. The
+ * largest delay factor and jitter, the smallest bandwidth and the smallest queue apply.
  *
  * **Sending a message** takes these steps:
  *
  * 1. A blocked link drops the message (`blocked`).
- * 2. If the link has a limited bandwidth, the message waits behind earlier ones. If the queue is full, it is dropped
+ * 2. If the link has a limited bandwidth, the message waits behind earlier ones. If the queue is full, it is
+ *    dropped
  * (`overflowed`).
  * 3. The message may be lost. It still uses bandwidth.
  * 4. Its delay, multiplied by the factor, begins when its last byte has left.
  * 5. Some of its bits may flip, and it may be sent twice.
  *
- * **When the message arrives,** a blocked link drops it, and a clogged link holds it. A machine that is down rejects it, and the
- * sender gets a reset.
+ * **When the message arrives,** a blocked link drops it, and a clogged link holds it. A machine that is down
+ * rejects it, and the sender gets a reset.
  *
- * **Messages in flight.** Blocking and clogging affect every message that arrives while they last, whenever it was sent.
- * Probabilities and delay factors affect every message that is sent while they last. When a factor is lifted, the rest of the way
- * takes the shorter time. When the bandwidth changes, waiting bytes leave at the new one. A smaller queue drops nothing that it
- * already contains.
+ * **Messages in flight.** Blocking and clogging affect every message that arrives while they last, whenever
+ * it was sent. Probabilities and delay factors affect every message that is sent while they last. When a
+ * factor is lifted, the rest of the way takes the shorter time. When the bandwidth changes, waiting bytes
+ * leave at the new one. A smaller queue drops nothing that it already contains.
  *
- * **The end of a clog.** All held messages arrive at that moment, in the order in which they would have arrived, and before
- * everything else that is due then. The link treats them as new arrivals: it may be blocked or clogged again by then, and the
- * machine may be down.
+ * **The end of a clog.** All held messages arrive at that moment, in the order in which they would have
+ * arrived, and before everything else that is due then. The link treats them as new arrivals: it may be
+ * blocked or clogged again by then, and the machine may be down.
  *
- * **Order.** An ordered message never arrives before one that was sent earlier on its link, whatever the conditions do. A message
- * that may overtake others is limited by the bandwidth only. A duplicate arrives at any time after the original, undamaged, and
- * uses no bandwidth.
+ * **Order.** An ordered message never arrives before one that was sent earlier on its link, whatever the
+ * conditions do. A message that may overtake others is limited by the bandwidth only. A duplicate arrives at
+ * any time after the original, undamaged, and uses no bandwidth.
  *
- * **Resets** keep the order. They are blocked, held and slowed like messages, and wait behind queued bytes. They are never lost,
- * duplicated, damaged or dropped by a full queue, and use no bandwidth.
+ * **Resets** keep the order. They are blocked, held and slowed like messages, and wait behind queued bytes.
+ * They are never lost, duplicated, damaged or dropped by a full queue, and use no bandwidth.
  */
 export interface LinkCondition {
   matches(from: string, to: string): boolean;

@@ -29,15 +29,15 @@ export class Link {
   readonly from: Endpoint;
   readonly to: Endpoint;
   /**
-   * The link's index. Each operation or background task uses it as the key under which it counts the messages that it has sent on
-   * this link.
+   * The link's index. Each operation or background task uses it as the key under which it counts the messages
+   * that it has sent on this link.
    */
   readonly place: number;
   readonly settings: LinkSettings;
   readonly delaySite: Site;
   /**
-   * The identifiers of this link's rarely used random choices, such as jitter. They are created lazily, because most links of a
-   * large cluster never need them.
+   * The identifiers of this link's rarely used random choices, such as jitter. They are created lazily,
+   * because most links of a large cluster never need them.
    */
   otherSites: OtherSites | null = null;
 
@@ -64,13 +64,21 @@ export class Link {
   lastDueUs = 0;
   /** The quantile that determined the latency of the last message. */
   lastQuantile = 0;
-  /** The latest arrival time among the ordered messages whose arrival is final, because no fault can change it any more. */
+  /**
+   * The latest arrival time among the ordered messages whose arrival is final, because no fault can change it
+   * any more.
+   */
   lastSettledDueUs = 0;
-  /** Messages in flight whose arrival may still change with the conditions. Add to it with {@link addFlight}. */
+  /**
+   * Messages in flight whose arrival may still change with the conditions. Add to it with {@link addFlight}.
+   */
   flights: Flight[] = NO_FLIGHTS;
   /** When `flights` reaches this length, the messages whose arrival time is final are removed from it. */
   flightsMax = FLIGHTS_MAX_FIRST;
-  /** The messages that a `clog` fault holds back, in the order of their arrival. Add to the list with {@link addHeld}. */
+  /**
+   * The messages that a `clog` fault holds back, in the order of their arrival. Add to the list with
+   * {@link addHeld}.
+   */
   held: Scheduled[] = NO_HELD;
 
   constructor(from: Endpoint, to: Endpoint, place: number, settings: LinkSettings) {
@@ -130,7 +138,10 @@ export function jitterUsOf(link: Link, chooser: Chooser, cause: Cause, ordinal: 
   return (Math.max(0, quantile - (1 - link.jitter)) / link.jitter) * link.jitterUs;
 }
 
-/** The name of a link, such as `net/n1>n2`. It is the prefix of the names of the link's random choices, such as `net/n1>n2/delay`. */
+/**
+ * The name of a link, such as `net/n1>n2`. It is the prefix of the names of the link's random choices, such
+ * as `net/n1>n2/delay`.
+ */
 export function linkLabel(from: Endpoint, to: Endpoint): string {
   return `net/${from.id}>${to.id}`;
 }

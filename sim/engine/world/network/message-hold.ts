@@ -2,7 +2,10 @@ import type { Kernel, Scheduled } from "../../kernel/kernel.ts";
 import type { Link } from "./link.ts";
 import { ARRIVALS } from "./transit.ts";
 
-/** Keeps chosen messages from arriving. As on a clogged link, they wait in the network, and so survive a crash of their sender. */
+/**
+ * Keeps chosen messages from arriving. As on a clogged link, they wait in the network, and so survive a crash
+ * of their sender.
+ */
 export class MessageHold {
   isReleased = false;
   private readonly kernel: Kernel;

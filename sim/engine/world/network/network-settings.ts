@@ -42,7 +42,9 @@ export const networkSchema = z.strictObject({
   bytesPerSecond: overrides.bytesPerSecond,
   /** The capacity of each link's send queue in bytes. A message that does not fit is dropped. */
   queueBytes: overrides.queueBytes,
-  /** If true, a machine's messages to itself have the same latency as all others. Otherwise they take 30 µs. */
+  /**
+   * If true, a machine's messages to itself have the same latency as all others. Otherwise they take 30 µs.
+   */
   slowLoopback: z.boolean().optional(),
   /** Overrides for links between machines in different zones. */
   crossZone: z.strictObject(overrides).optional(),
@@ -50,7 +52,9 @@ export const networkSchema = z.strictObject({
     .array(z.strictObject({ from: place, to: place, ...overrides }))
     .max(LINK_RULES_MAX)
     .optional(),
-  /** The latency of each kind of message, by the system's name for it. It replaces the latency of the link. */
+  /**
+   * The latency of each kind of message, by the system's name for it. It replaces the latency of the link.
+   */
   messages: z.record(z.string().min(1).max(64), z.strictObject({ latency: latencySchema })).optional(),
   /**
    * For each operation, one of these machines is near. It is chosen anew each time. Messages to and from the

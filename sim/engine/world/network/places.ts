@@ -1,6 +1,7 @@
 /**
- * Resolves place names. A name refers to a machine, to all machines of a zone, or, if it is "*", to every machine. A zone is a
- * group of machines that may fail or be far away together, such as a rack or a data centre.
+ * Resolves place names. A name refers to a machine, to all machines of a zone, or, if it is "*", to every
+ * machine. A zone is a group of machines that may fail or be far away together, such as a rack or a data
+ * centre.
  */
 export interface Places {
   readonly machines: readonly string[];

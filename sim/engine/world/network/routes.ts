@@ -6,8 +6,8 @@ import { createPlaces, type Places } from "./places.ts";
 import { Transit } from "./transit.ts";
 
 /**
- * The links between machines, which messages and connections share. Each link is created when it is first used, and picks up
- * changed conditions when it is used next. A machine always reaches itself.
+ * The links between machines, which messages and connections share. Each link is created when it is first
+ * used, and picks up changed conditions when it is used next. A machine always reaches itself.
  *
  * This is a class so that the objects of all runs share one V8 hidden class; see `kernel.ts`.
  */

@@ -6,8 +6,8 @@ import type { LatencySampler } from "./latency.ts";
 import type { LinkConditions } from "./link-conditions.ts";
 
 /**
- * Added to a machine's lane (the tag of its events) for arriving messages. A crash cancels the machine's lane, but must not
- * cancel messages in flight.
+ * Added to a machine's lane (the tag of its events) for arriving messages. A crash cancels the machine's
+ * lane, but must not cancel messages in flight.
  */
 export const ARRIVALS = 0x40000000;
 
@@ -94,7 +94,10 @@ export class Transit {
     if (arrival.due - fromUs >= this.longUs) this.late.set(arrival, fromUs);
   }
 
-  /** The periods in which some message was in flight for at least `longUs`, in time order. Touching periods are merged. */
+  /**
+   * The periods in which some message was in flight for at least `longUs`, in time order. Touching periods
+   * are merged.
+   */
   get longJourneys(): TimeSpan[] {
     const spans = [...this.late]
       .map(([{ due }, fromUs]) => ({ fromUs, untilUs: due }))
@@ -112,8 +115,8 @@ export class Transit {
 
   hold(link: Link, arrive: () => void): void {
     const { kernel } = this;
-    // A negative tie-breaker delivers held messages before all other events that are due at the same moment, one link after
-    // another.
+    // A negative tie-breaker delivers held messages before all other events that are due at the same moment,
+    // one link after another.
     const tie = -1 - link.place;
     addHeld(link, kernel.schedule(Infinity, tie, link.to.lane + ARRIVALS, kernel.cause, arrive));
     this.clogged.add(link);
@@ -131,7 +134,10 @@ export class Transit {
     }
   }
 
-  /** Recomputes arrival times. Call it after lifting a delay factor, or after imposing or lifting a bandwidth limit. */
+  /**
+   * Recomputes arrival times. Call it after lifting a delay factor, or after imposing or lifting a bandwidth
+   * limit.
+   */
   replan(): void {
     for (const link of this.unsettled) this.replanLink(link);
   }
@@ -155,8 +161,8 @@ export class Transit {
   }
 
   /**
-   * Recomputes a link's arrival times: queued bytes leave at the current bandwidth, and messages in flight travel at the current
-   * speed.
+   * Recomputes a link's arrival times: queued bytes leave at the current bandwidth, and messages in flight
+   * travel at the current speed.
    */
   private replanLink(link: Link): void {
     const { kernel } = this;
@@ -171,8 +177,8 @@ export class Transit {
 
     const flights = this.stillUnsettled(link);
     flights.sort((a, b) => a.event.due - b.event.due || a.event.sequence - b.event.sequence);
-    // Ordered messages must still arrive after the last message whose arrival time is final, because that one was sent before
-    // them.
+    // Ordered messages must still arrive after the last message whose arrival time is final, because that one
+    // was sent before them.
     let lastUs = Math.max(nowUs, link.lastSettledDueUs);
     link.flights = [];
     for (const flight of flights) {

@@ -1,13 +1,16 @@
 /**
- * Models the origin database's queue under all of its traffic, for runs that simulate only a sample of the requests in detail. It
- * follows the rules of `origin.ts`, but a query is only a few numbers and needs no kernel event, so millions of them are cheap.
+ * Models the origin database's queue under all of its traffic, for runs that simulate only a sample of the
+ * requests in detail. It follows the rules of `origin.ts`, but a query is only a few numbers and needs no
+ * kernel event, so millions of them are cheap.
  */
 import type { Draw } from "../../kernel/draw.ts";
 import { finalize, mixInt } from "../../kernel/mix.ts";
 import { latencySampler } from "../network/latency.ts";
 import type { OriginSettings } from "./origin-settings.ts";
 
-/** A Poisson stream of queries, of which `impatientShare` are abandoned by their callers after `patienceUs`. */
+/**
+ * A Poisson stream of queries, of which `impatientShare` are abandoned by their callers after `patienceUs`.
+ */
 export interface BackgroundLoad {
   readonly perUs: number;
   readonly impatientShare: number;
@@ -17,12 +20,15 @@ export interface BackgroundLoad {
 type RunningQuery = Record<"endUs" | "doneUs" | "givenUpUs", number>;
 
 export class BackgroundQueue {
-  /** How many queries have entered the queue. `leftCount` is how many have left it, because they were started or dropped. */
+  /**
+   * How many queries have entered the queue. `leftCount` is how many have left it, because they were started
+   * or dropped.
+   */
   enteredCount = 0;
   leftCount = 0;
   /**
-   * The latest queue position at which a worker was free. A fully simulated query that waits at this position or an earlier one
-   * can start.
+   * The latest queue position at which a worker was free. A fully simulated query that waits at this position
+   * or an earlier one can start.
    */
   reachedCount = 0;
   private readonly settings: OriginSettings;
@@ -36,7 +42,9 @@ export class BackgroundQueue {
   private isDown = false;
   /** The running queries, sorted so that the one that ends first is last. */
   private running: RunningQuery[] = [];
-  /** When the caller of each waiting query gives up. The first element is for queue position `firstListed`. */
+  /**
+   * When the caller of each waiting query gives up. The first element is for queue position `firstListed`.
+   */
   private givenUpUs: number[] = [];
   private firstListed = 0;
 
@@ -126,7 +134,8 @@ export class BackgroundQueue {
   private occupyWorker(doneUs: number, givenUpUs: number): void {
     const endUs = Math.min(doneUs, givenUpUs);
     const { running } = this;
-    // This runs for every query of the full traffic, and shifting the elements here costs much less than `splice` does.
+    // This runs for every query of the full traffic, and shifting the elements here costs much less than
+    // `splice` does.
     let place = running.length;
     for (; place > 0; place--) {
       const other = running[place - 1] as RunningQuery;
@@ -145,5 +154,8 @@ export class BackgroundQueue {
   }
 }
 
-/** The slowdown that represents a hang. It is finite, so that a query's remaining work can be computed when the hang ends. */
+/**
+ * The slowdown that represents a hang. It is finite, so that a query's remaining work can be computed when
+ * the hang ends.
+ */
 const HANG_SLOWDOWN = 1e15;

@@ -1,7 +1,8 @@
 /**
- * Models the full load on the origin (the backing database) when a run simulates only a sample of the traffic. If each sampled
- * query carried the work of hundreds, the queue would see bursts that real traffic does not have. So sampled queries only set the
- * rate of a full-size Poisson stream. They add no work themselves, and wait as long as a query of that stream would.
+ * Models the full load on the origin (the backing database) when a run simulates only a sample of the
+ * traffic. If each sampled query carried the work of hundreds, the queue would see bursts that real traffic
+ * does not have. So sampled queries only set the rate of a full-size Poisson stream. They add no work
+ * themselves, and wait as long as a query of that stream would.
  */
 import type { Draw } from "../../kernel/draw.ts";
 import { BackgroundQueue } from "./background-queue.ts";

@@ -1,12 +1,13 @@
 /**
- * Estimates the current rate of queries from a sample of them. A long average removes the noise of the sample, but would also hide a
- * surge. So the average restarts whenever a likelihood-ratio test finds that the rate has changed, and the queries that the old
- * estimate missed since the change are made up for. Time is counted in ticks of equal length.
+ * Estimates the current rate of queries from a sample of them. A long average removes the noise of the
+ * sample, but would also hide a surge. So the average restarts whenever a likelihood-ratio test finds that
+ * the rate has changed, and the queries that the old estimate missed since the change are made up for. Time
+ * is counted in ticks of equal length.
  */
 
 /**
- * The G statistic (a likelihood-ratio test) above which the rate counts as changed. `anyTime` equals four standard deviations,
- * and `expected` applies where a change is likely.
+ * The G statistic (a likelihood-ratio test) above which the rate counts as changed. `anyTime` equals four
+ * standard deviations, and `expected` applies where a change is likely.
  */
 const THRESHOLD = { anyTime: 16, expected: 2 };
 /** A change of the query rate counts as recent until this many more queries have been observed. */
@@ -16,7 +17,8 @@ const WINDOW_QUERIES = 1000;
 const WINDOW_TICKS_MIN = 8;
 
 /**
- * Returns a function that takes the number of queries in the tick that has just ended, and returns the estimate for the next tick.
+ * Returns a function that takes the number of queries in the tick that has just ended, and returns the
+ * estimate for the next tick.
  *
  * @param expectedTicks when the rate is likely to change, such as at the start of a fault
  */
@@ -59,12 +61,13 @@ export function createLoadEstimator(expectedTicks: readonly number[]): (count: n
     now++;
     const change = findChange();
     if (change !== undefined) {
-      // If the rate was steady for a long time before this change, the differences between earlier estimates and observations are
-      // only noise. Do not compensate for them in later estimates.
+      // If the rate was steady for a long time before this change, the differences between earlier estimates
+      // and observations are only noise. Do not compensate for them in later estimates.
       if (since(changedAt) - since(change) > RECENT_QUERIES) balancedFrom = change;
       changedAt = windowFrom = change;
     }
-    // Average only over the later half of the time since the change, because a rate that has just jumped usually keeps moving.
+    // Average only over the later half of the time since the change, because a rate that has just jumped
+    // usually keeps moving.
     while (
       now - windowFrom > WINDOW_TICKS_MIN &&
       (2 * windowFrom < now + changedAt || since(windowFrom) > WINDOW_QUERIES)

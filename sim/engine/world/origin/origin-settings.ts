@@ -8,7 +8,10 @@ export const originSchema = z.strictObject({
   serviceTime: latencySchema,
   /** How many queries may wait. Default: any number. */
   queueMax: z.int().min(0).optional(),
-  /** A query whose caller has given up is served anyway (`finish`), dropped if it still waits (`skip`), or stopped at once (`cancel`). */
+  /**
+   * A query whose caller has given up is served anyway (`finish`), dropped if it still waits (`skip`), or
+   * stopped at once (`cancel`).
+   */
   abandoned: z.enum(["finish", "skip", "cancel"]),
 });
 

@@ -1,4 +1,7 @@
-/** The database behind the system under test: a first-in, first-out queue in front of a fixed number of workers. Its callers keep the data. */
+/**
+ * The database behind the system under test: a first-in, first-out queue in front of a fixed number of
+ * workers. Its callers keep the data.
+ */
 import type { Cause } from "../../kernel/cause.ts";
 import type { Draw } from "../../kernel/draw.ts";
 import { type Kernel, type Scheduled, WORLD_LANE } from "../../kernel/kernel.ts";
@@ -12,13 +15,13 @@ export interface Query {
   /** An id that is unique in the run. Together with the seed, it determines the service time. */
   readonly id: string;
   /**
-   * If the run simulates only a sample of the traffic, the number of real queries that this one represents. Default: the sampling
-   * factor.
+   * If the run simulates only a sample of the traffic, the number of real queries that this one represents.
+   * Default: the sampling factor.
    */
   readonly weight?: number | undefined;
   /**
-   * How long the caller waits before it abandons the query, if it ever does. Used only when the run simulates a sample of the
-   * traffic.
+   * How long the caller waits before it abandons the query, if it ever does. Used only when the run simulates
+   * a sample of the traffic.
    */
   readonly patienceUs?: number;
   readonly onStart?: () => void;
@@ -26,12 +29,18 @@ export interface Query {
   readonly onEnd: (failure: OriginFailure | null) => void;
 }
 
-/** A fault's effect on the origin: a slowdown factor (`Infinity` for a hang), or "down", which fails all queries. */
+/**
+ * A fault's effect on the origin: a slowdown factor (`Infinity` for a hang), or "down", which fails all
+ * queries.
+ */
 type Impairment = number | "down";
 
 export interface QueueWait {
   readonly fromUs: number;
-  /** When a worker took the query, or it was dropped. `Infinity` if it was still waiting at the end of the run. */
+  /**
+   * When a worker took the query, or it was dropped. `Infinity` if it was still waiting at the end of the
+   * run.
+   */
   untilUs: number;
   isRejected: boolean;
 }
@@ -49,8 +58,8 @@ interface Job {
 }
 
 /**
- * When only a sample of the traffic is simulated, a queued query may start late by this fraction of the time that it has waited.
- * Polling less often saves most kernel events during an overload.
+ * When only a sample of the traffic is simulated, a queued query may start late by this fraction of the time
+ * that it has waited. Polling less often saves most kernel events during an overload.
  */
 const LATENESS_SHARE = 0.02;
 const POLL_US_MAX = 100_000;
@@ -63,13 +72,16 @@ export class Origin {
   private readonly settings: OriginSettings;
   private readonly draw: Draw;
   private readonly samplingFactor: number;
-  /** The background traffic that competes with the simulated queries, if the run simulates only a sample of the requests. */
+  /**
+   * The background traffic that competes with the simulated queries, if the run simulates only a sample of
+   * the requests.
+   */
   private readonly traffic: FullTraffic | undefined;
   private readonly serviceMs: LatencySampler;
   private readonly running = new Set<Job>();
   private readonly queued = new Set<Job>();
-  // A long-lived iterator that yields the oldest queued job. A Set's iterator also sees later additions, and reusing it avoids
-  // scanning the deleted entries for each query.
+  // A long-lived iterator that yields the oldest queued job. A Set's iterator also sees later additions, and
+  // reusing it avoids scanning the deleted entries for each query.
   private readonly oldest = this.queued.values();
   private readonly impairments = new Map<object, Impairment>();
   private poll: Scheduled | null = null;
@@ -146,8 +158,8 @@ export class Origin {
     job.sinceUs = kernel.nowUs;
     if (this.slowdown === Infinity) return;
     const endUs = kernel.nowUs + Math.round(job.leftUs * this.slowdown);
-    // Use the lowest tie-breaker, so that this event runs first at its time. A worker that finishes is then free for a query that
-    // arrives at the same moment.
+    // Use the lowest tie-breaker, so that this event runs first at its time. A worker that finishes is then
+    // free for a query that arrives at the same moment.
     job.end = kernel.schedule(endUs, Number.MIN_SAFE_INTEGER, WORLD_LANE, job.cause, () => {
       running.delete(job);
       this.end(job, null);
@@ -163,8 +175,8 @@ export class Origin {
   }
 
   /**
-   * Whether a worker is free for the oldest queued query. If that query still waits behind background traffic, this schedules the
-   * next check.
+   * Whether a worker is free for the oldest queued query. If that query still waits behind background
+   * traffic, this schedules the next check.
    */
   private hasWorker(): boolean {
     const { traffic, running, kernel, queued } = this;

@@ -12,8 +12,9 @@ import {
 } from "./quantity-text.ts";
 
 /**
- * Zod schemas for quantities, such as durations, in input files. Invalid input produces a custom Zod issue whose message begins
- * with "expected". The issue's params have a `suggestion` if it is clear what the user meant.
+ * Zod schemas for quantities, such as durations, in input files. Invalid input produces a custom Zod issue
+ * whose message begins with "expected". The issue's params have a `suggestion` if it is clear what the user
+ * meant.
  */
 
 /** @param jsonSchema describes the quantity to editors */
@@ -22,7 +23,8 @@ function quantity<T>(parse: (input: Input) => Parsed<T>, jsonSchema: Record<stri
     .unknown()
     .meta(jsonSchema)
     .transform((input, ctx): T => {
-      // For a list or a mapping, parse an empty string instead, to get the parser's description of what it expects.
+      // For a list or a mapping, parse an empty string instead, to get the parser's description of what it
+      // expects.
       const parsed = parse(typeof input === "string" || typeof input === "number" ? input : "");
       if ("value" in parsed) return parsed.value;
       const { expected, suggestion } = parsed;
@@ -101,8 +103,8 @@ export const countRange = countRangeBetween(0, COUNT_MAX);
 /** A pattern for whole numbers from `min`, which must be 0 or 1, to `max`. */
 function countPattern(min: number, max: number): string {
   const digits = String(max);
-  // Match the smaller numbers that have as many digits as `max`: they begin with a prefix of `max`, then have a smaller digit,
-  // and then any digits.
+  // Match the smaller numbers that have as many digits as `max`: they begin with a prefix of `max`, then have
+  // a smaller digit, and then any digits.
   const smaller = Array.from(digits).flatMap((digit, index) => {
     const least = index === 0 && digits.length > 1 ? 1 : 0;
     const most = Number(digit) - 1;

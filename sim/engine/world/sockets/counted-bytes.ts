@@ -1,6 +1,6 @@
 /**
- * Bytes whose real length is not deterministic, such as an encrypted signature. They are sent and read as a whole, and their
- * transfer time is computed from the fixed length `countsAs`.
+ * Bytes whose real length is not deterministic, such as an encrypted signature. They are sent and read as a
+ * whole, and their transfer time is computed from the fixed length `countsAs`.
  */
 interface CountedBytes extends Uint8Array {
   countsAs?: number;

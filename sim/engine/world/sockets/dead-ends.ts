@@ -17,8 +17,8 @@ export type DeadEnd =
 const KEPT_MAX = 100;
 
 /**
- * Records failed DNS lookups and refused connections, to distinguish a wrong setting from a machine that was only down for a
- * while.
+ * Records failed DNS lookups and refused connections, to distinguish a wrong setting from a machine that was
+ * only down for a while.
  */
 export class DeadEnds {
   private readonly hosts = new Map<string, DeadEnd>();

@@ -12,7 +12,10 @@ import { type Packet, RESEND_US, RESEND_US_MAX, type Wire } from "./wire.ts";
 
 /** The receiving end of one direction of a connection, as the operating system there sees it. */
 export interface FlowEnd {
-  /** Whether the machine responds at this address. One without power does not, but one that has forgotten the connection does. */
+  /**
+   * Whether the machine responds at this address. One without power does not, but one that has forgotten the
+   * connection does.
+   */
   readonly isReachable: boolean;
   readonly isKnown: boolean;
   /** When the other side last sent or acknowledged anything. */
@@ -33,10 +36,11 @@ export const GIVE_UP_US = 924_600_000;
 const CUT_SHARE = 0.1;
 
 /**
- * One direction of a TCP connection. Bytes arrive in order, or stop arriving from some point on. Each write travels separately
- * with its own random choices, so these do not depend on other writes. A segment that arrives early waits for its predecessors,
- * but stays attributed to the work that sent it. If the link is cut or the receiver has no power, the sender retransmits at
- * growing intervals. After too long without an acknowledgement it gives up, and the other side is not notified.
+ * One direction of a TCP connection. Bytes arrive in order, or stop arriving from some point on. Each write
+ * travels separately with its own random choices, so these do not depend on other writes. A segment that
+ * arrives early waits for its predecessors, but stays attributed to the work that sent it. If the link is cut
+ * or the receiver has no power, the sender retransmits at growing intervals. After too long without an
+ * acknowledgement it gives up, and the other side is not notified.
  */
 export class Flow {
   private readonly wire: Wire;
@@ -58,8 +62,8 @@ export class Flow {
   /** When a segment last arrived or was lost. */
   private landedUs = -1;
   /**
-   * A function that delivers a pending reset. It is called once the segments that the reset would have overtaken have arrived or
-   * been lost.
+   * A function that delivers a pending reset. It is called once the segments that the reset would have
+   * overtaken have arrived or been lost.
    */
   private early: (() => void) | null = null;
   private resending: Scheduled | null = null;
@@ -99,7 +103,8 @@ export class Flow {
   }
 
   /**
-   * Sends a keepalive probe. A successful probe makes no random choices, so keepalive does not change a healthy run.
+   * Sends a keepalive probe. A successful probe makes no random choices, so keepalive does not change a
+   * healthy run.
    *
    * @returns false if the probe gets no response
    */
@@ -125,7 +130,8 @@ export class Flow {
       void kernel.schedule(kernel.nowUs + 1, 0, this.there.to.lane + ARRIVALS, cause, arrive);
     const arrive = (): void => {
       if (this.passage.isForgotten) return;
-      // The TCP reset must not overtake data that was sent before it, so delay it until that data has arrived.
+      // The TCP reset must not overtake data that was sent before it, so delay it until that data has
+      // arrived.
       if (this.underWay.size > 0) this.early = arriveLater;
       else if (this.landedUs === kernel.nowUs) arriveLater();
       else this.to.lose("ECONNRESET");
@@ -147,8 +153,8 @@ export class Flow {
   }
 
   /**
-   * Breaks the connection during this write if a fault says so, and returns whether it did. The receiver first gets part of the
-   * bytes.
+   * Breaks the connection during this write if a fault says so, and returns whether it did. The receiver
+   * first gets part of the bytes.
    */
   private isBrokenBy(bytes: Uint8Array, cause: Cause, ordinal: number): boolean {
     const share = this.isDoomed ? 1 : this.wire.impairments.breaks(this.there.from.id, this.there.to.id);

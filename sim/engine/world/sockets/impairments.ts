@@ -1,6 +1,6 @@
 /**
- * The effect of a fault on connections between the machines that it matches, from `impose` until `lift`. With several, the worst
- * applies.
+ * The effect of a fault on connections between the machines that it matches, from `impose` until `lift`. With
+ * several, the worst applies.
  */
 export interface SocketImpairment {
   /** @param from the machine that sends or connects */

@@ -3,7 +3,9 @@ import type { Kernel } from "../../kernel/kernel.ts";
 import { mixInt } from "../../kernel/mix.ts";
 import { countAs, countOf, isCounted } from "./counted-bytes.ts";
 
-/** A unit of a connection's ordered stream: the final handshake packet ("hello"), data, or the FIN ("end"). */
+/**
+ * A unit of a connection's ordered stream: the final handshake packet ("hello"), data, or the FIN ("end").
+ */
 export type Piece = Uint8Array | "hello" | "end";
 
 export interface Numbered {
@@ -18,7 +20,10 @@ interface Receiver {
   receive(piece: Piece): void;
 }
 
-/** Delivers segments in sending order. A segment that arrives early waits, and stays attributed to the work that sent it. */
+/**
+ * Delivers segments in sending order. A segment that arrives early waits, and stays attributed to the work
+ * that sent it.
+ */
 export class InOrder {
   private readonly kernel: Kernel;
   private readonly lane: number;

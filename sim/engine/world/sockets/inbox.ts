@@ -29,8 +29,8 @@ export interface InboxOptions {
 const SLOW_BYTES = 4096;
 
 /**
- * The data and socket events that a program has not read yet. Each item keeps the `Cause` under which it was sent, however long
- * it waits.
+ * The data and socket events that a program has not read yet. Each item keeps the `Cause` under which it was
+ * sent, however long it waits.
  */
 export class Inbox {
   private readonly kernel: Kernel;
@@ -77,7 +77,8 @@ export class Inbox {
     const { item, cause } = this.waiting[0] as Waiting;
     this.hasTurn = true;
     const dueUs = kernel.nowUs + this.busyUs(item);
-    // A merged read comes last, so that it includes everything that arrives at this instant, as when a hold ends.
+    // A merged read comes last, so that it includes everything that arrives at this instant, as when a hold
+    // ends.
     const tie = options.mergesReads ? Number.MAX_SAFE_INTEGER : mixInt(options.lane, dueUs);
     kernel.schedule(dueUs, tie, options.lane, cause, () => options.enter(() => this.turn()));
   }

@@ -11,8 +11,8 @@ export interface Probed {
 }
 
 /**
- * TCP keepalive for one socket, as on Linux (tcp(7)). The operating system sends and acknowledges the probes, so a paused process
- * still counts as alive.
+ * TCP keepalive for one socket, as on Linux (tcp(7)). The operating system sends and acknowledges the probes,
+ * so a paused process still counts as alive.
  */
 export class Keepalive {
   private readonly kernel: Kernel;
@@ -37,7 +37,10 @@ export class Keepalive {
     this.kernel.cancel(this.timer);
   }
 
-  /** Schedules the next keepalive check. The event is flagged as quiet, because it runs none of the program's code. */
+  /**
+   * Schedules the next keepalive check. The event is flagged as quiet, because it runs none of the program's
+   * code.
+   */
   private checkAt(dueUs: number): Scheduled {
     return this.kernel.schedule(dueUs, 0, this.lane, this.cause, () => (this.timer = this.check()), true);
   }

@@ -14,7 +14,10 @@ export interface NamingImpairment {
   readonly outdated?: string;
 }
 
-/** The host name that resolves to all machines. A zone's name resolves to its machines, and a machine's name to itself. */
+/**
+ * The host name that resolves to all machines. A zone's name resolves to its machines, and a machine's name
+ * to itself.
+ */
 export const EVERY_MACHINE = "cluster";
 
 const LOOKUP_US = { min: 200, max: 5000 };
@@ -28,17 +31,20 @@ const LOOPBACK_6 = "::1";
 const LOOPBACK_NET = "127.";
 const ADDRESS = /^\d+\.\d+\.\d+\.\d+$/;
 /**
- * Additional addresses have a second byte of at least this. In a machine's main address, that byte counts how often the machine
- * has moved.
+ * Additional addresses have a second byte of at least this. In a machine's main address, that byte counts how
+ * often the machine has moved.
  */
 const ADDED_FROM = 200;
 /**
- * Added to the counter id for DNS lookups, so that they are numbered separately from other random choices with the same cause. An
- * extra lookup then does not change those choices, and vice versa.
+ * Added to the counter id for DNS lookups, so that they are numbered separately from other random choices
+ * with the same cause. An extra lookup then does not change those choices, and vice versa.
  */
 const LOOKUPS = 0x18000000;
 
-/** Simulates DNS: the addresses of machines, and the names that resolve to them. A lookup takes time and may fail. */
+/**
+ * Simulates DNS: the addresses of machines, and the names that resolve to them. A lookup takes time and may
+ * fail.
+ */
 export class Names {
   private readonly kernel: Kernel;
   private readonly places: Places;
@@ -99,7 +105,9 @@ export class Names {
     return this.taken.has(address);
   }
 
-  /** Gives the machine a new address. The old one becomes unreachable, or refuses connections if `isTaken`. */
+  /**
+   * Gives the machine a new address. The old one becomes unreachable, or refuses connections if `isTaken`.
+   */
   move(endpoint: Endpoint, isTaken = false): void {
     const address = this.addressOf(endpoint.id);
     if (isTaken) this.taken.add(address);

@@ -1,6 +1,6 @@
 /**
- * A stateful middlebox on a connection, such as a load balancer. When it forgets the connection, it drops all packets and
- * notifies neither side.
+ * A stateful middlebox on a connection, such as a load balancer. When it forgets the connection, it drops all
+ * packets and notifies neither side.
  */
 export class Passage {
   isForgotten = false;

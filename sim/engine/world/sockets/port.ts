@@ -7,7 +7,10 @@ import type { MessageHold } from "../network/message-hold.ts";
 export interface SocketsPort {
   /** The present address of the machine. */
   readonly address: string;
-  /** Gives the machine an additional address, from which it connects from now on. Only simulated machines support this. */
+  /**
+   * Gives the machine an additional address, from which it connects from now on. Only simulated machines
+   * support this.
+   */
   addAddress?(): void;
   /** Looks up the addresses of a host, which takes time. */
   lookup(host: string, callback: (problem: SocketProblem | null, addresses: readonly string[]) => void): void;
@@ -34,7 +37,9 @@ export interface SocketsPort {
 export interface ConnectOptions {
   /** The local address and port. By default, the machine's address and any free port. */
   readonly from?: Partial<SocketAddress>;
-  /** If true and the machine connects to itself, the server accepts before the client's callback is called. */
+  /**
+   * If true and the machine connects to itself, the server accepts before the client's callback is called.
+   */
   readonly acceptsFirst?: boolean;
 }
 
@@ -64,8 +69,8 @@ export interface Socket {
   /** Whether there is data that the program has not read. */
   readonly hasUnread: boolean;
   /**
-   * Injects a fault. With "lost", the next write breaks the connection. With a time in microseconds, written bytes are held back
-   * until that time, and with a hold until its release.
+   * Injects a fault. With "lost", the next write breaks the connection. With a time in microseconds, written
+   * bytes are held back until that time, and with a hold until its release.
    */
   hinder?(until: number | "lost" | MessageHold): void;
   /** Starts reading. Earlier data is kept until then. */

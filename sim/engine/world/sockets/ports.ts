@@ -14,8 +14,8 @@ export interface Listener {
 /** The ephemeral port range, as defined by IANA. */
 const FREE_PORTS = { first: 49_152, count: 16_384 };
 /**
- * An offset for the counter of port choices. It keeps an operation's port choices apart from its other random choices, so that
- * adding one kind does not change the other.
+ * An offset for the counter of port choices. It keeps an operation's port choices apart from its other random
+ * choices, so that adding one kind does not change the other.
  */
 const PORTS = 0x1c000000;
 
@@ -81,7 +81,10 @@ export class Ports {
     else this.listeners.delete(keyOf(machine, port));
   }
 
-  /** Draws a free port. The draw depends only on the operation or background work that needs the port, and not on other requests. */
+  /**
+   * Draws a free port. The draw depends only on the operation or background work that needs the port, and not
+   * on other requests.
+   */
   free(endpoint: Endpoint, taken: ReadonlySet<number>): number {
     const { cause, chooser } = this.kernel;
     let place = this.sites.get(endpoint);

@@ -10,7 +10,9 @@ import { RESEND_US, RESEND_US_MAX, type Wire } from "./wire.ts";
 
 export interface SocketHost {
   readonly endpoint: Endpoint;
-  /** Runs code of the program as soon as the machine is free. Never runs it after the end of the incarnation. */
+  /**
+   * Runs code of the program as soon as the machine is free. Never runs it after the end of the incarnation.
+   */
   enter(work: () => void): void;
 }
 
@@ -140,8 +142,8 @@ export class SimulatedSocket implements Socket, FlowEnd {
   }
 
   /**
-   * Handles the exit of the program. The operating system still sends what it has buffered, and resets the connection if more
-   * data arrives.
+   * Handles the exit of the program. The operating system still sends what it has buffered, and resets the
+   * connection if more data arrives.
    */
   leave(): void {
     if (this.out === null || this.hasUnread) {
@@ -152,7 +154,8 @@ export class SimulatedSocket implements Socket, FlowEnd {
     this.hasProgram = false;
     this.waiting = [];
     this.waitingBytes = 0;
-    // Send the FIN now. If the program had already ended the stream, its FIN was waiting behind the bytes that were just dropped.
+    // Send the FIN now. If the program had already ended the stream, its FIN was waiting behind the bytes
+    // that were just dropped.
     this.endedBy ??= this.options.wire.kernel.cause;
     this.pump();
     // Finish the close, in case both directions had already ended.
@@ -193,7 +196,10 @@ export class SimulatedSocket implements Socket, FlowEnd {
     this.inbox.put({ kind: "problem", problem });
   }
 
-  /** Reports a pending error on a write, since a program that has paused reading would not learn of it otherwise. */
+  /**
+   * Reports a pending error on a write, since a program that has paused reading would not learn of it
+   * otherwise.
+   */
   private reportProblem(): void {
     const { problem } = this;
     if (problem === null || this.inbox.isReading) return;
@@ -229,7 +235,10 @@ export class SimulatedSocket implements Socket, FlowEnd {
     }
   }
 
-  /** Sends as many queued bytes as the window allows. Each write stays attributed to the operation or background work that made it. */
+  /**
+   * Sends as many queued bytes as the window allows. Each write stays attributed to the operation or
+   * background work that made it.
+   */
   private pump(): void {
     const { out } = this;
     if (out === null) return;
@@ -258,7 +267,8 @@ export class SimulatedSocket implements Socket, FlowEnd {
     const { reader } = this;
     this.reader = null;
     this.keepAlive(null);
-    // Release the socket now. As with a real operating system, any bytes that are still buffered continue to be sent.
+    // Release the socket now. As with a real operating system, any bytes that are still buffered continue to
+    // be sent.
     this.options.gone();
     if (reader !== null) this.later(() => reader.closed(null));
   }
@@ -271,8 +281,8 @@ export class SimulatedSocket implements Socket, FlowEnd {
   }
 
   /**
-   * Tells the sender that its bytes were read, which frees its send window. This takes a packet if the sender has bytes queued,
-   * and is instant otherwise.
+   * Tells the sender that its bytes were read, which frees its send window. This takes a packet if the sender
+   * has bytes queued, and is instant otherwise.
    */
   private sendWindowUpdate(bytes: number, againUs = RESEND_US): void {
     const { peer } = this;

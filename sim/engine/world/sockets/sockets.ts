@@ -18,10 +18,12 @@ import { memoized } from "../../kernel/collections.ts";
 const STRANGER_US = 1000;
 
 /**
- * All TCP connections of the simulated world. In a run without connections, this makes no choices and takes no time.
+ * All TCP connections of the simulated world. In a run without connections, this makes no choices and takes
+ * no time.
  *
- * If a machine's program ends, its operating system closes the connections. If a machine loses power, nobody is notified, and its
- * peers keep half-open connections until they send something to the restarted machine and get a reset.
+ * If a machine's program ends, its operating system closes the connections. If a machine loses power, nobody
+ * is notified, and its peers keep half-open connections until they send something to the restarted machine
+ * and get a reset.
  */
 export class WorldSockets {
   readonly names: Names;
@@ -31,7 +33,10 @@ export class WorldSockets {
   readonly wire: Wire;
   private readonly ports: Ports;
   private readonly open = new Map<Endpoint, Set<SimulatedSocket>>();
-  /** Connections that an operating system has accepted but not handed to a program, because of an `accept-only` fault. */
+  /**
+   * Connections that an operating system has accepted but not handed to a program, because of an
+   * `accept-only` fault.
+   */
   private readonly unanswered = new Set<SimulatedSocket>();
 
   constructor(kernel: Kernel, routes: Routes, journeys: Journeys | null, places: Places) {
@@ -116,7 +121,10 @@ export class WorldSockets {
     }
   }
 
-  /** Resets the established connections between two machines, and notifies both sides. Returns whether there were any. */
+  /**
+   * Resets the established connections between two machines, and notifies both sides. Returns whether there
+   * were any.
+   */
   breakBetween(a: Endpoint, b: Endpoint): boolean {
     const towards = (from: Endpoint, to: Endpoint): SimulatedSocket[] =>
       [...(this.open.get(from) ?? [])].filter(({ peer }) => peer?.host.endpoint === to);
@@ -289,7 +297,10 @@ export class WorldSockets {
   }
 }
 
-/** Linux retries a connection request after one second, doubles the interval each time, and gives up after 127 seconds. */
+/**
+ * Linux retries a connection request after one second, doubles the interval each time, and gives up after 127
+ * seconds.
+ */
 const CONNECT_RETRY_US = 1_000_000;
 const CONNECT_TIMEOUT_US = 127_000_000;
 

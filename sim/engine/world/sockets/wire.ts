@@ -12,7 +12,10 @@ import { SocketImpairments } from "./impairments.ts";
 /** A TCP segment in flight. Either `arrive` or `lose` is called for it. */
 export interface Packet {
   readonly cause: Cause;
-  /** A sequence number among the packets with the same `cause` on this link. It identifies the packet's random choices. */
+  /**
+   * A sequence number among the packets with the same `cause` on this link. It identifies the packet's random
+   * choices.
+   */
   readonly ordinal: number;
   readonly size: number;
   /** The earliest time at which the packet may leave. */
@@ -30,12 +33,15 @@ export interface Packet {
 interface PacketChoices {
   readonly quantile: number;
   readonly lateUs: number;
-  /** How often the packet has been lost at random. `lossShare` is the probability of that many losses in a row. */
+  /**
+   * How often the packet has been lost at random. `lossShare` is the probability of that many losses in a
+   * row.
+   */
   losses: number;
   lossShare: number;
   /**
-   * One random number that decides all retransmissions of the packet: it is lost at least n times with probability loss^n. Drawn
-   * when first needed.
+   * One random number that decides all retransmissions of the packet: it is lost at least n times with
+   * probability loss^n. Drawn when first needed.
    */
   lossQuantile?: number;
 }
@@ -48,15 +54,18 @@ export const RESEND_US_MAX = 120_000_000;
 const LOSSES_MAX = 10;
 
 /**
- * Carries packets over the same links and under the same conditions as messages, but as TCP does: random losses only delay data,
- * duplication and reordering are invisible, and a bandwidth queue never overflows.
+ * Carries packets over the same links and under the same conditions as messages, but as TCP does: random
+ * losses only delay data, duplication and reordering are invisible, and a bandwidth queue never overflows.
  */
 export class Wire {
   readonly kernel: Kernel;
   readonly routes: Routes;
   readonly corruption: Corruption;
   readonly impairments = new SocketImpairments();
-  /** Whether one read returns several waiting writes. Only scripts set this, so that saved plans replay unchanged. */
+  /**
+   * Whether one read returns several waiting writes. Only scripts set this, so that saved plans replay
+   * unchanged.
+   */
   mergesReads = false;
   private readonly journeys: Journeys | null;
 

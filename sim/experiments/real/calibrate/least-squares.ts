@@ -1,6 +1,12 @@
-/** Estimates the cost of each kind of work by linear regression, from samples that each have counts of work and one total time. */
+/**
+ * Estimates the cost of each kind of work by linear regression, from samples that each have counts of work
+ * and one total time.
+ */
 
-/** The normal equations of a set of samples, indexed like `names`. They are small, and those of several sets can be added. */
+/**
+ * The normal equations of a set of samples, indexed like `names`. They are small, and those of several sets
+ * can be added.
+ */
 export interface Sums {
   readonly names: readonly string[];
   /** For each pair of kinds of work, the weighted sum of the products of their amounts. */
@@ -29,7 +35,9 @@ export function sumsOf(names: readonly string[], samples: Iterable<TimedWork>): 
   return { names, products, withTime, totals };
 }
 
-/** Adds several sets of normal equations. Kinds of work with the same name are merged, even within one set. */
+/**
+ * Adds several sets of normal equations. Kinds of work with the same name are merged, even within one set.
+ */
 export function joined(parts: readonly Sums[]): Sums {
   const names = [...new Set(parts.flatMap((part) => part.names))];
   const zeros = (): number[] => names.map(() => 0);

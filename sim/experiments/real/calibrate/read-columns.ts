@@ -10,8 +10,8 @@ export interface TableColumn {
 }
 
 /**
- * The delimiters to try. The comma comes late, because it may also be a decimal mark. NUL never matches, and gives a single
- * column.
+ * The delimiters to try. The comma comes late, because it may also be a decimal mark. NUL never matches, and
+ * gives a single column.
  */
 const DELIMITERS = [";", "\t", "|", ",", "\0"];
 const REGULAR_SHARE_MIN = 0.8;

@@ -1,6 +1,6 @@
 /**
- * Reads measured latencies from a table, as monitoring tools and spreadsheets save it: either a column of samples, or a column of
- * percentiles with a column of their latencies.
+ * Reads measured latencies from a table, as monitoring tools and spreadsheets save it: either a column of
+ * samples, or a column of percentiles with a column of their latencies.
  */
 import { decodeText, TextError } from "@phyxius/text";
 import { shown } from "../../../engine/plan/load/load-problem.ts";

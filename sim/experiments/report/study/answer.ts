@@ -61,7 +61,10 @@ export function answerOf(report: StudyReport, conducts: readonly Conduct[]): Stu
   };
 }
 
-/** Names a policy that violated a guarantee, went untested or could not finish a run. Null if there is none, so the study passes. */
+/**
+ * Names a policy that violated a guarantee, went untested or could not finish a run. Null if there is none,
+ * so the study passes.
+ */
 export function failureText({ policies, rows, search }: StudyReport): string | null {
   for (const policy of policies) {
     const failure = failureOf(rows, policy);
@@ -100,7 +103,10 @@ function withoutBounds(report: StudyReport, risks: (policy: string) => string): 
   return { headline: NO_BOUNDS, reasons: [], others };
 }
 
-/** Names a condition by its parts, as in " (network: calm, faults: none)". Empty if the study has no named condition. */
+/**
+ * Names a condition by its parts, as in " (network: calm, faults: none)". Empty if the study has no named
+ * condition.
+ */
 function whereText({ rows }: StudyReport, condition: string): string {
   if (condition === "all") return "";
   const name = condition.replace(/, over a year$/, "");

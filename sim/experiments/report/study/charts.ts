@@ -48,11 +48,14 @@ function latencyChart(
   };
 }
 
-/** Charts the share of hits that were stale by the time of their call, with the periods of faults shaded behind it. */
+/**
+ * Charts the share of hits that were stale by the time of their call, with the periods of faults shaded
+ * behind it.
+ */
 function staleHitsChart(rows: readonly StudyRow[]): Chart {
   const faulty = rows[0]?.curves.faulty ?? [];
-  // A run that simulates an origin (the backing data source) lasts longer than planned, to finish its last requests. Take its
-  // duration from the timeline, which includes that extra time.
+  // A run that simulates an origin (the backing data source) lasts longer than planned, to finish its last
+  // requests. Take its duration from the timeline, which includes that extra time.
   const { timeline, durationMs: plannedMs } = rows[0] ?? {};
   const durationMs =
     timeline?.origin === undefined ? plannedMs : timeline.intervalMs * timeline.faults.length;

@@ -6,7 +6,10 @@ import { differenceWithInterval, withInterval } from "./figures.ts";
 import type { NotedTable, TableCell } from "./noted-table.ts";
 import { brokenGuarantees } from "./violations.ts";
 
-/** A row for each policy, and a column for each measure that has a value. A cell shows it with its difference from the baseline. */
+/**
+ * A row for each policy, and a column for each measure that has a value. A cell shows it with its difference
+ * from the baseline.
+ */
 export function conditionTable(
   report: StudyReport,
   condition: string,

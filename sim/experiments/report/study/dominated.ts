@@ -5,7 +5,10 @@ import { type Dominance, dominancesOf } from "../../study/dominance.ts";
 import type { StudyReport } from "../../study/explore.ts";
 import { lossText } from "./promises.ts";
 
-/** States that every policy in `better` has better measurements than every policy in `worse`, under the same conditions. */
+/**
+ * States that every policy in `better` has better measurements than every policy in `worse`, under the same
+ * conditions.
+ */
 interface Outperformance {
   readonly better: readonly string[];
   readonly worse: readonly string[];
@@ -19,8 +22,9 @@ interface Outperformance {
 type LossOf = (pair: Pick<Dominance, "better" | "worse">) => string;
 
 /**
- * Describes which policies are dominated, because another one measures better and guarantees as much. A policy that measures
- * better but guarantees less dominates nothing, and is listed with the guarantees that it gives up.
+ * Describes which policies are dominated, because another one measures better and guarantees as much. A
+ * policy that measures better but guarantees less dominates nothing, and is listed with the guarantees that
+ * it gives up.
  */
 export function dominatedTexts(report: StudyReport, conducts: readonly Conduct[]): string[] {
   if (report.policies.length < 2) return [];
@@ -82,8 +86,8 @@ function pairsOf(dominances: readonly Dominance[], lossOf: LossOf): Outperforman
 }
 
 /**
- * Lists the measures in which the better policies always win. If no measure always applies, lists all that sometimes do, after
- * "one or more of".
+ * Lists the measures in which the better policies always win. If no measure always applies, lists all that
+ * sometimes do, after "one or more of".
  */
 function measuresText(measures: readonly string[], { by }: Outperformance): string {
   const common = measures.filter((name) => by.every((own) => own.includes(name)));
@@ -93,8 +97,8 @@ function measuresText(measures: readonly string[], { by }: Outperformance): stri
 }
 
 /**
- * Merges results that can share a sentence. It first groups the policies that beat the same policy, and then those that lose to
- * the same group.
+ * Merges results that can share a sentence. It first groups the policies that beat the same policy, and then
+ * those that lose to the same group.
  */
 function merged(pairs: readonly Outperformance[]): Outperformance[] {
   const join = (all: readonly Outperformance[], same: "better" | "worse"): Outperformance[] => {

@@ -74,7 +74,8 @@ export function studyCsv(report: StudyReport): string {
     const text = value === null || Number.isNaN(value) ? "" : String(value);
     return /[",\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
   };
-  // Add the model columns only for calibrated studies, so that other studies keep the columns that existing programs expect.
+  // Add the model columns only for calibrated studies, so that other studies keep the columns that existing
+  // programs expect.
   const hasModels = report.rows.some(({ estimates }) =>
     estimates.some(({ model }) => model?.cpu === "calibrated"),
   );

@@ -13,7 +13,10 @@ export function measured(name: string, value: number | null): string {
   return Math.abs(value) < 10_000 ? `${digits(value)}ms` : `${digits(value / 1000)}s`;
 }
 
-/** Formats a percentage with three digits, or with more if a value below 100%, such as 99.96%, would round to 100. */
+/**
+ * Formats a percentage with three digits, or with more if a value below 100%, such as 99.96%, would round
+ * to 100.
+ */
 function percentDigits(share: number): string {
   const rounded = digits(share * 100);
   if (share >= 1 || rounded !== "100") return rounded;
@@ -21,7 +24,10 @@ function percentDigits(share: number): string {
   return String(Number((100 - missing).toFixed(10)));
 }
 
-/** Returns "none" for a rate whose event never occurred, "all" for one whose event always did, and otherwise null. */
+/**
+ * Returns "none" for a rate whose event never occurred, "all" for one whose event always did, and otherwise
+ * null.
+ */
 function extremeOf(name: string, { value, low, high }: Estimate): "none" | "all" | null {
   const unit = measureByName(name)?.unit;
   if (unit !== "share" && unit !== "per thousand") return null;
@@ -70,7 +76,10 @@ export function endlessText({ endlessCount = 0, perRun }: Pick<Estimate, "endles
     : `no end in ${endlessCount} of ${counted(perRun.runCount, "run")}`;
 }
 
-/** Formats a difference with its sign, or as "=" if its interval includes zero or it is within the model's error. */
+/**
+ * Formats a difference with its sign, or as "=" if its interval includes zero or it is within the model's
+ * error.
+ */
 export function difference(name: string, estimate: Estimate): string {
   if (estimate.value === null) return "-";
   return isSignificant(estimate) ? signed(name, estimate.value) : "=";

@@ -23,8 +23,8 @@ export interface ShownRuns {
 }
 
 /**
- * Renders a study as an HTML page. Every figure is in a static table. The script only sorts them, and plots one measure against
- * another.
+ * Renders a study as an HTML page. Every figure is in a static table. The script only sorts them, and plots
+ * one measure against another.
  */
 export function studyPage(report: StudyReport, shown: ShownRuns): string {
   const conducts = conductsOf(report);

@@ -1,4 +1,7 @@
-/** Builds the plots that are also written as SVG files. A plot has lines if its x axis is numeric or a measure, and bars otherwise. */
+/**
+ * Builds the plots that are also written as SVG files. A plot has lines if its x axis is numeric or a
+ * measure, and bars otherwise.
+ */
 import type { Chart, ChartPoint } from "../../../campaign/report/html/charts/draw-chart.ts";
 import { type TimeChart, timeCharts } from "../../../campaign/report/html/charts/time-charts.ts";
 import type { StudyReport } from "../../study/explore.ts";
@@ -53,7 +56,10 @@ function visibilityChart(rows: readonly StudyRow[]): TimeChart {
   };
 }
 
-/** The plots over time that the Markdown report links to. A study with sweeps has too many, so only its HTML page shows them. */
+/**
+ * The plots over time that the Markdown report links to. A study with sweeps has too many, so only its HTML
+ * page shows them.
+ */
 export function linkedTimePlotsOf(report: StudyReport, condition: string): Plot[] {
   return report.sweeps === undefined ? timePlotsOf(report, condition) : [];
 }

@@ -9,8 +9,8 @@ import type { NotedTable, TableCell } from "./noted-table.ts";
 export const OUTSIDE = "violated where not guaranteed";
 
 /**
- * A row for each policy: its guarantees, whether it kept them, and what else it violated. The notes list the guarantees that all
- * policies share.
+ * A row for each policy: its guarantees, whether it kept them, and what else it violated. The notes list the
+ * guarantees that all policies share.
  */
 export function promiseTable(conducts: readonly Conduct[]): NotedTable {
   const makers = conducts.filter(({ commitments }) => commitments.length > 0);
@@ -70,12 +70,18 @@ export function shortPromise({ commitments }: Conduct): string {
   return first === undefined ? "nothing" : promisesText([first]);
 }
 
-/** Lists guarantees, for example as "linearizable and acknowledged-writes-survive until a failover; and no-expired-hit". */
+/**
+ * Lists guarantees, for example as "linearizable and acknowledged-writes-survive until a failover; and
+ * no-expired-hit".
+ */
 function promisesText(commitments: readonly Commitment[]): string {
   return grouped(commitments, limitsOf);
 }
 
-/** Describes the limits of a guarantee, such as "until a failover" or "under five-copies". Empty if it is unconditional. */
+/**
+ * Describes the limits of a guarantee, such as "until a failover" or "under five-copies". Empty if it is
+ * unconditional.
+ */
 function limitsOf({ until, conditions, isEverywhere }: Commitment): string {
   return [
     ...(until.length === 0 ? [] : [`until ${eventsText(until)}`]),

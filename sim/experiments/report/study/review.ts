@@ -101,7 +101,9 @@ function candidateTable({ search, policies, measures, rows, conditions }: StudyR
   };
 }
 
-/** Says how many failed nodes and zones a policy survives, as in "1 node" or "reads 2 nodes, writes 0 nodes". */
+/**
+ * Says how many failed nodes and zones a policy survives, as in "1 node" or "reads 2 nodes, writes 0 nodes".
+ */
 function toleranceText(rows: StudyReport["rows"], policy: string): string {
   const all = rows.flatMap((row) => (row.policy === policy && row.tolerance) || []);
   const hasZones = rows.some((row) => (row.hasZones ?? row.hasZoneOutage ?? row.regions) !== undefined);

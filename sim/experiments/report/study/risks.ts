@@ -5,7 +5,10 @@ import { groupBy } from "../../../engine/kernel/collections.ts";
 import { alternatives } from "../../../engine/text/suggest.ts";
 import type { Loss } from "../../study/conduct.ts";
 
-/** The risk of lacking each guarantee, most serious first. Guarantees that are not in this map are reported by name. */
+/**
+ * The risk of lacking each guarantee, most serious first. Guarantees that are not in this map are reported by
+ * name.
+ */
 const RISKS: ReadonlyMap<string, string> = new Map([
   ["acknowledged-writes-survive", "lose acknowledged writes"],
   ["regular", "return stale values"],
@@ -28,18 +31,24 @@ const EVENTS: ReadonlyMap<string, { readonly name: string; readonly when: string
   ["memory-lost", { name: "data loss on a replica", when: "when a replica loses its data" }],
 ]);
 
-/** Lists in words the events that void a guarantee. An event that a user's policy defines has no description, so its name is shown. */
+/**
+ * Lists in words the events that void a guarantee. An event that a user's policy defines has no description,
+ * so its name is shown.
+ */
 export function eventsText(probes: readonly string[]): string {
   return alternatives(probes.map((probe) => EVENTS.get(probe)?.name ?? probe));
 }
 
-/** Describes the risks of lost guarantees, such as "It can lose acknowledged writes at a failover." Empty if none is lost. */
+/**
+ * Describes the risks of lost guarantees, such as "It can lose acknowledged writes at a failover." Empty if
+ * none is lost.
+ */
 export function riskText(losses: readonly Loss[]): string {
   return [...groupBy(losses, circumstances)]
     .map(([when, own]) => {
       const names = own.map(({ invariant }) => invariant);
-      // Omit a lost guarantee if another one in the list already describes the risk. Losing `regular` (stale values) covers its
-      // special cases, and also the loss of linearizability.
+      // Omit a lost guarantee if another one in the list already describes the risk. Losing `regular` (stale
+      // values) covers its special cases, and also the loss of linearizability.
       const isCovered = (name: string): boolean =>
         name === "linearizable"
           ? names.includes("regular")

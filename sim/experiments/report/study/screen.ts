@@ -1,4 +1,7 @@
-/** The default output of a study in the terminal: its first page, cut to one screen, and then the verdict and the next command. */
+/**
+ * The default output of a study in the terminal: its first page, cut to one screen, and then the verdict and
+ * the next command.
+ */
 import { commandLine } from "../../../campaign/report/text/command-line.ts";
 import type { Page } from "../../../campaign/report/text/page.ts";
 import { fitted, SCREEN, section } from "../../../campaign/report/text/screen.ts";
@@ -23,7 +26,10 @@ interface Invocation {
 const TABLE_LEGEND =
   "The first columns are the study's bounds, and each cell says whether the policy meets one.";
 
-/** Renders everything before the verdict. It leaves room for the verdict, and for an empty line and the path of the reports. */
+/**
+ * Renders everything before the verdict. It leaves room for the verdict, and for an empty line and the path
+ * of the reports.
+ */
 export function renderStudy(report: StudyReport, invocation: Invocation, page: Page): string[] {
   if (invocation.isFull === true)
     return [...reviewLines(report, page, Infinity), ...detailLines(report, invocation.file, page)];
@@ -68,7 +74,10 @@ export function verdictLines(report: StudyReport, invocation: Invocation, { styl
   ];
 }
 
-/** Whether no number of seeds can meet a bound. Near saturation they still can, by making the three speeds agree. */
+/**
+ * Whether no number of seeds can meet a bound. Near saturation they still can, by making the three speeds
+ * agree.
+ */
 function isBeyondSeeds({ verdict, remedy, estimate: { shortRun, atOtherSpeeds } }: JudgedBound): boolean {
   return remedy !== undefined || (verdict !== "met" && shortRun !== undefined && atOtherSpeeds === undefined);
 }

@@ -1,6 +1,6 @@
 /**
- * Arranges each policy's figures along one axis, which is the points of a sweep or the regions of a network, for all report
- * formats.
+ * Arranges each policy's figures along one axis, which is the points of a sweep or the regions of a network,
+ * for all report formats.
  */
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import type { StudyReport } from "../../study/explore.ts";

@@ -15,7 +15,8 @@ import { summaryOf } from "./summary.ts";
 import { violationTable } from "./violations.ts";
 
 /**
- * Renders what `--full` adds to the first page: the guarantees, a table for each condition, and then further findings.
+ * Renders what `--full` adds to the first page: the guarantees, a table for each condition, and then further
+ * findings.
  *
  * @param studyFile the study's file, as commands name it
  */
@@ -42,7 +43,10 @@ export function detailLines(report: StudyReport, studyFile: string, page: Page):
   ];
 }
 
-/** Renders a table. A title with a space takes two lines, and columns that do not fit the width continue in further tables. */
+/**
+ * Renders a table. A title with a space takes two lines, and columns that do not fit the width continue in
+ * further tables.
+ */
 export function tableLines(table: NotedTable, { style, width }: Page): string[] {
   const { head, rows } = filledColumns(table);
   const styles = { ok: style.good, bad: style.bad, command: style.command };

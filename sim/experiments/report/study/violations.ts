@@ -14,8 +14,8 @@ export interface BrokenRun {
 }
 
 /**
- * Picks the run to show for a row: the first that could not finish, or else the first that violates a guarantee, or else the
- * first with any violation. Returns null if there is none.
+ * Picks the run to show for a row: the first that could not finish, or else the first that violates a
+ * guarantee, or else the first with any violation. Returns null if there is none.
  */
 export function brokenRunOf({ ranAs: { policy, under }, broken, failed }: StudyRow): BrokenRun | null {
   const seed = failed.first?.seed ?? broken[0]?.firstSeed;
@@ -27,7 +27,10 @@ export function replayOf(studyFile: string, { policy, under, seed }: BrokenRun):
   return replayCommand(studyFile, { policy }, seed, underFlag(under));
 }
 
-/** Picks up to `countMax` runs to show. Violated guarantees come first, and then one run of each policy before a second of any. */
+/**
+ * Picks up to `countMax` runs to show. Violated guarantees come first, and then one run of each policy before
+ * a second of any.
+ */
 export function runsToShow({ policies, rows }: StudyReport, countMax: number): BrokenRun[] {
   const ranked = policies.flatMap((policy) =>
     rows
@@ -51,7 +54,10 @@ export function brokenGuarantees({ broken, failed }: StudyRow): TableCell {
   return text && { text, means: "bad" };
 }
 
-/** @param pageOf returns the path of a run's HTML page, relative to the study's page, or null if none was written */
+/**
+ * @param pageOf returns the path of a run's HTML page, relative to the study's page, or null if none was
+ * written
+ */
 export function violationTable(
   { rows }: StudyReport,
   studyFile: string,

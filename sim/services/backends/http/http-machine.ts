@@ -1,4 +1,7 @@
-/** A mock of a third-party HTTP service, such as a payment provider, defined by its routes and its failure rates. */
+/**
+ * A mock of a third-party HTTP service, such as a payment provider, defined by its routes and its failure
+ * rates.
+ */
 import type { Program } from "../../nodejs/program/program.ts";
 import { identityFor } from "../../nodejs/tls/public-authority.ts";
 import { loadBackendProgram, type BackendMachine } from "../backend-machine.ts";
@@ -8,13 +11,17 @@ import type { RecordedProvider } from "./recorded-provider.ts";
 import type { serve } from "./http-server.ts";
 import type { HttpSettings } from "./http-settings.ts";
 
-/** Defines a mock third-party service. Faults can disconnect it but never crash it. The `trouble` setting controls its failures. */
+/**
+ * Defines a mock third-party service. Faults can disconnect it but never crash it. The `trouble` setting
+ * controls its failures.
+ */
 export function http<State = undefined>(settings: HttpSettings<State>): HttpMachine {
   return { http: settings };
 }
 
 /**
- * @param definition the machine file, which must also run on this machine because it contains the route handlers
+ * @param definition the machine file, which must also run on this machine because it contains the route
+ * handlers
  * @param names additional host names for the TLS certificate
  */
 export async function loadHttp(

@@ -1,4 +1,7 @@
-/** The server program of an `http()` machine. It runs inside the simulation, with simulated time, randomness and network. */
+/**
+ * The server program of an `http()` machine. It runs inside the simulation, with simulated time, randomness
+ * and network.
+ */
 import http, { type IncomingMessage, type ServerResponse } from "node:http";
 import https from "node:https";
 import { setTimeout as wait } from "node:timers/promises";
@@ -8,7 +11,10 @@ import { awaitFate, drawFate, type TroubleSource, USUAL_SHARE } from "../trouble
 import type { HttpCall, HttpSettings, HttpTls, WebhookOptions } from "./http-settings.ts";
 import type { RecordedProvider, RecordedRoute } from "./recorded-provider.ts";
 
-/** The retry delay stops doubling after a few attempts, so that a service that has recovered soon gets its webhook. */
+/**
+ * The retry delay stops doubling after a few attempts, so that a service that has recovered soon gets its
+ * webhook.
+ */
 const WEBHOOK = { delayMs: 100, timeoutMs: 5000, doublings: 5 };
 
 const CODES = { busy: 429, broken: 500, unavailable: 503 };
@@ -25,7 +31,9 @@ export interface HttpServing extends TroubleSource {
   /** Exposes the routes' state to the simulator. Undefined in a run on real processes. */
   readonly store?: RouteAccess;
   readonly recorded?: RecordedProvider | undefined;
-  /** Called before a route handles a POST or PATCH. @returns a function to call after the route has finished */
+  /**
+   * Called before a route handles a POST or PATCH. @returns a function to call after the route has finished
+   */
   readonly watchRoute?: ((request: string, state: unknown) => (() => void) | undefined) | undefined;
 }
 
@@ -169,7 +177,10 @@ function replay(route: RecordedRoute): Response {
   return new Response(body === "" || [204, 205, 304].includes(status) ? null : body, { status, headers });
 }
 
-/** @throws TypeError if the URL can never work. The retry loop would otherwise treat it like a service that is down. */
+/**
+ * @throws TypeError if the URL can never work. The retry loop would otherwise treat it like a service that is
+ * down.
+ */
 function requireWebhookUrl(url: string): void {
   const parsed = URL.canParse(url) ? new URL(url) : null;
   const got = `got ${JSON.stringify(url)}`;
@@ -197,12 +208,18 @@ function endpointsOf({ port, tls }: HttpSettings): readonly Endpoint[] {
   return usual.filter(({ isSecure }) => tls === undefined || isSecure === (tls !== false));
 }
 
-/** Matches a route parameter, which follows `/`, `.` or `-` (`/:id.json`, `/:from-:to`), or a character to escape. */
+/**
+ * Matches a route parameter, which follows `/`, `.` or `-` (`/:id.json`, `/:from-:to`), or a character to
+ * escape.
+ */
 const PARAMETER_OR_SIGN = /(?<=[/.-]):([\p{ID_Start}_]\p{ID_Continue}*)|[^\w/-]/gu;
 /** Characters that are percent-encoded in a URL. Only some Node.js versions encode `^`. */
 const ENCODED = /[^!-~]|["<>^`{}]/;
 
-/** Returns a regex that matches a route's special character, either literal or percent-encoded in upper or lower case. */
+/**
+ * Returns a regex that matches a route's special character, either literal or percent-encoded in upper or
+ * lower case.
+ */
 function patternOf(sign: string): string {
   if (!ENCODED.test(sign)) return `\\${sign}`;
   const encoded = encodeURIComponent(sign).replaceAll(
@@ -241,7 +258,8 @@ function bodyOf(text: string, type = ""): unknown {
 }
 
 function responseOf(returned: unknown): Response {
-  // Clone the response, because a route may return the same object each time and a body can be read only once.
+  // Clone the response, because a route may return the same object each time and a body can be read only
+  // once.
   if (returned instanceof Response) return returned.clone();
   return returned === undefined || returned === null
     ? new Response(null, { status: 204 })

@@ -1,7 +1,10 @@
 /** The types of the `http()` settings, and of the argument that route handlers receive. */
 import type { Trouble } from "../trouble.ts";
 
-/** The fraction of requests (0 to 1) that suffer each kind of failure. Without `repeated`, the sum must be at most 1. */
+/**
+ * The fraction of requests (0 to 1) that suffer each kind of failure. Without `repeated`, the sum must be at
+ * most 1.
+ */
 export interface HttpTrouble extends Trouble {
   /** The fraction of webhooks that are delivered again after they were acknowledged. */
   readonly repeated?: number;
@@ -42,16 +45,19 @@ export interface HttpSettings<State = unknown> {
   /** Creates the state that the routes share. Called once per run. */
   readonly state?: () => State;
   /**
-   * Handlers by method and path, such as `POST /charges/:id/refunds`. A returned `Response` is sent unchanged, any other value as
-   * JSON, and no value as status 204. The route `*` handles all other requests.
+   * Handlers by method and path, such as `POST /charges/:id/refunds`. A returned `Response` is sent
+   * unchanged, any other value as JSON, and no value as status 204. The route `*` handles all other requests.
    */
   readonly routes?: Readonly<Record<string, (call: HttpCall<State>) => unknown>>;
   /**
-   * A file of third-party calls written by `cache-sim record`, relative to the machine file. A request that matches no named
-   * route gets a recorded response, or else goes to the route `*`.
+   * A file of third-party calls written by `cache-sim record`, relative to the machine file. A request that
+   * matches no named route gets a recorded response, or else goes to the route `*`.
    */
   readonly recorded?: string;
-  /** The recorded origin to replay, such as `"https://api.stripe.com"`. Default: the only one, or one named like the machine. */
+  /**
+   * The recorded origin to replay, such as `"https://api.stripe.com"`. Default: the only one, or one named
+   * like the machine.
+   */
   readonly origin?: string;
   /** The response time range. Default: 5 to 50 ms. */
   readonly delayMs?: readonly [min: number, max: number];
@@ -59,7 +65,10 @@ export interface HttpSettings<State = unknown> {
   readonly trouble?: HttpTrouble;
   /** The port to listen on. Default: 80 for HTTP and 443 for HTTPS. */
   readonly port?: number;
-  /** Whether the server uses TLS. By default it does on port 443. Programs trust its certificate, as they would a real provider's. */
+  /**
+   * Whether the server uses TLS. By default it does on port 443. Programs trust its certificate, as they
+   * would a real provider's.
+   */
   readonly tls?: boolean | HttpTls;
 }
 

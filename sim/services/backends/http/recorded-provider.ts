@@ -1,4 +1,7 @@
-/** The interface through which an `http()` machine replays recorded calls. `workloads/recorded/providers/` implements it. */
+/**
+ * The interface through which an `http()` machine replays recorded calls. `workloads/recorded/providers/`
+ * implements it.
+ */
 import type { HttpCall } from "./http-settings.ts";
 
 /** The headers by which a provider recognizes a repeated request. */
@@ -14,7 +17,10 @@ export interface RecordedRoute {
   /** The method and path pattern, such as `POST /v1/orders/:id/capture`. */
   readonly route: string;
   readonly isRead: boolean;
-  /** Returns the response and remembers the call. @param random a random number from the simulated machine, used for new ids */
+  /**
+   * Returns the response and remembers the call. @param random a random number from the simulated machine,
+   * used for new ids
+   */
   answer(nowMs: number, random: number): RecordedAnswer;
 }
 

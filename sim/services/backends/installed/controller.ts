@@ -1,6 +1,7 @@
 /**
- * Talks to `native/controller.c`, which is the parent of a server and owns its temporary folder. All calls are synchronous, so
- * virtual time stands still while the server works. When this thread ends, the pipe closes and the controller cleans up.
+ * Talks to `native/controller.c`, which is the parent of a server and owns its temporary folder. All calls
+ * are synchronous, so virtual time stands still while the server works. When this thread ends, the pipe
+ * closes and the controller cleans up.
  */
 import { execFileSync, spawn } from "node:child_process";
 import {
@@ -51,8 +52,8 @@ export interface Message {
 const HEADER_BYTES = 12;
 const NOTHING = Buffer.alloc(0);
 /**
- * Matches a path that can hold servers' folders: a Unix socket's path has at most 107 bytes, and `LD_PRELOAD` is split at spaces
- * and colons.
+ * Matches a path that can hold servers' folders: a Unix socket's path has at most 107 bytes, and `LD_PRELOAD`
+ * is split at spaces and colons.
  */
 const USABLE_FOLDER = /^[\w./-]{1,60}$/;
 const NOBODY = 65_534;
@@ -141,7 +142,8 @@ function isReachable(folder: string): boolean {
 /** Creates a named pipe, because the pipes that `spawn` creates cannot be read synchronously. */
 function openPipe(path: string): { readonly reader: number; readonly writer: number } {
   inServersFolder(() => execFileSync("mkfifo", [path], { stdio: "pipe" }));
-  // Opening one end of a FIFO blocks until the other end is open, so first open it for both reading and writing.
+  // Opening one end of a FIFO blocks until the other end is open, so first open it for both reading and
+  // writing.
   const both = openSync(path, "r+");
   const ends = { reader: openSync(path, "r"), writer: openSync(path, "w") };
   closeSync(both);

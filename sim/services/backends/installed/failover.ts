@@ -1,7 +1,7 @@
 /**
- * Simulates a managed service's failover from a primary to its replica. The primary sends heartbeats. A replica that receives
- * none for a while is promoted, and the service's host name then resolves to it. The old primary accepts writes until it gets a
- * heartbeat from the new one, and those writes are lost.
+ * Simulates a managed service's failover from a primary to its replica. The primary sends heartbeats. A
+ * replica that receives none for a while is promoted, and the service's host name then resolves to it. The
+ * old primary accepts writes until it gets a heartbeat from the new one, and those writes are lost.
  */
 import type * as dgram from "node:dgram";
 import type { ProgramInstance } from "../../nodejs/program-instance.ts";

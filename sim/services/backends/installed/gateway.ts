@@ -1,4 +1,7 @@
-/** Connects an installed server to a machine's network and clock. After each network or timer event, the server runs until idle. */
+/**
+ * Connects an installed server to a machine's network and clock. After each network or timer event, the
+ * server runs until idle.
+ */
 import type * as net from "node:net";
 import type { SleepSchedule } from "./idle-sleep.ts";
 import type { ConnectionListener, ServerProcess } from "./server-process.ts";
@@ -53,8 +56,8 @@ export class Gateway {
   }
 
   /**
-   * Runs the server until it is idle. @param earliestUs a lower bound for its clock, so that rounding cannot wake it just before
-   * a deadline
+   * Runs the server until it is idle. @param earliestUs a lower bound for its clock, so that rounding cannot
+   * wake it just before a deadline
    */
   step(earliestUs = 0): void {
     if (this.state === "closed") return;
@@ -86,7 +89,10 @@ export class Gateway {
     if (this.options.sleep !== undefined && this.process.deadlineUs <= this.nowUs) this.step();
   }
 
-  /** Like `step`, but also keeps the server awake. Call it after the simulator has queried the server directly. */
+  /**
+   * Like `step`, but also keeps the server awake. Call it after the simulator has queried the server
+   * directly.
+   */
   stepAfterUse(): void {
     this.options.sleep?.stayAwake();
     this.step();
@@ -111,7 +117,10 @@ export class Gateway {
     return sleep === undefined || this.state === "starting" ? this.process.deadlineUs : sleep.wakeUs;
   }
 
-  /** Schedules a wake-up. An earlier timer is kept rather than replaced, since most steps only postpone the deadline a little. */
+  /**
+   * Schedules a wake-up. An earlier timer is kept rather than replaced, since most steps only postpone the
+   * deadline a little.
+   */
   private wakeAt(deadlineUs: number): void {
     if (deadlineUs >= this.timer.deadlineUs) return;
     this.timer.cancel();

@@ -1,15 +1,19 @@
 /**
- * Decides when to wake a server next. Its background threads poll many times a second, which is unobservable while no client
- * waits for a response. So an idle server wakes only for the deadlines of threads that serve clients, such as a pending
- * heartbeat. Overdue background work runs then, and before the next request is delivered.
+ * Decides when to wake a server next. Its background threads poll many times a second, which is unobservable
+ * while no client waits for a response. So an idle server wakes only for the deadlines of threads that serve
+ * clients, such as a pending heartbeat. Overdue background work runs then, and before the next request is
+ * delivered.
  */
 import type { ServerProcess } from "./server-process.ts";
 
-/** How long a server stays awake after a request, so that briefly deferred work, such as writing its log, precedes a crash. */
+/**
+ * How long a server stays awake after a request, so that briefly deferred work, such as writing its log,
+ * precedes a crash.
+ */
 const AFTER_REQUEST_US = 1_000_000;
 /**
- * An idle server still wakes for deadlines up to this far ahead, all in one wake-up. MongoDB updates its coarse clock after such
- * short waits, and would show a stale time if it slept through them.
+ * An idle server still wakes for deadlines up to this far ahead, all in one wake-up. MongoDB updates its
+ * coarse clock after such short waits, and would show a stale time if it slept through them.
  */
 const BRIEF_US = 20_000;
 

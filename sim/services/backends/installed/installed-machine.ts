@@ -1,4 +1,7 @@
-/** Runs an installed database server as a simulated machine. It is reset before each run, and killed by simulated crashes. */
+/**
+ * Runs an installed database server as a simulated machine. It is reset before each run, and killed by
+ * simulated crashes.
+ */
 import { renameSync } from "node:fs";
 import { FullDiskError } from "../../../engine/files/full-disk.ts";
 import type { MachineEnv } from "../../../engine/world/machines/machine-env.ts";
@@ -30,15 +33,18 @@ import { Transcript } from "./transcript.ts";
 import { withConnection } from "./connection.ts";
 
 /**
- * The seed of the server that is forked for each run. It differs from the seed that prepared the data files, or the server would
- * generate the same ids again.
+ * The seed of the server that is forked for each run. It differs from the seed that prepared the data files,
+ * or the server would generate the same ids again.
  */
 const TEMPLATE_SEED = 1;
 
 /** The delay before the machine exits, so that the server's last output can still be sent. */
 const EXIT_MS = 1;
 
-/** How long a newly started server stays awake. It may still be recovering or electing itself while clients send only heartbeats. */
+/**
+ * How long a newly started server stays awake. It may still be recovering or electing itself while clients
+ * send only heartbeats.
+ */
 const AWAKE_AFTER_START_US = 15_000_000;
 
 export interface InstalledService {
@@ -82,7 +88,10 @@ export async function loadInstalled(
 
 interface Start {
   readonly files: ServerFiles;
-  /** How many times a server has already started on these files. Each further start needs a different seed and time. */
+  /**
+   * How many times a server has already started on these files. Each further start needs a different seed and
+   * time.
+   */
   readonly templateCount: number;
   /** An existing, unused server process to reuse. */
   readonly idle?: ServerProcess | undefined;
@@ -254,7 +263,10 @@ function sleepScheduleOf(process: ServerProcess, run: BackendRun): SleepSchedule
   return run.hasSlowTicks === true && allowsSlowTicks === true ? createSlowTicks(process) : undefined;
 }
 
-/** Applies the simulated disk's events since the machine last ran (a new disk or a power loss) to the real files. */
+/**
+ * Applies the simulated disk's events since the machine last ran (a new disk or a power loss) to the real
+ * files.
+ */
 function updateFiles(
   { data, server }: ServerProcess,
   snapshot: Snapshot,
@@ -280,7 +292,8 @@ function createTemplate(
   const { data, server } = process;
   const { bootMs = 0 } = server;
   inServersFolder(() => data.restore(snapshot));
-  // Vary the time and seed for each start, since MongoDB dies if it starts twice in one millisecond or repeats a random name.
+  // Vary the time and seed for each start, since MongoDB dies if it starts twice in one millisecond or
+  // repeats a random name.
   const wallMs = startMs - bootMs * (1 + templateCount / 2);
   process.start({}, { seed: TEMPLATE_SEED + templateCount, wallMs });
   const untilUs = process.monoUs + bootMs * 1000;

@@ -1,4 +1,7 @@
-/** Describes how to run a database server that is installed on the host. Each database implements it in its `installed.ts`. */
+/**
+ * Describes how to run a database server that is installed on the host. Each database implements it in its
+ * `installed.ts`.
+ */
 import type { ServerAccess } from "../store-access.ts";
 import type { ServerConnection } from "./connection.ts";
 import type { Software } from "./software.ts";
@@ -19,36 +22,54 @@ export interface InstalledServer {
   readonly readyLine: RegExp;
   /** The signal that shuts the server down cleanly, without waiting for its clients. */
   readonly stopSignal: NodeJS.Signals;
-  /** How much virtual time the server may need to start. It is started this long before each run. Default: 0. */
+  /**
+   * How much virtual time the server may need to start. It is started this long before each run. Default: 0.
+   */
   readonly bootMs?: number;
-  /** Whether the server starts once and is forked for each run. Suits single-process servers that start slowly. */
+  /**
+   * Whether the server starts once and is forked for each run. Suits single-process servers that start
+   * slowly.
+   */
   readonly isForked?: boolean;
   readonly env?: Readonly<Record<string, string>>;
   readonly replication?: Replication | undefined;
-  /** Returns the command and arguments that initialize the empty data folder. The command runs once, in real time. */
+  /**
+   * Returns the command and arguments that initialize the empty data folder. The command runs once, in real
+   * time.
+   */
   initialize?(paths: ServerPaths): readonly string[];
-  /** The free disk space that `initialize` needs. Set this if the command does not report a full disk itself. */
+  /**
+   * The free disk space that `initialize` needs. Set this if the command does not report a full disk itself.
+   */
   readonly initialBytes?: number;
-  /** Returns the server's arguments. They must keep it in the foreground, listening only on `paths.socket`. */
+  /**
+   * Returns the server's arguments. They must keep it in the foreground, listening only on `paths.socket`.
+   */
   args(paths: ServerPaths, role: Role): readonly string[];
   /** Returns the input that `prepare` reads from files, as JSON data. @throws BackendError */
   readonly readSchema?: () => unknown;
   /** Loads the initial data. Runs once, before `setup`. @returns notes for the user */
   prepare?(connect: () => ServerConnection): Promise<readonly string[]>;
-  /** Returns accessors that apply each copy's recorded server settings after `setup`. See `recorded-settings.ts`. */
+  /**
+   * Returns accessors that apply each copy's recorded server settings after `setup`. See
+   * `recorded-settings.ts`.
+   */
   settingsTargets?(connect: () => ServerConnection): readonly SettingsTarget[];
   /** Runs an invariant's query on a new connection. */
   query(connection: ServerConnection, request: never): unknown;
   /** Rewrites the traffic of one client connection. If undefined, bytes pass through unchanged. */
   translate?(ends: ConnectionEnds): Translator;
   /**
-   * Whether the bytes are a client's monitoring request. Defining this lets the server sleep while idle (see `idle-sleep.ts`).
-   * The server must then handle a request's timeout on the thread that read the request.
+   * Whether the bytes are a client's monitoring request. Defining this lets the server sleep while idle (see
+   * `idle-sleep.ts`). The server must then handle a request's timeout on the thread that read the request.
    */
   readonly isHeartbeat?: (request: Buffer) => boolean;
   /** Whether the server's periodic work may be delayed while it is idle: see `slow-ticks.ts`. */
   readonly allowsSlowTicks?: boolean;
-  /** Whether a power loss cuts off what has been appended to this file since its last sync. Other files lose nothing. */
+  /**
+   * Whether a power loss cuts off what has been appended to this file since its last sync. Other files lose
+   * nothing.
+   */
   readonly isAppendOnly?: (path: string) => boolean;
 }
 

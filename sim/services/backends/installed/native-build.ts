@@ -14,13 +14,16 @@ export const CONTROLLER = "controller";
 export const LIBRARY = "preload.so";
 
 /**
- * Compiler flags. `_FORTIFY_SOURCE` is disabled because its headers define some of the functions that our preload library
- * replaces.
+ * Compiler flags. `_FORTIFY_SOURCE` is disabled because its headers define some of the functions that our
+ * preload library replaces.
  */
 const FLAGS = ["-std=gnu11", "-O1", "-w", "-U_FORTIFY_SOURCE"];
 const LIBRARY_FLAGS = ["-shared", "-fPIC", "-fvisibility=hidden", "-pthread", "-ldl"];
 
-/** Copies the controller and preload library into the folder, since the server's user may be unable to read our home folder. */
+/**
+ * Copies the controller and preload library into the folder, since the server's user may be unable to read
+ * our home folder.
+ */
 export function installNative(folder: string): void {
   const source = fileURLToPath(packageFile("sim/services/backends/installed/native"));
   const files = readdirSync(source).sort();
@@ -29,14 +32,16 @@ export function installNative(folder: string): void {
     [CONTROLLER]: ["controller.c", ...FLAGS],
     [LIBRARY]: [...hooks, ...FLAGS, ...LIBRARY_FLAGS],
   };
-  // The OS release is part of the key, because hosts and containers with different libc versions may share a home folder.
+  // The OS release is part of the key, because hosts and containers with different libc versions may share a
+  // home folder.
   const system = existsSync("/etc/os-release") ? readFileSync("/etc/os-release", "utf8") : "";
   const texts = files.map((name) => hashOf(readFileSync(join(source, name))));
   for (const [name, args] of Object.entries(builds)) {
     const wanted = join(folder, name);
     const build = (): Buffer => compile(source, args, wanted);
     const input = cached(["native", args, process.arch, system, texts], build, { isOfTool: true });
-    // Write the file from a child process. If we had it open while another thread forks, executing it would fail with ETXTBSY.
+    // Write the file from a child process. If we had it open while another thread forks, executing it would
+    // fail with ETXTBSY.
     if (!existsSync(wanted))
       execFileSync("/bin/sh", ["-c", 'command -p cat > "$0"', wanted], { input, stdio: "pipe" });
   }

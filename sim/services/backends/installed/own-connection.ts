@@ -4,7 +4,9 @@ import type { Gateway } from "./gateway.ts";
 import type { ServerProcess } from "./server-process.ts";
 import type { ServerConnection } from "./connection.ts";
 
-/** How far one query may advance the server's clock beyond its machine's, for example to reach a lock timeout. */
+/**
+ * How far one query may advance the server's clock beyond its machine's, for example to reach a lock timeout.
+ */
 const AHEAD_US_MAX = 200_000;
 
 export interface RunningServer {
@@ -19,7 +21,8 @@ export function createOwnConnection(
   let open: (RunningServer & { readonly connection: ServerConnection }) | null = null;
 
   function close(): void {
-    // After a restart, the server may have reused this connection's id, so close it only if the server is the same.
+    // After a restart, the server may have reused this connection's id, so close it only if the server is the
+    // same.
     if (open !== null && open.gateway === running()?.gateway) open.connection.close();
     open = null;
   }

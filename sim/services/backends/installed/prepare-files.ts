@@ -1,4 +1,7 @@
-/** Prepares the data files that a database server starts each run with: a new database with `schema` and `setup` applied. */
+/**
+ * Prepares the data files that a database server starts each run with: a new database with `schema` and
+ * `setup` applied.
+ */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
@@ -39,7 +42,10 @@ const SETUP_MACHINE = "clients";
 const LOOPBACK = "127.0.0.1";
 const NO_END = `has not ended after ${SETUP_S_MAX} s: does it close its connections?`;
 
-/** @param startMs the wall time at the start of a run @returns notes for the user, and the hashes that the setup computed */
+/**
+ * @param startMs the wall time at the start of a run @returns notes for the user, and the hashes that the
+ * setup computed
+ */
 export async function prepareFiles(
   process: ServerProcess,
   host: string,
@@ -76,7 +82,10 @@ export async function prepareFiles(
   }
 }
 
-/** @param run runs one step and returns its error message, or null @returns the hashes that the steps computed @throws BackendError */
+/**
+ * @param run runs one step and returns its error message, or null @returns the hashes that the steps
+ * computed @throws BackendError
+ */
 export function runSteps(
   setup: readonly SetupStep[],
   run: (step: SetupStep, seed: number) => Promise<string | null>,
@@ -144,7 +153,10 @@ export async function runSimulated(
   });
 }
 
-/** Runs a setup program as a real process. The server listens on a loopback port, but its wall clock stays virtual. */
+/**
+ * Runs a setup program as a real process. The server listens on a loopback port, but its wall clock stays
+ * virtual.
+ */
 async function runReal(
   server: ServerProcess,
   host: string,
@@ -155,7 +167,8 @@ async function runReal(
     `(?<=://(?:[^/\\s]*@)?)${host.replaceAll(".", "\\.")}(?::\\d+)?(?=[/?;]|$)`,
     "g",
   );
-  // Without a URL to replace, the program would use the database in its own configuration, which may be a real one.
+  // Without a URL to replace, the program would use the database in its own configuration, which may be a
+  // real one.
   if (![...args, ...Object.values(env)].some((text) => text.search(address) >= 0))
     return `runs as a real process, so its env or args need a URL with the host ${host}, which is replaced by the server's address`;
   noteUnknownInput();

@@ -1,6 +1,7 @@
 /**
- * Applies recorded settings to an installed server. An unknown option would stop a server from starting, so each setting is first
- * tried on the running server. The accepted ones are kept in its data folder, and passed to every later start.
+ * Applies recorded settings to an installed server. An unknown option would stop a server from starting, so
+ * each setting is first tried on the running server. The accepted ones are kept in its data folder, and
+ * passed to every later start.
  */
 // oxlint-disable-next-line no-restricted-imports -- The file belongs to the server, and is no output.
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
@@ -30,7 +31,10 @@ export function acceptedSettings(data: string): Settings {
   return existsSync(path) ? (JSON.parse(readFileSync(path, "utf8")) as Settings) : {};
 }
 
-/** If a database copy failed to load, adds the recorded and the simulated server versions to the error when they differ. */
+/**
+ * If a database copy failed to load, adds the recorded and the simulated server versions to the error when
+ * they differ.
+ */
 export async function withVersions([target]: readonly SettingsTarget[], error: unknown): Promise<unknown> {
   if (!(error instanceof BackendError) || target === undefined) return error;
   // The server may have died, and the original error says more about that.

@@ -1,4 +1,7 @@
-/** Tracks outside files that a server reads, as in `COPY … FROM`, so that stored results are invalidated when those files change. */
+/**
+ * Tracks outside files that a server reads, as in `COPY … FROM`, so that stored results are invalidated when
+ * those files change.
+ */
 import { statSync } from "node:fs";
 import { listInput, noteInput, noteUnknownInput } from "../../nodejs/files/inputs.ts";
 
@@ -13,7 +16,8 @@ export function noteServerInput(path: string): void {
     else if (found.isDirectory()) listInput(path);
     else noteUnknownInput();
   } catch {
-    // The path is inaccessible, for example for lack of permission. The error itself is then recorded as the input.
+    // The path is inaccessible, for example for lack of permission. The error itself is then recorded as the
+    // input.
     noteInput(path);
   }
 }

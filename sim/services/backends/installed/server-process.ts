@@ -1,4 +1,7 @@
-/** Controls an installed server's process. The server runs only during `step`, and only `step` advances its clock. */
+/**
+ * Controls an installed server's process. The server runs only during `step`, and only `step` advances its
+ * clock.
+ */
 import { spawnSync } from "node:child_process";
 import { readFileSync, realpathSync } from "node:fs";
 import { constants } from "node:os";
@@ -112,7 +115,10 @@ export class ServerProcess {
     this.connectionCount = 0;
   }
 
-  /** Turns the idle server into a template that `fork` copies. Returns false on failure. The server stops running either way. */
+  /**
+   * Turns the idle server into a template that `fork` copies. Returns false on failure. The server stops
+   * running either way.
+   */
   freeze(): boolean {
     this.frozenAtUs = this.monoUs;
     this.controller.send("freeze");
@@ -163,7 +169,10 @@ export class ServerProcess {
       throw noteFullDisk(serversFolder());
   }
 
-  /** Advances only the server's clock until `isDone`. @param goal the verb for the error message, such as "start" */
+  /**
+   * Advances only the server's clock until `isDone`. @param goal the verb for the error message, such as
+   * "start"
+   */
   runUntil(goal: string, isDone: () => boolean): void {
     const limitUs = this.monoUs + WAIT_US_MAX;
     for (this.step(); !isDone(); this.step(this.deadlineUs)) {

@@ -1,6 +1,9 @@
 /** Types for the `setup` option, which runs the user's own migration and seed programs. */
 
-/** A setup program, as returned by `program()`. It connects to the server by machine name, and must exit with code 0. */
+/**
+ * A setup program, as returned by `program()`. It connects to the server by machine name, and must exit with
+ * code 0.
+ */
 export interface SetupProgram {
   readonly program: string;
   readonly args?: readonly string[];
@@ -16,5 +19,7 @@ export interface SetupProgram {
   readonly real?: boolean;
 }
 
-/** Programs that run once, in order. Each run starts from a copy of the data that they leave in the server. */
+/**
+ * Programs that run once, in order. Each run starts from a copy of the data that they leave in the server.
+ */
 export type Setup = SetupProgram | readonly SetupProgram[];

@@ -1,7 +1,7 @@
 /**
- * Delays an idle server's periodic work. Redis wakes ten times a second, so an idle day would take 864,000 events. After a minute
- * without traffic, it wakes only every ten seconds. Expiry notifications and the timeouts of long blocking commands can be late
- * by that much. Reads still see exact TTLs.
+ * Delays an idle server's periodic work. Redis wakes ten times a second, so an idle day would take 864,000
+ * events. After a minute without traffic, it wakes only every ten seconds. Expiry notifications and the
+ * timeouts of long blocking commands can be late by that much. Reads still see exact TTLs.
  */
 import type { SleepSchedule } from "./idle-sleep.ts";
 import type { ServerProcess } from "./server-process.ts";

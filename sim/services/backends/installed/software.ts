@@ -47,7 +47,10 @@ export function unsupportedSystem({ platform }: Computer): string | undefined {
   return platform === "win32" ? "Windows" : platform;
 }
 
-/** The folder where `init ci` jobs install the recorded version of a server. It takes precedence over other installations. */
+/**
+ * The folder where `init ci` jobs install the recorded version of a server. It takes precedence over other
+ * installations.
+ */
 export const recordedPrefixOf = ({ packages }: Software): string => `${CONDA_PREFIX}-${packages.conda}`;
 
 export function locate(software: Software, computer: Computer): string | undefined {
@@ -58,7 +61,10 @@ export function locate(software: Software, computer: Computer): string | undefin
   );
 }
 
-/** Explains why a server cannot run and how to fix that, including a missing C compiler. Returns undefined if it can run. */
+/**
+ * Explains why a server cannot run and how to fix that, including a missing C compiler. Returns undefined if
+ * it can run.
+ */
 export function serverProblem(server: Software, computer: Computer = process): string | undefined {
   const system = unsupportedSystem(computer);
   if (system !== undefined)
@@ -79,7 +85,10 @@ export function findProgram(software: Software): string {
   return found;
 }
 
-/** Returns a fingerprint that changes when the program or its libraries are updated. Running it to get a version is too slow. */
+/**
+ * Returns a fingerprint that changes when the program or its libraries are updated. Running it to get a
+ * version is too slow.
+ */
 export function versionOf(program: string): string {
   const path = realpathSync(program);
   const { size, mtimeMs } = statSync(path);
@@ -87,7 +96,10 @@ export function versionOf(program: string): string {
   return JSON.stringify([path, size, mtimeMs, libraries?.mtimeMs, process.env["LD_LIBRARY_PATH"]]);
 }
 
-/** Returns the install command for this host's package manager, or else for the first manager that has the software. */
+/**
+ * Returns the install command for this host's package manager, or else for the first manager that has the
+ * software.
+ */
 export function installCommand(missing: readonly Software[], computer: Computer = process): string {
   if (computer.platform === "darwin" && missing.every((each) => each === COMPILER))
     return "xcode-select --install";

@@ -1,4 +1,7 @@
-/** Measures the CPU and wall time of a long server step, from the controller's periodic reports of the running thread. */
+/**
+ * Measures the CPU and wall time of a long server step, from the controller's periodic reports of the running
+ * thread.
+ */
 import { readFileSync } from "node:fs";
 import type { TimeSpent } from "../../../engine/threads/run-limit.ts";
 

@@ -1,4 +1,7 @@
-/** Checksums of a server's input and output in its last two runs. If the runs differ, they show whether the server diverged first. */
+/**
+ * Checksums of a server's input and output in its last two runs. If the runs differ, they show whether the
+ * server diverged first.
+ */
 import { crc32 } from "node:zlib";
 
 /** Entries beyond this limit are not recorded or compared. */

@@ -8,12 +8,18 @@ import type { ObjectAccess, S3Object } from "../store-access.ts";
 import type { S3Machine, S3Settings } from "../provider-machines.ts";
 import type { serve } from "./s3-server.ts";
 
-/** Defines an S3 server that accepts any credentials. Faults can disconnect it but never crash it; `trouble` sets its failures. */
+/**
+ * Defines an S3 server that accepts any credentials. Faults can disconnect it but never crash it; `trouble`
+ * sets its failures.
+ */
 export function s3(settings: S3Settings = {}): S3Machine {
   return { s3: settings };
 }
 
-/** Returns the objects in an `s3()` machine at the end of the run, sorted by bucket and key. Use it in invariants. */
+/**
+ * Returns the objects in an `s3()` machine at the end of the run, sorted by bucket and key. Use it in
+ * invariants.
+ */
 export function objectsOf(run: RunRecord, machine: string): readonly S3Object[] {
   return contentsOf(run, "s3", machine) as readonly S3Object[];
 }

@@ -1,4 +1,7 @@
-/** Rewrites a request into the one form that S3rver understands: the bucket in the path, its own access key, and a plain body. */
+/**
+ * Rewrites a request into the one form that S3rver understands: the bucket in the path, its own access key,
+ * and a plain body.
+ */
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 
 export interface S3Request {
@@ -43,7 +46,10 @@ export function normalizeRequest(incoming: IncomingMessage, bytes: Buffer, host:
   return { method, path: bucket === null ? path : `/${bucket}${path}`, query, headers, body };
 }
 
-/** Decodes the `aws-chunked` encoding that the AWS SDKs use for streams. Signatures and trailing checksums are ignored. */
+/**
+ * Decodes the `aws-chunked` encoding that the AWS SDKs use for streams. Signatures and trailing checksums are
+ * ignored.
+ */
 function joinChunks(bytes: Buffer): Buffer | null {
   const chunks: Buffer[] = [];
   for (let at = 0; ;) {

@@ -1,7 +1,7 @@
 /**
- * The server program of an `s3()` machine: a proxy in front of S3rver. S3rver writes files in place, so a broken upload would
- * leave half an object. The proxy makes requests atomic, as in S3, by forwarding only complete ones, one at a time. It also adds
- * conditional writes and injected failures.
+ * The server program of an `s3()` machine: a proxy in front of S3rver. S3rver writes files in place, so a
+ * broken upload would leave half an object. The proxy makes requests atomic, as in S3, by forwarding only
+ * complete ones, one at a time. It also adds conditional writes and injected failures.
  */
 import http, { type IncomingMessage, type ServerResponse } from "node:http";
 import https from "node:https";

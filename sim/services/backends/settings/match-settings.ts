@@ -16,7 +16,10 @@ export interface SettingsTarget {
   readonly name: string;
   readonly recorded: ServerProfile;
   readonly rules: SettingRules;
-  /** The settings that the machine file sets explicitly. Their recorded values are neither applied nor reported. */
+  /**
+   * The settings that the machine file sets explicitly. Their recorded values are neither applied nor
+   * reported.
+   */
   readonly overridden: readonly string[];
   read(): Promise<ServerProfile>;
   /** Tries to apply a setting. If the server rejects it, the next `read` shows the old value. */
@@ -45,7 +48,8 @@ export async function matchSettings(
 }
 
 function differences(rules: SettingRules, recorded: ServerProfile, simulated: ServerProfile): string[] {
-  // Compare default values only within the same release. Releases differ in many defaults, and the version note covers that.
+  // Compare default values only within the same release. Releases differ in many defaults, and the version
+  // note covers that.
   const comparesDefaults = recorded.changed === undefined || isSameRelease(recorded, simulated);
   const isCompared = (name: string): boolean =>
     recorded.changed?.includes(name) === true ||

@@ -1,7 +1,7 @@
 /**
- * Describes a database server's version and settings. `record` stores this profile of the real server in its copy, and the
- * simulator reads the profile of its own server with the same queries. Each database has its queries and rules in its
- * `settings.ts`.
+ * Describes a database server's version and settings. `record` stores this profile of the real server in its
+ * copy, and the simulator reads the profile of its own server with the same queries. Each database has its
+ * queries and rules in its `settings.ts`.
  */
 import { hashOf } from "../../../engine/files/disk-cache.ts";
 import { isRandom, isSecret } from "../../../engine/text/secret-names.ts";
@@ -22,13 +22,22 @@ export interface ServerProfile {
   readonly isRestricted?: boolean;
 }
 
-/** Patterns that decide when each recorded setting is applied. A setting that matches none is only reported if it differs. */
+/**
+ * Patterns that decide when each recorded setting is applied. A setting that matches none is only reported if
+ * it differs.
+ */
 export interface SettingRules {
-  /** Settings passed on the command line, before the data is loaded. Every supported server version must accept them. */
+  /**
+   * Settings passed on the command line, before the data is loaded. Every supported server version must
+   * accept them.
+   */
   readonly atStart?: RegExp;
   /** Settings to apply to the running server, where possible, after it has loaded the database copy. */
   readonly afterLoad: RegExp;
-  /** Settings for addresses, logins, files, logs, replication and tuning. They are neither applied nor compared. */
+  /**
+   * Settings for addresses, logins, files, logs, replication and tuning. They are neither applied nor
+   * compared.
+   */
   readonly operational: RegExp;
 }
 
@@ -36,7 +45,9 @@ const DIGEST = "digest/";
 const NUMBER_OR_SWITCH = /^(?:-?\d+(?:\.\d+)?|on|off|yes|no|true|false|)$/i;
 const SENSITIVE_NAME =
   /(?:command|cmd|program|script|(?<!^search_)path|(?<!pro)file(?:name)?|dir(?:ectory)?|librar(?:y|ies)|conninfo|dsn)$|^init_/i;
-/** Matches harmless values: words, lists and time zones, but not paths, URLs, command options or shell syntax. */
+/**
+ * Matches harmless values: words, lists and time zones, but not paths, URLs, command options or shell syntax.
+ */
 const PLAIN_VALUE =
   /^(?!.*(?:^| )-)[\p{L}\d_ .,:+"$@-]*$|^(?:<[\w:+-]+>)?[+-][\d:]+$|^[A-Z]\w+(?:\/[A-Z][\w+-]+)+$/u;
 
@@ -73,7 +84,10 @@ export function applicable(profile: ServerProfile | undefined, rule: RegExp | un
   );
 }
 
-/** Builds a regex that matches setting names. @param list names separated by whitespace, with `*` as a wildcard */
+/**
+ * Builds a regex that matches setting names. @param list names separated by whitespace, with `*` as a
+ * wildcard
+ */
 export function names(list: string): RegExp {
   const patterns = list.trim().replaceAll(".", "\\.").replaceAll("*", "[\\w.-]*").split(/\s+/);
   return new RegExp(`^(?:${patterns.join("|")})$`, "i");

@@ -32,7 +32,10 @@ function installCommandOf(wanted: Version): string {
   );
 }
 
-/** Describes a release mismatch, or returns undefined. Includes an install command unless the simulator's server is just newer. */
+/**
+ * Describes a release mismatch, or returns undefined. Includes an install command unless the simulator's
+ * server is just newer.
+ */
 export function versionDifference(recorded: Version, simulated: Version): string | undefined {
   if (isSameRelease(recorded, simulated)) return undefined;
   const both = `recorded on ${recorded.product} ${recorded.version}, but the simulator runs ${simulated.product} ${simulated.version}`;

@@ -8,7 +8,10 @@ import type { SmtpMachine, SmtpSettings } from "../provider-machines.ts";
 import type { serve } from "./smtp-server.ts";
 import type { Mail } from "../store-access.ts";
 
-/** Defines a mail server that accepts any login. Faults can disconnect it but never crash it; `trouble` sets its failures. */
+/**
+ * Defines a mail server that accepts any login. Faults can disconnect it but never crash it; `trouble` sets
+ * its failures.
+ */
 export function smtp(settings: SmtpSettings = {}): SmtpMachine {
   return { smtp: settings };
 }

@@ -1,4 +1,7 @@
-/** The server program of an `smtp()` machine. It wraps the smtp-server package, and injects failures after each message's data. */
+/**
+ * The server program of an `smtp()` machine. It wraps the smtp-server package, and injects failures after
+ * each message's data.
+ */
 import type { EventEmitter } from "node:events";
 import type * as http from "node:http";
 import { createRequire } from "node:module";

@@ -6,7 +6,10 @@ import type { Invariant } from "../../../engine/contract/invariant.ts";
 type CheckName = keyof typeof SUMMARIES;
 export const CHECK_NAMES = Object.keys(SUMMARIES) as readonly CheckName[];
 
-/** The checks that only need a run's recorded calls. The other checks need separate experiments with races or faults. */
+/**
+ * The checks that only need a run's recorded calls. The other checks need separate experiments with races or
+ * faults.
+ */
 export type CallCheckName = Exclude<CheckName, typeof NO_RACES | typeof ALL_OR_NONE | typeof SCALES_OUT>;
 export const CALL_CHECK_NAMES = CHECK_NAMES.filter(
   (name) => name !== NO_RACES && name !== ALL_OR_NONE && name !== SCALES_OUT,

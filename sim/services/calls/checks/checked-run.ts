@@ -1,6 +1,7 @@
 /**
- * The data that the built-in checks read from a finished run. Verdicts must not depend on a call's `origin`, which only a replay
- * records. Calls are therefore attributed to the operation that caused their event, which can be wrong if a pool queues requests.
+ * The data that the built-in checks read from a finished run. Verdicts must not depend on a call's `origin`,
+ * which only a replay records. Calls are therefore attributed to the operation that caused their event, which
+ * can be wrong if a pool queues requests.
  */
 import type { SourceLine } from "../../../engine/contract/call.ts";
 import type { Operation } from "../../../engine/contract/history.ts";
@@ -21,7 +22,10 @@ export interface CheckedRun extends Traffic {
 }
 
 export interface CheckFinding {
-  /** A one-line description without values or times, so that every run with this defect produces the same summary. */
+  /**
+   * A one-line description without values or times, so that every run with this defect produces the same
+   * summary.
+   */
   readonly summary: string;
   readonly details: string;
   readonly advice: string;

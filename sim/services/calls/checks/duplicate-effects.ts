@@ -1,6 +1,7 @@
 /**
- * Finds requests that a program retried and that took effect twice. This check only serves old saved plans that name
- * `no-duplicate-effects` (see docs/upgrading.md). In all other runs, `trials/faults` finds duplicates.
+ * Finds requests that a program retried and that took effect twice. This check only serves old saved plans
+ * that name `no-duplicate-effects` (see docs/upgrading.md). In all other runs, `trials/faults` finds
+ * duplicates.
  */
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { time } from "../../../engine/text/time-text.ts";
@@ -9,7 +10,10 @@ import type { LiveCall } from "../live-call.ts";
 import { KEPT_BYTES } from "../../wire/values.ts";
 import { type CheckedRun, type CheckFinding, isConfirmed, isHttp } from "./checked-run.ts";
 
-/** An identical request sent sooner than this, while the first is still pending, is treated as a batch and not as a retry. */
+/**
+ * An identical request sent sooner than this, while the first is still pending, is treated as a batch and not
+ * as a retry.
+ */
 const TIMEOUT_US_MIN = 50_000;
 /** More identical requests than this are treated as polling, not as retries. */
 const SAME_MAX = 500;
@@ -40,7 +44,8 @@ export function* duplicateEffects(run: CheckedRun): Iterable<CheckFinding> {
 
   function isExecuted(call: LiveCall): boolean {
     if (routeEffect(call) !== undefined) return call.answer?.status.startsWith("4") !== true;
-    // The client gave up before the response, so assume that the server executed the request if it received it.
+    // The client gave up before the response, so assume that the server executed the request if it received
+    // it.
     if (isHttp(call) && call.answer === null) return call.receivedAt !== null;
     const commit = commitOf(call);
     if (call.transaction !== null && transactionOutcome(commit.request, commit.answer) !== "committed")
@@ -54,7 +59,10 @@ export function* duplicateEffects(run: CheckedRun): Iterable<CheckFinding> {
         from === to && order > (receivedAt?.order ?? Infinity) && order < (answeredAt?.order ?? Infinity),
     );
 
-  /** Describes the evidence that both requests took effect. Returns null if the receiver may have deduplicated them. */
+  /**
+   * Describes the evidence that both requests took effect. Returns null if the receiver may have deduplicated
+   * them.
+   */
   function evidenceOf(first: LiveCall, second: LiveCall): string | null {
     if (!isHttp(first)) {
       // If the database restarted between the two calls, it may have lost the first write.
@@ -131,7 +139,10 @@ export function* duplicateEffects(run: CheckedRun): Iterable<CheckFinding> {
 const createdBy = ({ answer }: LiveCall): string | undefined =>
   answer?.headers?.["location"] ?? /^\{[^{]*?"_?id": ?("[^"]*"|\d+)/.exec(answer?.body ?? "")?.[1];
 
-/** Selects the identical requests that belong to the same operation as `first`. Returns none if that cannot be determined. */
+/**
+ * Selects the identical requests that belong to the same operation as `first`. Returns none if that cannot be
+ * determined.
+ */
 function attemptsOf(
   { record, operationOf }: CheckedRun,
   first: LiveCall,
@@ -140,7 +151,8 @@ function attemptsOf(
   const owner = operationOf(first);
   const attempts = same.filter((call) => (operationOf(call) ?? owner) === owner);
   if (owner === undefined || first.request.summary.includes(owner.id)) return attempts;
-  // Give up if a similar operation overlapped: a pool may have sent its request during this one, which looks like a retry.
+  // Give up if a similar operation overlapped: a pool may have sent its request during this one, which looks
+  // like a retry.
   const lastUs = attempts.at(-1)?.sentAt.timeUs ?? 0;
   const senders = new Set(same.map(operationOf));
   const mayBeOfOther = record.history.some(

@@ -2,7 +2,9 @@
 import { time } from "../../../engine/text/time-text.ts";
 import { type CheckedRun, type CheckFinding, isHttp } from "./checked-run.ts";
 
-/** Older requests are ignored: they may be long polls, or the program has already waited long enough for them. */
+/**
+ * Older requests are ignored: they may be long polls, or the program has already waited long enough for them.
+ */
 const AGE_US_MAX = 1_000_000;
 
 export function* droppedRequests({

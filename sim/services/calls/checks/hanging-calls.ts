@@ -23,7 +23,10 @@ export function* hangingCalls(run: CheckedRun): Iterable<CheckFinding> {
   }
 }
 
-/** Explains why the call hangs. Null for a possible long poll, or if the receiver's own hanging call is reported instead. */
+/**
+ * Explains why the call hangs. Null for a possible long poll, or if the receiver's own hanging call is
+ * reported instead.
+ */
 function reasonOf({ record, programs, operationOf }: CheckedRun, call: LiveCall): string | null {
   const { to, sentAt, receivedAt, answeredAt } = call;
   if (upSinceUs(record, to) > sentAt.timeUs) return `${to} went down without closing the connection`;
@@ -36,12 +39,16 @@ function reasonOf({ record, programs, operationOf }: CheckedRun, call: LiveCall)
   return isAwaited && !programs.has(to) ? `${to} has not answered` : null;
 }
 
-/** Whether a timer may be this call's timeout. It may be pending, or have fired and left the call open, as with `Promise.race`. */
+/**
+ * Whether a timer may be this call's timeout. It may be pending, or have fired and left the call open, as
+ * with `Promise.race`.
+ */
 function mayHaveTimeout({ observer }: CheckedRun, { from, activity, sentAt: { timeUs } }: LiveCall): boolean {
   return [...observer.timers.values()].some((seen) => {
     const { instance, timer, isInternal, createdUs, startedUs } = seen;
     if (instance.machine.id !== from || timer._repeat !== null || startedUs > timeUs) return false;
-    // A socket's idle timeout only emits an event and does not end the call, so it counts only until it has fired.
+    // A socket's idle timeout only emits an event and does not end the call, so it counts only until it has
+    // fired.
     if (isInternal) return !timer._destroyed && startedUs === timeUs;
     const isOutlasting = !timer._destroyed || startedUs + timer._idleTimeout * 1000 > timeUs + 1000;
     return isOutlasting && (seen.activity === activity || createdUs === timeUs);

@@ -4,7 +4,10 @@ import { time } from "../../../engine/text/time-text.ts";
 import { type LiveCall, waitingLines } from "../live-call.ts";
 import { type CheckedRun, type CheckFinding, isConfirmed, isSubscription, STUCK_US } from "./checked-run.ts";
 
-/** The minimum number of idle connections or intervals that is reported as a leak. With fewer, each module may simply have its own. */
+/**
+ * The minimum number of idle connections or intervals that is reported as a leak. With fewer, each module may
+ * simply have its own.
+ */
 const PILE_MIN = 5;
 
 type Calls = readonly [LiveCall, ...LiveCall[]];
@@ -42,7 +45,8 @@ function* openTransactions(run: CheckedRun, connections: readonly Calls[]): Iter
     );
     return !isAtWork;
   });
-  // Find open transactions whose request has no response yet. Their handlers may be waiting for a second connection.
+  // Find open transactions whose request has no response yet. Their handlers may be waiting for a second
+  // connection.
   const waiting = open.filter(
     ({ begin: { from, activity }, last }) =>
       last.answer?.isError === false &&
@@ -77,7 +81,10 @@ function* openTransactions(run: CheckedRun, connections: readonly Calls[]): Iter
   }
 }
 
-/** Finds connections that were opened although earlier ones were idle. A healthy pool connects only when all are busy. */
+/**
+ * Finds connections that were opened although earlier ones were idle. A healthy pool connects only when all
+ * are busy.
+ */
 function* unusedConnections(run: CheckedRun, connections: readonly Calls[]): Iterable<CheckFinding> {
   const { record, serviceOf } = run;
   const groups = groupBy(connections, (calls) =>
@@ -90,7 +97,8 @@ function* unusedConnections(run: CheckedRun, connections: readonly Calls[]): Ite
     for (const calls of group.toSorted((a, b) => lastOf(a).sentAt.order - lastOf(b).sentAt.order)) {
       const last = lastOf(calls);
       if ((run.open.get(last.connection) ?? 0) <= idleUs) continue;
-      // Find when the request that last used this connection finished, since it may have held the connection until then.
+      // Find when the request that last used this connection finished, since it may have held the connection
+      // until then.
       const doneUs = run.calls.reduce(
         (us, { activity, end }) =>
           activity === last.activity ? Math.max(us, end?.at.timeUs ?? Infinity) : us,

@@ -1,4 +1,7 @@
-/** Records extra data for the checks: timers, shutdowns, and whether a repeated request changes a mock API's state. */
+/**
+ * Records extra data for the checks: timers, shutdowns, and whether a repeated request changes a mock API's
+ * state.
+ */
 import { inspect } from "node:util";
 import type { SourceLine } from "../../../engine/contract/call.ts";
 import type { Kernel } from "../../../engine/kernel/kernel.ts";
@@ -27,13 +30,19 @@ export interface Shutdown {
   readonly stack: readonly SourceLine[];
 }
 
-/** Bounds memory in long runs. After each batch of this many timers, finished timers are dropped, except for the newest half batch. */
+/**
+ * Bounds memory in long runs. After each batch of this many timers, finished timers are dropped, except for
+ * the newest half batch.
+ */
 const TIMERS_MAX = 100_000;
 const WHOLE = { depth: null, maxArrayLength: null, maxStringLength: null, customInspect: false };
 
 export class Observer {
   readonly shutdowns: Shutdown[] = [];
-  /** Whether a repeated request changed an `http()` mock's state, keyed by machine and time. Null for a first request. */
+  /**
+   * Whether a repeated request changed an `http()` mock's state, keyed by machine and time. Null for a first
+   * request.
+   */
   readonly routeEffects = new Map<string, boolean | null>();
   /** After `stop()`, this holds only the timers of programs that were still running. */
   readonly timers = new Map<TappedTimer, SeenTimer>();
@@ -89,8 +98,8 @@ export class Observer {
   };
 
   /**
-   * Notes whether a repeated request changes the state of an `http()` mock. @returns a function to call after the route has
-   * finished
+   * Notes whether a repeated request changes the state of an `http()` mock. @returns a function to call after
+   * the route has finished
    */
   watchRoute(machine: string, request: string, state: unknown): (() => void) | undefined {
     const [moment, identity] = [`${machine} ${this.kernel.nowUs}`, `${machine} ${request}`];

@@ -1,4 +1,7 @@
-/** Finds a program that has lost its connection to a backend, still needs it, and does not try again although the backend is back. */
+/**
+ * Finds a program that has lost its connection to a backend, still needs it, and does not try again although
+ * the backend is back.
+ */
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { time } from "../../../engine/text/time-text.ts";
 import type { LiveCall } from "../live-call.ts";
@@ -45,7 +48,10 @@ export function* missingReconnects(run: CheckedRun): Iterable<CheckFinding> {
   }
 }
 
-/** Whether a timer that was started at a failure is still pending. It may be a retry backoff that outlasts the run. */
+/**
+ * Whether a timer that was started at a failure is still pending. It may be a retry backoff that outlasts the
+ * run.
+ */
 function mayRetryLater(
   { observer }: CheckedRun,
   machine: string,
@@ -72,7 +78,10 @@ function lostSubscription(call: LiveCall, calls: readonly LiveCall[]): string | 
   return isCancelled ? null : `It has not repeated ${call.request.kind}`;
 }
 
-/** Returns a message if the operations that need this backend worked before its outage, but all fail after it. Otherwise null. */
+/**
+ * Returns a message if the operations that need this backend worked before its outage, but all fail after it.
+ * Otherwise null.
+ */
 function failingOperations(run: CheckedRun, calls: readonly LiveCall[], backUs: number): string | null {
   const { from, sentAt } = calls.at(-1) as LiveCall;
   if (sentAt.timeUs > backUs) return null;

@@ -1,4 +1,7 @@
-/** Decodes gRPC over HTTP/2. No schema is available, so fields are shown by number, as with `protoc --decode_raw`. */
+/**
+ * Decodes gRPC over HTTP/2. No schema is available, so fields are shown by number, as with
+ * `protoc --decode_raw`.
+ */
 import { unescape } from "node:querystring";
 import type { CallAnswer } from "../../../engine/contract/call.ts";
 import type { Request } from "../../wire/decoder.ts";

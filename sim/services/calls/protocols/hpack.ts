@@ -1,4 +1,7 @@
-/** Decodes HPACK headers (RFC 7541) with parts of hpack.js, whose own decompressor is unusable here because it is asynchronous. */
+/**
+ * Decodes HPACK headers (RFC 7541) with parts of hpack.js, whose own decompressor is unusable here because it
+ * is asynchronous.
+ */
 // @ts-expect-error The package has no types.
 import untyped from "hpack.js";
 
@@ -21,10 +24,16 @@ interface Hpack {
 }
 
 const hpack = untyped as Hpack;
-/** The size of our header table. It can safely be larger than the sender's, because entries are indexed from the newest. */
+/**
+ * The size of our header table. It can safely be larger than the sender's, because entries are indexed from
+ * the newest.
+ */
 const TABLE_BYTES = 1_048_576;
 
-/** Creates a decoder for one direction of a connection. The decoder returns alternating header names and values. */
+/**
+ * Creates a decoder for one direction of a connection. The decoder returns alternating header names and
+ * values.
+ */
 export function createHeaderDecoder(): (block: Buffer) => string[] {
   const table = hpack.table.create({ maxSize: TABLE_BYTES });
   const bits = hpack.decoder.create();

@@ -1,4 +1,7 @@
-/** Decodes HTTP/1.1. Node's own parser is avoided because it runs the program's `nextTick` callbacks, which would change the run. */
+/**
+ * Decodes HTTP/1.1. Node's own parser is avoided because it runs the program's `nextTick` callbacks, which
+ * would change the run.
+ */
 import parsers from "http-parser-js";
 import type { Decoder, PendingCall, Side } from "../../wire/decoder.ts";
 import type { Input, Reading } from "../../../engine/wire/input.ts";

@@ -20,7 +20,10 @@ type Stream = Readonly<Record<Side, HttpMessage>>;
 
 export const decodeHttp2: Decoder = (conversation) => {
   const streams = new Map<number, Stream>();
-  /** The calls by stream id. They are kept after their stream ends, because a client may cancel while the response is in flight. */
+  /**
+   * The calls by stream id. They are kept after their stream ends, because a client may cancel while the
+   * response is in flight.
+   */
   const exchanges = new Map<number, PendingCall>();
   let lastId = 0;
 

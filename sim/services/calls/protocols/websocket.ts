@@ -5,7 +5,10 @@ import { readMessages } from "../../wire/websocket.ts";
 import { bytesText } from "../../wire/values.ts";
 import { UNPACKED_BYTES_MAX } from "./http-messages.ts";
 
-/** Extracts a JSON message's event name from a field such as `type`, or from the first array element, as in Socket.IO. */
+/**
+ * Extracts a JSON message's event name from a field such as `type`, or from the first array element, as in
+ * Socket.IO.
+ */
 const EVENT = /(?:"(?:type|event|action|method|op)": ?|^\d*\[)"([a-z_.:/ -]{1,40})"/i;
 
 export const eventOf = (message: string): string | undefined => EVENT.exec(message)?.[1];

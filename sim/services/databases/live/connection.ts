@@ -37,7 +37,10 @@ export class LiveConnection {
     this.socket.destroy();
   };
 
-  /** Upgrades to TLS. Accepts the certificate that the recorded program accepted, or any that this computer trusts. */
+  /**
+   * Upgrades to TLS. Accepts the certificate that the recorded program accepted, or any that this computer
+   * trusts.
+   */
   async secure(): Promise<void> {
     const { host, certificate } = this.peer;
     const name = net.isIP(host) === 0 && { servername: host };

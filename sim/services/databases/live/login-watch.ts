@@ -1,4 +1,6 @@
-/** What each database needs to extract a client's login from its traffic, inside the user's recorded process. */
+/**
+ * What each database needs to extract a client's login from its traffic, inside the user's recorded process.
+ */
 import type { Input } from "../../../engine/wire/input.ts";
 import type { Peer } from "./peer.ts";
 import { mongodbDigest, scramProof } from "./proofs.ts";

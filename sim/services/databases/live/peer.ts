@@ -2,7 +2,10 @@
 import type { DatabaseKind } from "../../backends/needs.ts";
 import { ADDRESSES, DATABASE_KINDS } from "../registry/addresses.ts";
 
-/** A server that a recorded program connected to, as plain JSON. It may hold a password, so it never goes into git. */
+/**
+ * A server that a recorded program connected to, as plain JSON. It may hold a password, so it never goes into
+ * git.
+ */
 export interface Peer {
   readonly protocol: DatabaseKind | "smtp" | "http" | "unknown";
   /** The host name as the program wrote it. For a Unix socket it is `localhost`, and the port is 0. */
@@ -10,7 +13,10 @@ export interface Peer {
   readonly port: number;
   readonly path?: string;
   readonly isTls: boolean;
-  /** The SHA-256 fingerprint of the certificate that the program accepted, or `any` if it does not verify certificates. */
+  /**
+   * The SHA-256 fingerprint of the certificate that the program accepted, or `any` if it does not verify
+   * certificates.
+   */
   readonly certificate?: string;
   readonly database?: string;
   readonly user?: string;
@@ -39,7 +45,10 @@ export const distinctPeers = (peers: readonly Peer[]): Peer[] => [
 export const serverKey = (peer: Peer): string =>
   `${peer.protocol} ${addressOf(LOOPBACK.test(peer.host) ? { ...peer, host: "localhost" } : peer)}`;
 
-/** Returns a key that identifies a database to copy. MongoDB and Redis get one copy per user, because their copies hold the login. */
+/**
+ * Returns a key that identifies a database to copy. MongoDB and Redis get one copy per user, because their
+ * copies hold the login.
+ */
 export function storeKey(peer: Peer): string {
   const { protocol, database, user } = peer;
   const login = protocol === "mongodb" || protocol === "redis" ? user : undefined;
@@ -101,5 +110,8 @@ function peerAt(protocol: DatabaseKind, url: URL): Peer {
   };
 }
 
-/** Names the environment variable that lets the recorder copy a database with a different login than the program's. */
+/**
+ * Names the environment variable that lets the recorder copy a database with a different login than the
+ * program's.
+ */
 export const loginVariable = ({ protocol }: Peer): string => `CACHE_SIM_${protocol.toUpperCase()}_LOGIN`;

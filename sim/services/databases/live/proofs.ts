@@ -1,4 +1,7 @@
-/** Computes the proofs that database clients send instead of a password. Used to log in, and to verify password candidates. */
+/**
+ * Computes the proofs that database clients send instead of a password. Used to log in, and to verify
+ * password candidates.
+ */
 import { createHash, createHmac, pbkdf2Sync } from "node:crypto";
 
 export type Algorithm = "sha1" | "sha256";

@@ -19,7 +19,10 @@ export async function readLater(
     if (step.done) return step.value;
 }
 
-/** Logs in, and returns a function that reads the changed tables. `marks` holds each table's fingerprint from the last read. */
+/**
+ * Logs in, and returns a function that reads the changed tables. `marks` holds each table's fingerprint from
+ * the last read.
+ */
 export type OpenRows = (
   connection: LiveConnection,
   marks: Map<string, string>,

@@ -1,4 +1,7 @@
-/** The MongoDB client. It runs commands on simulated servers, and `copy.ts` uses it to read the user's running server. */
+/**
+ * The MongoDB client. It runs commands on simulated servers, and `copy.ts` uses it to read the user's running
+ * server.
+ */
 import { createRequire } from "node:module";
 import type * as Bson from "bson";
 import type { ServerConnection } from "../../backends/installed/connection.ts";

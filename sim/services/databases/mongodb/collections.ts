@@ -1,6 +1,6 @@
 /**
- * Keeps a snapshot of MongoDB's collections up to date. `dbHash` shows which small collections have changed, and those are reread.
- * In large collections, only the documents that `writes.ts` finds are reread.
+ * Keeps a snapshot of MongoDB's collections up to date. `dbHash` shows which small collections have changed,
+ * and those are reread. In large collections, only the documents that `writes.ts` finds are reread.
  */
 import type { Document } from "bson";
 import { type ServerAccess, UnavailableError } from "../../backends/store-access.ts";
@@ -15,7 +15,10 @@ const OWN_DATABASES = new Set(["admin", "config", "local"]);
 /** Retryable error codes: a timeout, and the errors from a replica set member that is not the primary yet. */
 const TRANSIENT = new Set([50, 10_107, 11_602, 13_435, 13_436]);
 
-/** The bytes that follow a BSON document's length if its first field is an ObjectId `_id`. The id takes the next 12 bytes. */
+/**
+ * The bytes that follow a BSON document's length if its first field is an ObjectId `_id`. The id takes the
+ * next 12 bytes.
+ */
 const OBJECT_ID = "\x07_id\0";
 
 /** Splits `database.collection` into its two names. */
@@ -62,7 +65,9 @@ export class MongodbCollections {
     throw new (TRANSIENT.has(code) ? UnavailableError : Error)(errmsg);
   }
 
-  /** Returns each collection's name and hash. The hash is undefined if an open transaction blocks `dbHash`. */
+  /**
+   * Returns each collection's name and hash. The hash is undefined if an open transaction blocks `dbHash`.
+   */
   private hashesIn(
     database: string,
     collections?: readonly string[],
@@ -86,7 +91,10 @@ export class MongodbCollections {
     return raw.map((bytes) => Buffer.from(bytes).toString("latin1"));
   }
 
-  /** Reads a time-series collection with sorted fields, because their order changes whenever the server rewrites a bucket. */
+  /**
+   * Reads a time-series collection with sorted fields, because their order changes whenever the server
+   * rewrites a bucket.
+   */
   findMeasurements(database: string, collection: string): string[] {
     return this.find(database, collection, {}).map((stored) => {
       const fields = Object.entries(documentOf(stored)).sort(([a], [b]) => (a < b ? -1 : 1));
@@ -126,7 +134,10 @@ export class MongodbCollections {
     this.tracked.set(table, { uuid: String(info.uuid), rows, writes: noWrites() });
   }
 
-  /** Rereads the written documents. @returns false if the collection also changed in another way, such as by a TTL index */
+  /**
+   * Rereads the written documents. @returns false if the collection also changed in another way, such as by a
+   * TTL index
+   */
   private readWritten(table: string, state: Tracked): boolean {
     const [[database, collection], { rows, writes }] = [partsOf(table), state];
     const limit = writes.appendedCount;
@@ -141,12 +152,16 @@ export class MongodbCollections {
       this.snapshot.noteReplaced(table, rows.replace(keys, stored), stored);
     }
     state.writes = noWrites();
-    // Skip the count check on a replica set: its count includes uncommitted documents, and its oplog misses nothing.
+    // Skip the count check on a replica set: its count includes uncommitted documents, and its oplog misses
+    // nothing.
     const hasOplog = this.access.beforeBytes === undefined;
     return hasOplog || rows.keyCount === this.run(database, { count: collection })?.["n"];
   }
 
-  /** Updates a database's tracked collections. @returns the names of the untracked ones, or undefined if none is tracked */
+  /**
+   * Updates a database's tracked collections. @returns the names of the untracked ones, or undefined if none
+   * is tracked
+   */
   private updateTracked(database: string, present: Set<string>): string[] | undefined {
     if (![...this.tracked.keys()].some((table) => partsOf(table)[0] === database)) return undefined;
     return this.collectionsIn(database).flatMap((listed) => {

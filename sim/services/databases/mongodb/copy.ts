@@ -1,4 +1,7 @@
-/** Copies a MongoDB database as the commands that recreate it. Documents stay raw BSON, which preserves their types. */
+/**
+ * Copies a MongoDB database as the commands that recreate it. Documents stay raw BSON, which preserves their
+ * types.
+ */
 import type { Document } from "bson";
 import { type LiveConnection, logInByScram } from "../live/connection.ts";
 import type { Peer } from "../live/peer.ts";
@@ -15,7 +18,10 @@ type Run = (command: Document, isRaw?: boolean) => Promise<Document>;
 const WIRE_VERSION_WITH_SNAPSHOTS = 13;
 const TIME_MS_MAX = 20_000;
 const BATCH_COUNT = 10_000;
-/** Index options that the server adds when listing indexes, and that must not be passed back to `createIndexes`. */
+/**
+ * Index options that the server adds when listing indexes, and that must not be passed back to
+ * `createIndexes`.
+ */
 const DERIVED = new Set(["ns", "v", "background"]);
 
 async function connectMongodb(connection: LiveConnection): Promise<{ run: Run; hello: Document }> {
@@ -129,7 +135,10 @@ async function copy(
 
 export const openRows: OpenRows = async (connection, marks, isLeftOut) => {
   const { run } = await connectMongodb(connection);
-  /** Lists the collections with their hashes, or without if `dbHash` is not permitted or is blocked by an open transaction. */
+  /**
+   * Lists the collections with their hashes, or without if `dbHash` is not permitted or is blocked by an open
+   * transaction.
+   */
   const hashes = (): Promise<[string, string | undefined][]> =>
     run({ dbHash: 1, maxTimeMS: 100 }).then(
       ({ collections }) => Object.entries(collections),

@@ -116,7 +116,10 @@ function actionOf(name: string, command: Document): DatabaseAction {
   return { write: updates.some(({ upsert }) => upsert === true) ? "upsert" : "update" };
 }
 
-/** `n` counts the documents that a write has matched or inserted. `findAndModify` reports it in `lastErrorObject`. */
+/**
+ * `n` counts the documents that a write has matched or inserted. `findAndModify` reports it in
+ * `lastErrorObject`.
+ */
 function noChangeIn(reply: Document): Pick<CallAnswer, "noChange"> {
   const { n, nModified, upserted } = (reply["lastErrorObject"] ?? reply) as Document;
   if (n === 0) return { noChange: "no-match" };
@@ -141,8 +144,8 @@ function replyOf(document: Document): CallAnswer {
 }
 
 /**
- * Injects an error: misspells the command so that the server rejects it, and replaces the response. MongoDB's own fail points
- * would require test mode.
+ * Injects an error: misspells the command so that the server rejects it, and replaces the response. MongoDB's
+ * own fail points would require test mode.
  */
 const failMongodb: Substituter = (bytes, _error, { transaction }) => {
   if (!isOneOpMsg(bytes) || bytes[HEAD_BYTES - 1] !== 0) return null;

@@ -41,7 +41,8 @@ export function mongodbServer(
     bootMs: 5000,
     isForked: true,
     env: {
-      // The server's own address. A replica set member identifies itself by connecting to each address in the set.
+      // The server's own address. A replica set member identifies itself by connecting to each address in the
+      // set.
       CACHE_SIM_SELF: `${host}:${PORT}`,
       // See `native/counter.c`.
       CACHE_SIM_COUNTER: "mongod",
@@ -116,7 +117,9 @@ function loadCopy(connection: ServerConnection, { name, body }: Copy): void {
   }
 }
 
-/** Whether the message is a driver's monitoring command. The name of a message's first field is its command. */
+/**
+ * Whether the message is a driver's monitoring command. The name of a message's first field is its command.
+ */
 function isHeartbeat(request: Buffer): boolean {
   if (!isOneOpMsg(request)) return false;
   return HEARTBEATS.has(request.toString("latin1", COMMAND_NAME_AT, request.indexOf(0, COMMAND_NAME_AT)));

@@ -8,7 +8,10 @@ export const startsMongodb = (first: Buffer): boolean =>
 
 const ZLIB = 2;
 const BSON = { text: "\x02", binary: "\x05" };
-/** Commands that name a collection. Only these count as using the `admin` database, since drivers send others there on their own. */
+/**
+ * Commands that name a collection. Only these count as using the `admin` database, since drivers send others
+ * there on their own.
+ */
 const ON_COLLECTION = /^(?:find|insert|update|delete|aggregate|count|distinct|findAndModify|createIndexes)\0/;
 
 /** Returns the value of the last BSON field with this name, at any depth. */

@@ -1,4 +1,7 @@
-/** Reads and writes MongoDB wire messages. It needs no BSON library, since `record` loads it into the user's processes. */
+/**
+ * Reads and writes MongoDB wire messages. It needs no BSON library, since `record` loads it into the user's
+ * processes.
+ */
 import { inflateSync } from "node:zlib";
 import { Fields, type Input, type Reading } from "../../../engine/wire/input.ts";
 
@@ -24,7 +27,10 @@ export function opMsg(command: Uint8Array, documents: readonly Uint8Array[] = []
   return message;
 }
 
-/** The command name follows the message header, the document length (4 bytes) and the first field's type (1 byte). */
+/**
+ * The command name follows the message header, the document length (4 bytes) and the first field's type (1
+ * byte).
+ */
 export const COMMAND_NAME_AT = HEAD_BYTES + 4 + 1;
 
 export const opOf = (message: Buffer): number => message.readInt32LE(12);
@@ -33,7 +39,10 @@ export const opOf = (message: Buffer): number => message.readInt32LE(12);
 export const isOneOpMsg = (bytes: Buffer): boolean =>
   bytes.length > COMMAND_NAME_AT && bytes.readInt32LE() === bytes.length && opOf(bytes) === OP.message;
 
-/** Returns the message inside an `OP_COMPRESSED`, or any other message unchanged. @throws unless it uses zlib or no compression */
+/**
+ * Returns the message inside an `OP_COMPRESSED`, or any other message unchanged. @throws unless it uses zlib
+ * or no compression
+ */
 export function uncompressed(message: Buffer): Buffer {
   if (opOf(message) !== OP.compressed) return message;
   const rest = message.subarray(25);

@@ -1,6 +1,7 @@
 /**
- * Finds the documents in large collections that may have changed. On a replica set, we read the oplog. A standalone server has no
- * oplog, but no transactions either, so we evaluate each write's filter just before the server receives the write.
+ * Finds the documents in large collections that may have changed. On a replica set, we read the oplog. A
+ * standalone server has no oplog, but no transactions either, so we evaluate each write's filter just before
+ * the server receives the write.
  */
 import type { Document } from "bson";
 import { Input, withoutWaiting } from "../../../engine/wire/input.ts";
@@ -25,7 +26,10 @@ export const noWrites = (): Writes => ({ ids: [], appendedCount: 0, isUnknown: f
 /** The tracked collections, keyed by `database.collection`. */
 type Tracked = ReadonlyMap<string, { readonly writes: Writes }>;
 
-/** Starts recording writes in each tracked collection's `writes`. @returns a function to call before reading `writes` */
+/**
+ * Starts recording writes in each tracked collection's `writes`. @returns a function to call before reading
+ * `writes`
+ */
 export function followWrites(access: ServerAccess, tracked: Tracked): () => void {
   if (ask(access, "admin", { hello: 1 })["setName"] !== undefined) return followOplog(access, tracked);
   const inputs = new WeakMap<object, Input>();
@@ -37,7 +41,8 @@ export function followWrites(access: ServerAccess, tracked: Tracked): () => void
       for (let message; (message = nextMessage(input)) !== undefined;)
         noteCommand(access, tracked, commandOf(message));
     } catch {
-      // The bytes cannot be parsed, perhaps because the message is compressed or began earlier, so assume that anything changed.
+      // The bytes cannot be parsed, perhaps because the message is compressed or began earlier, so assume
+      // that anything changed.
       inputs.delete(connection);
       forget(tracked);
     }
@@ -59,7 +64,10 @@ function followOplog(access: ServerAccess, tracked: Tracked): () => void {
     ["ts", ...fields, ...fields.map((name) => `o.applyOps.${name}`)].map((name) => [name, 1]),
   );
 
-  /** Reads the newest oplog entries. It scans backwards, since a forward scan waits until new entries are durable. */
+  /**
+   * Reads the newest oplog entries. It scans backwards, since a forward scan waits until new entries are
+   * durable.
+   */
   function latest(limit: number): Document[] {
     const { cursor, errmsg } = ask(access, "local", findNewest("oplog.rs", projection, limit));
     if (cursor === undefined) throw new UnavailableError(errmsg);
@@ -102,7 +110,10 @@ function commandOf(message: Buffer): Document {
   return namespace === undefined ? { ...body, ...sequences } : { ...body, $db: namespace.split(".")[0] };
 }
 
-/** Records which documents a command may write. Dropping or replacing a collection is detected by its new UUID instead. */
+/**
+ * Records which documents a command may write. Dropping or replacing a collection is detected by its new UUID
+ * instead.
+ */
 function noteCommand(access: ServerAccess, tracked: Tracked, command: Document): void {
   const [[name, collection]] = Object.entries(command) as [[string, string]];
   const merges = ((command["pipeline"] ?? []) as Document[]).some((stage) => "$merge" in stage);

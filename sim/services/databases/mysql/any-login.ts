@@ -1,6 +1,7 @@
 /**
- * Rewrites the MariaDB or MySQL handshake so that any password and database are accepted. MariaDB seeds each session from the
- * CPU's cycle counter, so for determinism we replace its challenge and reseed `RAND()` just before the first command.
+ * Rewrites the MariaDB or MySQL handshake so that any password and database are accepted. MariaDB seeds each
+ * session from the CPU's cycle counter, so for determinism we replace its challenge and reseed `RAND()` just
+ * before the first command.
  */
 import { readAll } from "../../../engine/wire/input.ts";
 import type { ConnectionEnds, Translator } from "../../backends/installed/installed-server.ts";
@@ -63,7 +64,10 @@ export function translateLogin(
 
 const afterFirstPacket = (bytes: Buffer): Buffer => bytes.subarray(HEADER_BYTES + bytes.readUIntLE(0, 3));
 
-/** Replaces the random password challenge in a server greeting with a constant. It is stored in two parts after the version. */
+/**
+ * Replaces the random password challenge in a server greeting with a constant. It is stored in two parts
+ * after the version.
+ */
 function withFixedChallenge(greeting: Buffer): Buffer {
   if (greeting[HEADER_BYTES] === ERROR) return greeting;
   const at = greeting.indexOf(0, HEADER_BYTES) + 5;

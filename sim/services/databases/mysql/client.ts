@@ -1,4 +1,7 @@
-/** The MySQL client. It runs scripts on simulated servers, and `live-login.ts` uses it to read the user's running server. */
+/**
+ * The MySQL client. It runs scripts on simulated servers, and `live-login.ts` uses it to read the user's
+ * running server.
+ */
 import { Fields, inputOf, readAll, type Reading, withoutWaiting } from "../../../engine/wire/input.ts";
 import type { ServerConnection } from "../../backends/installed/connection.ts";
 import {
@@ -26,7 +29,10 @@ export const createDatabase = (name: string): string => `create database if not 
 export const queryOf = (sql: string): Buffer =>
   packetsOf(Buffer.concat([Buffer.of(COMMAND.query), Buffer.from(sql)]));
 
-/** Builds the fixed part of a login packet. @param capabilities the flags to set besides those that every login needs */
+/**
+ * Builds the fixed part of a login packet. @param capabilities the flags to set besides those that every
+ * login needs
+ */
 export function loginHead(capabilities: number): Buffer {
   const head = Buffer.alloc(LOGIN_HEAD_BYTES);
   head.writeUInt32LE(CAPABILITY.protocol41 | CAPABILITY.secureConnection | CAPABILITY.plugin | capabilities);

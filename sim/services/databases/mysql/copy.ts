@@ -29,7 +29,10 @@ const TRIGGERS =
   "select 'TRIGGER', trigger_name from information_schema.triggers where trigger_schema = database() order by action_order, 2";
 const BINARY = /binary|blob|^bit$|^geom|point|linestring|polygon|vector/;
 const NUMBER = /^(?:(?:tiny|small|medium|big)?int|decimal|float|double|year)$/;
-/** SQL modes to drop: MySQL lacks NO_AUTO_CREATE_USER, and MariaDB's ONLY_FULL_GROUP_BY rejects queries that MySQL's accepts. */
+/**
+ * SQL modes to drop: MySQL lacks NO_AUTO_CREATE_USER, and MariaDB's ONLY_FULL_GROUP_BY rejects queries that
+ * MySQL's accepts.
+ */
 const UNPORTABLE_MODES = new Set(["NO_AUTO_CREATE_USER", "ONLY_FULL_GROUP_BY"]);
 const ESCAPES: Readonly<Record<string, string>> = {
   "\0": "\\0",

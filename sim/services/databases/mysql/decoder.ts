@@ -1,4 +1,7 @@
-/** The protocol of MySQL and MariaDB: queries and prepared statements. A compressed connection is shown as bytes. */
+/**
+ * The protocol of MySQL and MariaDB: queries and prepared statements. A compressed connection is shown as
+ * bytes.
+ */
 import type { CallAnswer } from "../../../engine/contract/call.ts";
 import { Fields, type Reading } from "../../../engine/wire/input.ts";
 import {
@@ -110,7 +113,8 @@ class Session {
       housekeeping("mysql", "log in", database === "" ? "log in" : `log in to ${database}`),
     );
     for (;;) {
-      // Only a packet with sequence number 0 starts a command. Later packets belong to a login or a file upload.
+      // Only a packet with sequence number 0 starts a command. Later packets belong to a login or a file
+      // upload.
       const isFirst = sequenceOf(yield* client.peek(HEADER_BYTES)) === 0;
       if (isFirst && this.flags & CAPABILITY.zlib) throw new RangeError("the connection is compressed");
       const fields = new Fields(yield* readPayload(client));
@@ -119,8 +123,8 @@ class Session {
   }
 
   private ask(command: number, sent: Request, statement = statementOf()): void {
-    // `BEGIN` implicitly commits an open transaction (`XA START` fails instead). While commands are pending, the state is
-    // unknown.
+    // `BEGIN` implicitly commits an open transaction (`XA START` fails instead). While commands are pending,
+    // the state is unknown.
     const commits =
       this.isInTransaction &&
       this.waiting.length === 0 &&
@@ -269,15 +273,18 @@ class Session {
 }
 
 /**
- * The SQLSTATE, error number and message of each injected error. A lock wait timeout replaces `deadlock`, because one statement
- * cannot imitate a deadlock's rollback.
+ * The SQLSTATE, error number and message of each injected error. A lock wait timeout replaces `deadlock`,
+ * because one statement cannot imitate a deadlock's rollback.
  */
 const MYSQL_ERRORS = {
   cancel: ["70100", 1317, "Query execution was interrupted"],
   deadlock: ["HY000", 1205, "Lock wait timeout exceeded; try restarting transaction"],
 };
 
-/** Replaces a statement with one that raises an error. @param hasAttributes whether queries start with an attribute count */
+/**
+ * Replaces a statement with one that raises an error. @param hasAttributes whether queries start with an
+ * attribute count
+ */
 function failMysql(hasAttributes: () => boolean): Substituter {
   return (bytes, error) => {
     const last = lastMessageAt(bytes, 4, (at) => 4 + bytes.readUIntLE(at, 3));

@@ -1,6 +1,7 @@
 /**
- * Restores the history of MariaDB's system-versioned tables after an undo. Old row versions are not effects: a request that
- * debits an account and then refunds it has changed nothing. But a service can read them, so they must not accumulate.
+ * Restores the history of MariaDB's system-versioned tables after an undo. Old row versions are not effects:
+ * a request that debits an account and then refunds it has changed nothing. But a service can read them, so
+ * they must not accumulate.
  */
 import { memoized } from "../../../engine/kernel/collections.ts";
 import { isLarge } from "../../stores/keyed-rows.ts";
@@ -42,7 +43,8 @@ export class MysqlHistory {
   /**
    * Remembers all row versions of a table, unless it is large.
    *
-   * @param period the names of the table's row start and row end columns, or an empty list if they are implicit
+   * @param period the names of the table's row start and row end columns, or an empty list if they are
+   * implicit
    */
   remember(place: string, fingerprint: string, period: readonly string[]): void {
     const { run, columnsAt } = this.tables;
@@ -57,7 +59,10 @@ export class MysqlHistory {
       states.push({ fingerprint, columns, versions });
   }
 
-  /** Resets a table's history to what it was when the table first had its current rows. Call it inside the undo transaction. */
+  /**
+   * Resets a table's history to what it was when the table first had its current rows. Call it inside the
+   * undo transaction.
+   */
   restore(place: string): void {
     const { run, columnsAt } = this.tables;
     const states = this.states.get(place) ?? [];

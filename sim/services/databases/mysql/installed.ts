@@ -19,7 +19,10 @@ import { applicable } from "../../backends/settings/profile.ts";
 
 const NUMBER_TYPES = new Set([0, 1, 2, 3, 4, 5, 8, 9, 13, 246]);
 
-/** Server options for small files, few threads and no asynchronous kernel I/O. A server ignores unknown `loose` options. */
+/**
+ * Server options for small files, few threads and no asynchronous kernel I/O. A server ignores unknown
+ * `loose` options.
+ */
 const OPTIONS = [
   "--character-set-server=utf8mb4",
   "--max-allowed-packet=1G",
@@ -59,7 +62,8 @@ export function mysqlServer(
     bootMs: 5000,
     isForked: true,
     env: { CACHE_SIM_SPINS: "1" },
-    // Require 64 MB of free disk: MariaDB's setup writes 32 MB and hangs on a full disk, and runs need copies of that data.
+    // Require 64 MB of free disk: MariaDB's setup writes 32 MB and hangs on a full disk, and runs need copies
+    // of that data.
     initialBytes: 2 ** 26,
     initialize({ program, data }) {
       const installer = join(dirname(realpathSync(program)), "../bin/mariadb-install-db");
@@ -99,7 +103,8 @@ export function mysqlServer(
       const recorded = copy.server;
       const select = (sql: string): Promise<string[][]> =>
         Promise.resolve(withConnection(connect(), (connection) => rowsOrNone(connection, sql)));
-      // A collation must match its character set, so if the machine file sets either, both recorded values are ignored.
+      // A collation must match its character set, so if the machine file sets either, both recorded values
+      // are ignored.
       const hasCharset = Object.keys(config).some((name) =>
         /^(?:character.set|collation).server$/.test(name),
       );
@@ -147,7 +152,10 @@ function readSql(file: string, schema: string): string[] {
   );
 }
 
-/** Returns a migration's "up" part, without Drizzle's separators and redundant `AUTO_INCREMENT`, which MariaDB rejects. */
+/**
+ * Returns a migration's "up" part, without Drizzle's separators and redundant `AUTO_INCREMENT`, which MariaDB
+ * rejects.
+ */
 function upSection(sql: string): string {
   const down = [...sql.matchAll(/^--(.*)/gm)].find(([, comment = ""]) =>
     DOWN.some((marker) => marker.test(comment.trim().toLowerCase())),
@@ -168,7 +176,10 @@ function readText(path: string, schema: string): string {
   }
 }
 
-/** Splits a script at custom delimiters, since only the mysql client understands `DELIMITER`. The server handles semicolons. */
+/**
+ * Splits a script at custom delimiters, since only the mysql client understands `DELIMITER`. The server
+ * handles semicolons.
+ */
 function splitAtDelimiters(sql: string): string[] {
   const parts = sql.split(/^[ \t]*delimiter[ \t]+(\W+?)[ \t\r]*$/im);
   return parts

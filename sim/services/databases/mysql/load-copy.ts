@@ -4,7 +4,9 @@ import type { Copy } from "../../backends/copies.ts";
 import type { ServerConnection } from "../../backends/installed/connection.ts";
 import { logIn, runScript } from "./client.ts";
 
-/** Separates the statements in a copy. A semicolon is not enough, because stored routines contain semicolons. */
+/**
+ * Separates the statements in a copy. A semicolon is not enough, because stored routines contain semicolons.
+ */
 export const END_OF_STATEMENT = "\n; -- end of statement\n";
 
 const UNKNOWN_COLLATION = /^error 1273: .*'([a-z\d]+)_(\w+)'/;

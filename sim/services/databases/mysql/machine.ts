@@ -4,9 +4,15 @@ import type { Setup } from "../../backends/installed/setup.ts";
 export interface MysqlSettings {
   /** Database copies made by `cache-sim record`. Each run starts from this data. */
   readonly data?: string | readonly string[];
-  /** The initial schema and data of each run: SQL text, the path of a `.sql` file such as a dump, or a migrations folder. */
+  /**
+   * The initial schema and data of each run: SQL text, the path of a `.sql` file such as a dump, or a
+   * migrations folder.
+   */
   readonly schema?: string;
-  /** The database in which `schema` runs, `app` by default. Any other is created, empty, when a client logs in to it. */
+  /**
+   * The database in which `schema` runs, `app` by default. Any other is created, empty, when a client logs in
+   * to it.
+   */
   readonly database?: string;
   /** Options of the server, as `{ innodb_lock_wait_timeout: 2 }`. */
   readonly config?: Readonly<Record<string, string | number>>;
@@ -17,7 +23,10 @@ export interface MysqlMachine {
   readonly mysql: MysqlSettings;
 }
 
-/** Runs the installed MariaDB or MySQL in virtual time. A machine named `db` is reached at `mysql://db/app`, with any login. */
+/**
+ * Runs the installed MariaDB or MySQL in virtual time. A machine named `db` is reached at `mysql://db/app`,
+ * with any login.
+ */
 export function mysql(settings: MysqlSettings = {}): MysqlMachine {
   return { mysql: settings };
 }

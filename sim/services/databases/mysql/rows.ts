@@ -1,4 +1,7 @@
-/** Encodes MariaDB or MySQL rows losslessly as text, and builds the SQL that selects, deletes and inserts them. */
+/**
+ * Encodes MariaDB or MySQL rows losslessly as text, and builds the SQL that selects, deletes and inserts
+ * them.
+ */
 import type { Data } from "../../../engine/contract/history.ts";
 import { numberIfExact } from "../../stores/numbers.ts";
 import { quoted } from "./client.ts";
@@ -18,7 +21,10 @@ export interface Column extends Encoding {
   readonly name: string;
   readonly isKey: boolean;
   readonly isGenerated: boolean;
-  /** Whether the column can be used in lookups: its values are short, equal their own literals, and read the same in every session. */
+  /**
+   * Whether the column can be used in lookups: its values are short, equal their own literals, and read the
+   * same in every session.
+   */
   readonly isComparable: boolean;
 }
 
@@ -58,21 +64,28 @@ export const selectionOf = (place: string, columns: readonly Column[]): string =
 
 /** The `information_schema` table types that hold rows. */
 export const TABLE_TYPES = { plain: "BASE TABLE", versioned: "SYSTEM VERSIONED" };
-/** A condition on `information_schema.columns` for the two columns in which MariaDB stores when a row version was valid. */
+/**
+ * A condition on `information_schema.columns` for the two columns in which MariaDB stores when a row version
+ * was valid.
+ */
 export const IS_PERIOD = "ifnull(generation_expression, '') in ('ROW START', 'ROW END')";
 
 /**
- * A subquery that hashes all rows of a table. `CHECKSUM TABLE` is too weak for this: it adds up CRCs of rows without separating
- * their columns, so it misses `SET b = a, a = ''`, and often misses two rows that swap a value.
+ * A subquery that hashes all rows of a table. `CHECKSUM TABLE` is too weak for this: it adds up CRCs of rows
+ * without separating their columns, so it misses `SET b = a, a = ''`, and often misses two rows that swap a
+ * value.
  */
 export function fingerprintOf(place: string, columns: readonly Pick<Column, "name" | "select">[]): string {
   const cells = columns.map((column) => `quote(cast(${column.select(quoted(column.name))} as binary))`);
   const hash = `cast(conv(left(sha2(concat(${cells.join()}), 256), 15), 16, 10) as unsigned)`;
-  // A row larger than `max_allowed_packet` hashes to NULL. It gets a unique value instead, so it always counts as changed.
+  // A row larger than `max_allowed_packet` hashes to NULL. It gets a unique value instead, so it always
+  // counts as changed.
   return `(select ifnull(sum(ifnull(${hash}, uuid_short())), 0) from ${place})`;
 }
 
-/** Builds a WHERE condition that can use an index. It also matches values that the collation treats as equal. */
+/**
+ * Builds a WHERE condition that can use an index. It also matches values that the collation treats as equal.
+ */
 export function lookupOf(columns: readonly Column[], cells: Cells): string {
   const conditions = columns.map((column, index) => {
     const cell = cells[index] ?? null;
@@ -90,7 +103,8 @@ export function cellsOf(columns: readonly Column[], stored: string): Row {
 
 export function deletion(place: string, row: Row): string {
   const key = row.filter(([{ isKey }]) => isKey);
-  // Without a primary key, compare the bytes, since two rows may differ only in ways that the collation ignores.
+  // Without a primary key, compare the bytes, since two rows may differ only in ways that the collation
+  // ignores.
   const conditions =
     key.length > 0
       ? key.map(([column, cell]) => `${quoted(column.name)} = ${column.literal(cell ?? "")}`)

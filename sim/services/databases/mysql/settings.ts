@@ -1,4 +1,6 @@
-/** Reads a MariaDB or MySQL server's version and settings, and defines which settings the simulator copies. */
+/**
+ * Reads a MariaDB or MySQL server's version and settings, and defines which settings the simulator copies.
+ */
 import { names, type ServerProfile, type SettingRules, settingsOf } from "../../backends/settings/profile.ts";
 import { versionIn } from "../../backends/settings/versions.ts";
 
@@ -30,9 +32,14 @@ const CHANGED = {
     where global_value_origin not in ('COMPILE-TIME', 'AUTO')`,
   MySQL: "select variable_name from performance_schema.variables_info where variable_source <> 'COMPILED'",
 };
-/** Selects the current UTC offset. The simulated server has no time zone tables, so it cannot use a zone name. */
+/**
+ * Selects the current UTC offset. The simulated server has no time zone tables, so it cannot use a zone name.
+ */
 const OFFSET = "select time_format(timediff(now(), utc_timestamp()), '%H:%i')";
-/** The smallest `max_allowed_packet` that we apply, since the simulator's own statements that restore rows must fit in a packet. */
+/**
+ * The smallest `max_allowed_packet` that we apply, since the simulator's own statements that restore rows
+ * must fit in a packet.
+ */
 const PACKET_BYTES_MIN = 2 ** 20;
 
 /** Reads the server's version and settings. The session must still be using the server's time zone. */
@@ -66,7 +73,10 @@ export async function mysqlProfile(select: Select): Promise<ServerProfile> {
   };
 }
 
-/** Summarizes `SHOW GRANTS`, which is empty without access control. Each grant's end is dropped, as it may hold a password hash. */
+/**
+ * Summarizes `SHOW GRANTS`, which is empty without access control. Each grant's end is dropped, as it may
+ * hold a password hash.
+ */
 function privilegesIn(grants: readonly string[]): string {
   const granted = grants.flatMap((grant) => /^GRANT (?!USAGE |PROXY )(.+?) TO /.exec(grant)?.[1] ?? []);
   const hasAll = granted.some((each) =>
@@ -75,9 +85,13 @@ function privilegesIn(grants: readonly string[]): string {
   return hasAll || grants.length === 0 ? "all" : granted.join("; ");
 }
 
-/** Returns the `SET` statement, or undefined to skip the setting. @param value has no apostrophe or backslash: see `isSensitive` */
+/**
+ * Returns the `SET` statement, or undefined to skip the setting. @param value has no apostrophe or backslash:
+ * see `isSensitive`
+ */
 export function mysqlAssignment(name: string, value: string, isSameProduct: boolean): string | undefined {
-  // MariaDB and MySQL interpret some SQL modes differently. The portable modes are applied through the copy's `config`.
+  // MariaDB and MySQL interpret some SQL modes differently. The portable modes are applied through the copy's
+  // `config`.
   if (name === "sql_mode" && !isSameProduct) return undefined;
   if (name === "max_allowed_packet" && Number(value) < PACKET_BYTES_MIN) return undefined;
   if (name === "transaction_isolation")

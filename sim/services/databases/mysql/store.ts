@@ -44,7 +44,8 @@ export function openMysql(access: ServerAccess): Store {
           ...removed.map((stored) => insertion(place, cellsOf(columns, stored))),
         ];
       });
-      // Drop the user's triggers during the undo and recreate them afterwards, since no setting disables them.
+      // Drop the user's triggers during the undo and recreate them afterwards, since no setting disables
+      // them.
       const dropped: string[] = [];
       try {
         for (const trigger of run(TRIGGERS).filter((names) => steps.has(placeOf(names)))) {
@@ -71,7 +72,8 @@ export function openMysql(access: ServerAccess): Store {
     save() {
       const tables = listTables();
       const known = new Set(tables.map(placeOf));
-      // Install the logging triggers here. A run that never calls `save` reads the tables only twice, and needs no triggers.
+      // Install the logging triggers here. A run that never calls `save` reads the tables only twice, and
+      // needs no triggers.
       writes.begin(tables);
       const counters = new Map(run(COUNTERS).map((names) => [placeOf(names), names[2]]));
       return (undoAll) => {

@@ -1,6 +1,6 @@
 /**
- * Keeps a snapshot of a MariaDB or MySQL server's tables up to date. Hashes show which small tables have changed, and those are
- * reread. In large tables, only the rows that `writes.ts` finds are reread.
+ * Keeps a snapshot of a MariaDB or MySQL server's tables up to date. Hashes show which small tables have
+ * changed, and those are reread. In large tables, only the rows that `writes.ts` finds are reread.
  */
 import { type ServerAccess, UnavailableError } from "../../backends/store-access.ts";
 import { Snapshot } from "../../stores/store.ts";
@@ -32,7 +32,10 @@ const LOCKED = /^error (?:1040|1205|1213):/;
 export interface WatchedTables extends Omit<MysqlTables, "read"> {
   readonly writes: MysqlWrites;
   readonly history: MysqlHistory;
-  /** The name under which a table's changes are reported. It has a database prefix unless it is in the machine's main database. */
+  /**
+   * The name under which a table's changes are reported. It has a database prefix unless it is in the
+   * machine's main database.
+   */
   readonly tableName: (names: Cells) => string;
   readonly listTables: () => Cells[];
   readonly update: () => void;
@@ -48,7 +51,10 @@ export function watchTables(access: ServerAccess): WatchedTables {
   const tableName = ([database, name]: Cells): string =>
     database === access.database ? `${name}` : `${database}.${name}`;
 
-  /** Runs scripts. An error closes the connection, causing a rollback. @returns the rows of the last script's first statement */
+  /**
+   * Runs scripts. An error closes the connection, causing a rollback. @returns the rows of the last script's
+   * first statement
+   */
   function run(...scripts: readonly string[]): Cells[] {
     return access.use((ask, isNew) => {
       const refusal = isNew ? logIn({ ask }, true) : null;
@@ -82,7 +88,8 @@ export function watchTables(access: ServerAccess): WatchedTables {
     const rows = run(selectionOf(place, columns));
     const fingerprint = run(`select ${fingerprintOf(place, columns)}`)[0]?.[0] ?? "";
     columnsAt.set(place, columns);
-    // History can be restored only if it is versioned by timestamps. The server rejects inserted history with transaction ids.
+    // History can be restored only if it is versioned by timestamps. The server rejects inserted history with
+    // transaction ids.
     if (names[2] === TABLE_TYPES.versioned && period.every(([, type]) => type?.startsWith("timestamp")))
       history.remember(
         place,

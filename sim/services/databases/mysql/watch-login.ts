@@ -19,7 +19,10 @@ import {
 export const startsMysql = (first: Buffer): boolean => first.toString("latin1", 1, 5) === "\0\0\0\x0a";
 
 const USE = /(?:^|;)\s*use\s+(?:`([^`]+)`|([\w$]+))\s*(?:;|$)/gi;
-/** Matches the database in `FROM db.table`. Used only if none is selected, since otherwise a dotted name is usually a column. */
+/**
+ * Matches the database in `FROM db.table`. Used only if none is selected, since otherwise a dotted name is
+ * usually a column.
+ */
 const QUALIFIED = /\b(?:from|join|into|update)\s+(?:`([^`]+)`|([\w$]+))\./gi;
 const OWN_DATABASES = /^(?:mysql|sys|information_schema|performance_schema)$/i;
 

@@ -19,7 +19,9 @@ export const COMMAND = {
   close: 25,
   bulk: 250,
 };
-/** The flags with which client and server announce their features. `compression` covers both zlib and zstd. */
+/**
+ * The flags with which client and server announce their features. `compression` covers both zlib and zstd.
+ */
 export const CAPABILITY = {
   longPassword: 0x1,
   withDatabase: 0x8,
@@ -65,7 +67,10 @@ export function cellOf(fields: Fields): Buffer | null {
   return null;
 }
 
-/** @param hasExtendedTypes whether MariaDB's extended type capability is on, which adds one string to the packet */
+/**
+ * @param hasExtendedTypes whether MariaDB's extended type capability is on, which adds one string to the
+ * packet
+ */
 export function columnOf(payload: Buffer, hasExtendedTypes = false): Column {
   const fields = new Fields(payload);
   const names = Array.from({ length: hasExtendedTypes ? 7 : 6 }, () => bytesOf(fields));
@@ -114,7 +119,10 @@ export function parseLogin(payload: Buffer): Login {
   };
 }
 
-/** Extracts the authentication plugin and nonce from the server's greeting, or from its request to switch plugins. */
+/**
+ * Extracts the authentication plugin and nonce from the server's greeting, or from its request to switch
+ * plugins.
+ */
 export function mysqlChallenge(payload: Buffer): { readonly plugin: string; readonly nonce: Buffer } {
   const at = payload.indexOf(0, 1) + 1;
   if (payload[0] === 0xfe)

@@ -1,7 +1,7 @@
 /**
- * Finds the rows of large InnoDB tables that may have changed. Triggers log each written row's key in the same transaction.
- * Foreign key cascades fire no trigger, so we follow them in our copy of the rows. Neither do `TRUNCATE` and other DDL, which we
- * detect by a change in the table's id or definition.
+ * Finds the rows of large InnoDB tables that may have changed. Triggers log each written row's key in the
+ * same transaction. Foreign key cascades fire no trigger, so we follow them in our copy of the rows. Neither
+ * do `TRUNCATE` and other DDL, which we detect by a change in the table's id or definition.
  */
 import { groupBy, memoized } from "../../../engine/kernel/collections.ts";
 import { quoted } from "./client.ts";
@@ -15,11 +15,14 @@ const LOG = "mysql.cache_sim_log";
 /** The log table has no AUTO_INCREMENT column, which would make a statement lock the whole log. */
 const CREATE_LOG = `create table if not exists ${LOG}
   (id bigint unsigned primary key, table_number int, kind int, row_key mediumblob) engine = InnoDB`;
-/** The kinds of logged write: to plain values only, to the row's keys (or a delete), or to a value that foreign keys reference. */
+/**
+ * The kinds of logged write: to plain values only, to the row's keys (or a delete), or to a value that
+ * foreign keys reference.
+ */
 const KIND = { values: 0, links: 1, referenced: 2 };
 /**
- * Lists the columns of all foreign keys. We join the result with that of `CASCADING` in JavaScript, since the server joins
- * `information_schema` views slowly.
+ * Lists the columns of all foreign keys. We join the result with that of `CASCADING` in JavaScript, since the
+ * server joins `information_schema` views slowly.
  */
 const FOREIGN_KEYS = `select table_schema, table_name, constraint_name, referenced_table_schema, referenced_table_name, column_name,
   referenced_column_name from information_schema.key_column_usage where referenced_table_name is not null order by ordinal_position`;
@@ -117,7 +120,10 @@ export class MysqlWrites {
     }
   }
 
-  /** Updates the snapshot of the tracked tables. @returns false if a table definition has changed, which ends the tracking */
+  /**
+   * Updates the snapshot of the tracked tables. @returns false if a table definition has changed, which ends
+   * the tracking
+   */
   update(): boolean {
     if (this.tracked.length === 0) return true;
     const { run, snapshot, columnsAt, read } = this.tables;
@@ -130,8 +136,8 @@ export class MysqlWrites {
     }
     const logged = run(`select id, table_number, kind, row_key from ${LOG} order by id`);
     const { keys, whole } = this.suspectsOf(logged);
-    // Do all reads that can fail on a lock before changing the snapshot, since a retry needs the old parent rows to find their
-    // children.
+    // Do all reads that can fail on a lock before changing the snapshot, since a retry needs the old parent
+    // rows to find their children.
     const found = this.tracked.flatMap((table) => {
       if (whole.has(table) || ids.get(table.place) !== this.ids.get(table.place)) {
         whole.add(table);
@@ -156,7 +162,10 @@ export class MysqlWrites {
     return true;
   }
 
-  /** Returns the keys of rows that may have changed, directly or through a cascade, and the tables that must be reread entirely. */
+  /**
+   * Returns the keys of rows that may have changed, directly or through a cascade, and the tables that must
+   * be reread entirely.
+   */
   private suspectsOf(logged: readonly Cells[]): { keys: Map<Tracked, Set<string>>; whole: Set<Tracked> } {
     const [keys, whole, followed] = [new Map<Tracked, Set<string>>(), new Set<Tracked>(), new Set<string>()];
     const queue = logged.map(([, number, kind, key]) => ({
@@ -214,7 +223,10 @@ export class MysqlWrites {
     };
   }
 
-  /** Returns a table's primary key columns. Without a primary key, returns all comparable columns, so that any index can be used. */
+  /**
+   * Returns a table's primary key columns. Without a primary key, returns all comparable columns, so that any
+   * index can be used.
+   */
   private keyAt(place: string): Column[] {
     const columns = (this.tables.columnsAt.get(place) ?? []).filter(({ isComparable }) => isComparable);
     return columns.some(({ isKey }) => isKey) ? columns.filter(({ isKey }) => isKey) : columns;
@@ -231,7 +243,10 @@ export class MysqlWrites {
     return this.tables.run(`show create table ${place}`)[0]?.[1]?.replace(/ AUTO_INCREMENT=\d+/, "");
   }
 
-  /** Reads InnoDB's table ids, one per partition. InnoDB names a table `database/table`, with escapes such as `@002d`. */
+  /**
+   * Reads InnoDB's table ids, one per partition. InnoDB names a table `database/table`, with escapes such as
+   * `@002d`.
+   */
   private readIds(): Map<string, string> {
     const decode = (name: string): string =>
       name.replaceAll(/@([\da-f]{4})/g, (_, hex: string) => String.fromCodePoint(Number.parseInt(hex, 16)));
@@ -284,7 +299,8 @@ export class MysqlWrites {
       update: `${log("old", kind)} if ${changes(own)} then ${log("new", KIND.values)} end if;`,
       delete: log("old", KIND.links),
     };
-    // The triggers ignore error 1054 (unknown column), so that writes still work after a program drops or renames a column.
+    // The triggers ignore error 1054 (unknown column), so that writes still work after a program drops or
+    // renames a column.
     return Object.entries(bodies).map(
       ([
         event,

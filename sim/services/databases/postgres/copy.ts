@@ -1,4 +1,7 @@
-/** Copies a PostgreSQL database as an SQL dump. `pg_dump` writes the schema, and we stream the rows between its two sections. */
+/**
+ * Copies a PostgreSQL database as an SQL dump. `pg_dump` writes the schema, and we stream the rows between
+ * its two sections.
+ */
 import { isSensitive } from "../../backends/settings/profile.ts";
 import type { LiveConnection } from "../live/connection.ts";
 import { loginVariable, type Peer } from "../live/peer.ts";
@@ -10,7 +13,9 @@ import { POSTGRES_FORMATS, postgresRows } from "./read-rows.ts";
 import { postgresProfile } from "./settings.ts";
 
 const OWN_SCHEMA = "n.nspname !~ '^pg_' and n.nspname <> 'information_schema'";
-/** Selects the user's relations. An extension's tables hold user data only if they are listed in `extconfig`. */
+/**
+ * Selects the user's relations. An extension's tables hold user data only if they are listed in `extconfig`.
+ */
 const RELATIONS = `pg_class c join pg_namespace n on n.oid = c.relnamespace and ${OWN_SCHEMA}
   left join pg_extension e on c.oid = any(e.extconfig)
   where (e.oid is not null or not exists
@@ -32,7 +37,9 @@ const TABLES = `select ${NAME},
     row_security_active(c.oid)
   from ${RELATIONS} and c.relkind = 'r' order by 1`;
 
-/** Generates `setval` calls. A sequence that the user cannot read continues after its column's largest value. */
+/**
+ * Generates `setval` calls. A sequence that the user cannot read continues after its column's largest value.
+ */
 const SEQUENCES = `select case
     when ${may("has_sequence_privilege(c.oid, 'select')")} then
       format('select format(%L, %L, last_value, is_called) from %s', 'SELECT pg_catalog.setval(%L, %s, %L);', ${NAME}, ${NAME})
@@ -50,12 +57,18 @@ const ROLES = `select format('CREATE ROLE %I %s;', rolname, concat_ws(' ', case 
   union all select format('ALTER DATABASE postgres OWNER TO %s;', datdba::regrole) from pg_database where datname = current_database()`;
 const RESTRICTED_ROLES = `select rolname from pg_roles
   where rolcanlogin and not rolsuper and rolname <> 'postgres'`;
-/** Generates the `GRANT` statements that `pg_dump` omits: those on the database, and the default ones on the schema `public`. */
+/**
+ * Generates the `GRANT` statements that `pg_dump` omits: those on the database, and the default ones on the
+ * schema `public`.
+ */
 const GRANTS = `select 'REVOKE TEMPORARY ON DATABASE postgres FROM PUBLIC;'
   union all select format('GRANT %s ON %s TO %s;', privilege_type, object, case grantee when 0 then 'PUBLIC' else grantee::regrole::text end)
     from (select 'DATABASE postgres', coalesce(datacl, acldefault('d', datdba)) from pg_database where datname = current_database()
       union all select 'SCHEMA public', nspacl from pg_namespace where nspname = 'public') found (object, acl), aclexplode(acl)`;
-/** Queries the settings that the program's sessions start with. `$user` is expanded, since the simulated user has another name. */
+/**
+ * Queries the settings that the program's sessions start with. `$user` is expanded, since the simulated user
+ * has another name.
+ */
 const settingsFor = (user: string): string => `select distinct on (name) name, value,
     format('ALTER DATABASE postgres SET %I TO %s;', name, case when name = 'search_path' and value <> ''
       then replace(value, '"$user"', case when to_regnamespace(quote_ident(login)) is null then '"$user"' else quote_ident(login) end)
@@ -68,7 +81,10 @@ const settingsFor = (user: string): string => `select distinct on (name) name, v
     union all select name, reset_val, -1 from pg_settings where name in ('search_path', 'TimeZone', 'DateStyle', 'IntervalStyle',
       'default_transaction_isolation', 'default_text_search_config')) found (name, value, rank)
   where name !~ '_preload_libraries$|^log_|^role$' order by name, rank desc`;
-/** Queries the database's locale. Returns no row if it sorts by bytes, as some systems do whatever the locale's name. */
+/**
+ * Queries the database's locale. Returns no row if it sorts by bytes, as some systems do whatever the
+ * locale's name.
+ */
 const LOCALE = `select coalesce(to_json(d) ->> 'datlocale', to_json(d) ->> 'daticulocale', datcollate)
   from pg_database d where datname = current_database() and 'a' < 'B'`;
 const LARGE_OBJECTS = `copy (select format('SELECT pg_catalog.lo_from_bytea(%s, decode(%L, ''hex''));', oid, encode(lo_get(oid), 'hex'))
@@ -83,7 +99,8 @@ const PG_DUMP = [
 
 export async function openSource(connection: LiveConnection, recorded: Peer): Promise<Source> {
   const client = await connectPostgres(connection);
-  // All later settings end with this transaction, so none leak into a session that a pooler hands to other clients.
+  // All later settings end with this transaction, so none leak into a session that a pooler hands to other
+  // clients.
   await client.select(`begin isolation level repeatable read, read only; ${TIMEOUTS}; set search_path = ''`);
   const tables = (await client.select(TABLES)).map(tableOf);
   return {
@@ -153,7 +170,8 @@ async function copy(
     custom,
     column: "reset_val",
   });
-  // Omit settings that the dump sets as role defaults. This session's values may differ if it uses another login.
+  // Omit settings that the dump sets as role defaults. This session's values may differ if it uses another
+  // login.
   const others = Object.entries(profile.settings).filter(([name]) => !defaults.some(([set]) => set === name));
   target.begin({
     user,

@@ -1,4 +1,7 @@
-/** PostgreSQL does not list custom settings such as `app.tenant`, so we collect their names from the code that sets or reads them. */
+/**
+ * PostgreSQL does not list custom settings such as `app.tenant`, so we collect their names from the code that
+ * sets or reads them.
+ */
 import { readOrEmpty } from "../../../engine/files/read-or-empty.ts";
 import type { PostgresClient } from "./live-client.ts";
 

@@ -127,9 +127,13 @@ function* readServer(conversation: Conversation, expected: Expected[]): Reading 
     result = null;
   }
 
-  /** Handles a completed statement. The last one before a `Sync` stays pending until then, since its commit may still fail. */
+  /**
+   * Handles a completed statement. The last one before a `Sync` stays pending until then, since its commit
+   * may still fail.
+   */
   function completed(tag: string): void {
-    // Keep the earlier statement's result if a `DO` block follows it, such as the one that `prolongPostgres` appends.
+    // Keep the earlier statement's result if a `DO` block follows it, such as the one that `prolongPostgres`
+    // appends.
     if (tag === "DO" && result !== null) return;
     rows.followsChange = result !== null && result.noChange === undefined;
     result = rows.answer(tag.replaceAll(/ \d+/g, ""), tag.replace("INSERT 0", "INSERT"));
@@ -137,10 +141,13 @@ function* readServer(conversation: Conversation, expected: Expected[]): Reading 
     if (expected[0]?.type === "execute" && expected[1]?.type !== "sync") answerFirst(result);
   }
 
-  /** Fails the current call and all pending ones up to the next `Sync`, which the server skips after an error. */
+  /**
+   * Fails the current call and all pending ones up to the next `Sync`, which the server skips after an error.
+   */
   function failed({ code, text, detail = "" }: SqlError): void {
     let answer = failure(code, text);
-    // For a foreign key violation, only the detail field names the other table. Omit the key's value, which may be private.
+    // For a foreign key violation, only the detail field names the other table. Omit the key's value, which
+    // may be private.
     const [lack] = /is not present in table ".*"/.exec(detail) ?? [];
     if (lack !== undefined) answer = { ...answer, body: `The key ${lack}` };
     rows = new ResultRows();
@@ -216,7 +223,10 @@ const failPostgres: Substituter = (bytes, error) => {
   return { request: Buffer.concat([bytes.subarray(0, last), ...messages]) };
 };
 
-/** Keeps a simple query's implicit transaction open for 20 ms longer by appending a sleep. Other requests are left unchanged. */
+/**
+ * Keeps a simple query's implicit transaction open for 20 ms longer by appending a sleep. Other requests are
+ * left unchanged.
+ */
 export const prolongPostgres: Substituter = (bytes) => {
   if (
     bytes.length < 6 ||

@@ -45,7 +45,8 @@ const CONFIG = {
   max_wal_senders: 0,
   superuser_reserved_connections: 0,
   shared_buffers: "16MB",
-  // Detect deadlocks at once. With the default of one second, clients would time out before they saw the deadlock error.
+  // Detect deadlocks at once. With the default of one second, clients would time out before they saw the
+  // deadlock error.
   deadlock_timeout: "1ms",
   timezone: "UTC",
   log_timezone: "UTC",
@@ -148,7 +149,10 @@ function select(connection: ServerConnection, database: string, sql: string): st
 const roleOf = (copy: Copy | undefined, user: string): string =>
   copy?.restrictedRoles?.includes(user) === true ? user : "postgres";
 
-/** The name under which a database copy after the first is loaded. It avoids `postgres`, which the first copy always uses. */
+/**
+ * The name under which a database copy after the first is loaded. It avoids `postgres`, which the first copy
+ * always uses.
+ */
 const nameOf = ({ database = "" }: Copy): string =>
   database === "postgres" ? "recorded postgres" : database;
 
@@ -178,7 +182,10 @@ async function apply(
   return [...notes];
 }
 
-/** Rewrites only a connection's startup message. Encryption requests may precede that message, and pass unchanged. */
+/**
+ * Rewrites only a connection's startup message. Encryption requests may precede that message, and pass
+ * unchanged.
+ */
 function translate(
   { toServer, toClient, close, sinceRestartMs }: ConnectionEnds,
   copies: readonly Copy[],
@@ -203,7 +210,10 @@ function translate(
   return { fromClient, fromServer: toClient };
 }
 
-/** Rewrites a startup message so that any login works. Users and databases become `postgres`, unless a copy defines them. */
+/**
+ * Rewrites a startup message so that any login works. Users and databases become `postgres`, unless a copy
+ * defines them.
+ */
 function asOwner(first: Buffer, copies: readonly Copy[]): Buffer {
   const { user = "", database = user, ...others } = startupFieldsOf(first);
   const copy = copies.find((each) => each.database === database) ?? copies[0];

@@ -28,9 +28,15 @@ export interface PostgresClient {
 }
 
 export const TIMEOUTS = "set local lock_timeout = '5s'; set local statement_timeout = 0";
-/** Statements of `pg_dump` that we replace. They would lock even tables that the user cannot read, and wait for locks forever. */
+/**
+ * Statements of `pg_dump` that we replace. They would lock even tables that the user cannot read, and wait
+ * for locks forever.
+ */
 const REPLACED = /^(?:LOCK TABLE|SET lock_timeout) /;
-/** Matches the query with which `pg_dump` reads a sequence. We fake its result, since a role with only `USAGE` may not run it. */
+/**
+ * Matches the query with which `pg_dump` reads a sequence. We fake its result, since a role with only `USAGE`
+ * may not run it.
+ */
 const SEQUENCE_STATE = /^SELECT last_value, is_called FROM /;
 const LOCK_NOT_AVAILABLE = "55P03";
 

@@ -37,7 +37,8 @@ export async function loadPostgres(
     setup.steps.length === 0
       ? undefined
       : await cachedResult(["PGlite after setup", schemaId, setup], async () => {
-          // Imported lazily: simulated programs may import this file via `cache-sim/node`, and cannot load the runner.
+          // Imported lazily: simulated programs may import this file via `cache-sim/node`, and cannot load
+          // the runner.
           const { runSetup } = await import("./pglite/run-setup.ts");
           const made = await runSetup(await createDatabase(file, schema, startMs), server, setup);
           return { ...made, id: hashOf(made.files) };
@@ -47,12 +48,14 @@ export async function loadPostgres(
   let database: Database;
   const prepare = async (): Promise<void> =>
     void (database = await (creating ??= createDatabase(file, saved ?? schema, startMs)));
-  // Keep the schema's notes on disk, so that a later command that only needs the notes does not have to create the database.
+  // Keep the schema's notes on disk, so that a later command that only needs the notes does not have to
+  // create the database.
   const notes =
     saved !== undefined || schema.scripts.length === 0
       ? (saved ?? schema).notes
       : await cachedResult(["PGlite", id], () => prepare().then(() => database.notes), { readsFiles: false });
-  // A worker thread creates the database now, so that this does not count toward the time limit of its first run.
+  // A worker thread creates the database now, so that this does not count toward the time limit of its first
+  // run.
   if (!isMainThread) await prepare();
   const machine: BackendMachine = () => {
     let isRecovering = false;

@@ -4,20 +4,28 @@ import type { Setup } from "../../backends/installed/setup.ts";
 export interface PostgresSettings {
   /** Database copies made by `cache-sim record`. Each run starts from this data. */
   readonly data?: string | readonly string[];
-  /** The initial schema and data of each run: SQL text, the path of an SQL file such as a dump, or a migrations folder. */
+  /**
+   * The initial schema and data of each run: SQL text, the path of an SQL file such as a dump, or a
+   * migrations folder.
+   */
   readonly schema?: string;
   /**
-   * Set to `installed` to use the host's PostgreSQL, which runs transactions concurrently. The default, PGlite, runs them one at
-   * a time.
+   * Set to `installed` to use the host's PostgreSQL, which runs transactions concurrently. The default,
+   * PGlite, runs them one at a time.
    */
   readonly server?: "installed";
-  /** If the installed server cannot run, use PGlite instead of failing. The result then lists the bugs that PGlite can hide. */
+  /**
+   * If the installed server cannot run, use PGlite instead of failing. The result then lists the bugs that
+   * PGlite can hide.
+   */
   readonly fallback?: boolean;
   /** The maximum number of connections. Default: the recorded server's limit, or 100. */
   readonly connectionsMax?: number;
   /** For an installed server: lines of `postgresql.conf`, as `{ statement_timeout: "5s" }`. */
   readonly config?: Readonly<Record<string, string | number>>;
-  /** Setup programs, which run after `schema`. Only an installed server supports programs with `real: true`. */
+  /**
+   * Setup programs, which run after `schema`. Only an installed server supports programs with `real: true`.
+   */
   readonly setup?: Setup;
 }
 
@@ -25,7 +33,10 @@ export interface PostgresMachine {
   readonly postgres: PostgresSettings;
 }
 
-/** Defines a PostgreSQL machine. Any client reaches a machine named `db` at `postgres://db`, with any user, password and database. */
+/**
+ * Defines a PostgreSQL machine. Any client reaches a machine named `db` at `postgres://db`, with any user,
+ * password and database.
+ */
 export function postgres(settings: PostgresSettings = {}): PostgresMachine {
   return { postgres: settings };
 }

@@ -1,6 +1,7 @@
 /**
- * A worker thread that runs `pg_dump` compiled to WebAssembly. It needs synchronous responses, so it blocks while the parent
- * thread queries the server. The package expects PGlite, so we stub the parts of PGlite that it uses.
+ * A worker thread that runs `pg_dump` compiled to WebAssembly. It needs synchronous responses, so it blocks
+ * while the parent thread queries the server. The package expects PGlite, so we stub the parts of PGlite that
+ * it uses.
  */
 import { type MessagePort, parentPort, receiveMessageOnPort, workerData } from "node:worker_threads";
 import { pgDump } from "@electric-sql/pglite-tools/pg_dump";

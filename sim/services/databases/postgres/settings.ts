@@ -1,4 +1,7 @@
-/** Reads a PostgreSQL or PGlite database's version and settings, and defines which settings the simulator copies. */
+/**
+ * Reads a PostgreSQL or PGlite database's version and settings, and defines which settings the simulator
+ * copies.
+ */
 import type { SettingsTarget } from "../../backends/settings/match-settings.ts";
 import {
   applicable,
@@ -31,11 +34,17 @@ const RULES: SettingRules = {
     max_worker_processes jit* *_buffers *_mem *shared_memory* huge_page* effective_* *io_* *_flush_after max_stack_depth
     num_os_semaphores max_files_per_process default_statistics_target`),
 };
-/** The cap on a recorded `max_connections`, because each allowed connection costs shared memory at every server start. */
+/**
+ * The cap on a recorded `max_connections`, because each allowed connection costs shared memory at every
+ * server start.
+ */
 const CONNECTIONS_MAX = 1000;
 export const CTYPE = "letter case (ctype)";
 
-/** Selects all settings. Locales that act like `C`, such as `C.UTF-8` or English for messages, are normalized to `C`. */
+/**
+ * Selects all settings. Locales that act like `C`, such as `C.UTF-8` or English for messages, are normalized
+ * to `C`.
+ */
 const settingsQuery = (column: string): string => `select name,
     case when name ~ '^lc_' and ${column} ~ '^(C|POSIX)([.]|$)' or name = 'lc_messages' and ${column} ~ '^(en|$)' then 'C'
       else concat(${column}, case when unit !~ '^[0-9]' and ${column} !~ '^-' then unit end) end,
@@ -71,7 +80,10 @@ interface ProfileOptions {
   readonly role: string;
   /** The names of the custom settings to look for. */
   readonly custom: readonly string[];
-  /** The `pg_settings` column with the values that a client would get. `reset_val` is the value at the start of the session. */
+  /**
+   * The `pg_settings` column with the values that a client would get. `reset_val` is the value at the start
+   * of the session.
+   */
   readonly column: "setting" | "reset_val";
 }
 
@@ -108,8 +120,8 @@ export function postgresTarget(
     rules: RULES,
     read: () => postgresProfile(select, { role, custom, column: "setting" }),
     async set(name, value) {
-      // Keep the simulator's short `deadlock_timeout` unless the user changed the setting, so that clients see deadlocks before
-      // they time out.
+      // Keep the simulator's short `deadlock_timeout` unless the user changed the setting, so that clients
+      // see deadlocks before they time out.
       if (name === "deadlock_timeout" && !changed.includes(name)) return;
       const statement = `format('alter database %I set %I to %L', current_database(), ${quoted(name)}, ${quoted(value)})`;
       await select(`set transaction read write; do ${quoted(`begin execute ${statement}; end`)}`);

@@ -1,7 +1,7 @@
 /**
- * Tracks data changes in PostgreSQL or PGlite. Triggers write each change to a log table, in the same transaction. The log has no
- * sequence, because that would change `lastval()`. Schema tools do not see any of this, since they skip `information_schema` and
- * internal triggers.
+ * Tracks data changes in PostgreSQL or PGlite. Triggers write each change to a log table, in the same
+ * transaction. The log has no sequence, because that would change `lastval()`. Schema tools do not see any of
+ * this, since they skip `information_schema` and internal triggers.
  */
 import { type ServerAccess, UnavailableError } from "../../backends/store-access.ts";
 import { type Change, type Description, parseExactly, type Store, undoSteps } from "../../stores/store.ts";
@@ -11,7 +11,9 @@ import { POSTGRES_FORMATS } from "./read-rows.ts";
 import { errorIn, message, messagesOf, rowsOf, STARTUP } from "./wire.ts";
 
 const OWN = "information_schema.cache_sim";
-/** Fixed output formats, so that a row's text does not depend on the settings of the session that wrote it. */
+/**
+ * Fixed output formats, so that a row's text does not depend on the settings of the session that wrote it.
+ */
 const FORMATS = `set timezone = 'UTC' set datestyle = 'ISO, MDY' set intervalstyle = 'postgres'
   set extra_float_digits = 3 set bytea_output = 'hex'`;
 const RELATIONS = `select c.oid, relkind, format('%I.%I', nspname, relname) as name
@@ -95,7 +97,10 @@ const UNCAPTURED = `
   union all select 'database ' || d.datname from pg_database d join pg_stat_database s on datid = d.oid
     where not datistemplate and d.datname not in (current_database(), 'postgres') and (numbackends > 0 or tup_inserted > 0)`;
 const WITHOUT_TRIGGERS = "set local session_replication_role = replica; set local cache_sim.is_undo = 'on';";
-/** SQL that terminates all client sessions. A session that sleeps or waits for a lock does not notice that its client is gone. */
+/**
+ * SQL that terminates all client sessions. A session that sleeps or waits for a lock does not notice that its
+ * client is gone.
+ */
 const END_SESSIONS = `select pg_terminate_backend(pid) from pg_stat_activity
   where backend_type = 'client backend' and pid <> pg_backend_pid()`;
 /** These settings last for one transaction only, since on PGlite we share the session with the clients. */

@@ -18,7 +18,10 @@ export const AUTHENTICATION = { ok: 0, cleartext: 3, md5: 5, sasl: 10, saslConti
 const LENGTH_BYTES = 4;
 const HEAD_BYTES = 5;
 
-/** Reads the body of a connection's first message, which has no type letter. Consumes no input until the message is complete. */
+/**
+ * Reads the body of a connection's first message, which has no type letter. Consumes no input until the
+ * message is complete.
+ */
 export function* readFirstMessage(input: Input): Reading<Buffer> {
   return (yield* input.take((yield* input.peek(LENGTH_BYTES)).readInt32BE())).subarray(LENGTH_BYTES);
 }
@@ -153,7 +156,10 @@ export const textRowsOf = (answer: readonly Message[]): string[][] =>
 export const encoded = (messages: readonly Message[]): Buffer =>
   Buffer.concat(messages.map(({ type, body }) => message(type, body)));
 
-/** The messages that roll back any open transaction. After an error, PostgreSQL skips all messages until a Sync. */
+/**
+ * The messages that roll back any open transaction. After an error, PostgreSQL skips all messages until a
+ * Sync.
+ */
 export const rollbackMessages = (): Buffer[] => [
   message("Q", "rollback"),
   message("S"),

@@ -9,7 +9,10 @@ export interface TextSink {
   schema(text: string): void;
 }
 
-/** Passes every string and number in `data` to the sink. The keys of nested objects are included, since they may be user names. */
+/**
+ * Passes every string and number in `data` to the sink. The keys of nested objects are included, since they
+ * may be user names.
+ */
 export function readValue(data: unknown, sink: TextSink): void {
   if (typeof data === "string") {
     const parsed = tryJsonObject(data);

@@ -1,9 +1,10 @@
 /**
  * Replaces text that exists only in the copy of a database with pseudonyms.
  *
- * Services and reports cut, join and reformat values, so this compares words instead of whole values. A word is private if a row has
- * it and no public text does. Public words can still form a private value, as in "Mark Long", so the same rule applies to the
- * first two words of each value and to any three consecutive words.
+ * Services and reports cut, join and reformat values, so this compares words instead of whole values. A word
+ * is private if a row has it and no public text does. Public words can still form a private value, as in
+ * "Mark Long", so the same rule applies to the first two words of each value and to any three consecutive
+ * words.
  */
 import { createHash, createHmac } from "node:crypto";
 import { memoized } from "../../../engine/kernel/collections.ts";
@@ -17,13 +18,15 @@ import { type Vocabulary, vocabularyOf, WORD } from "./words.ts";
 type Copies = readonly Pick<Copy, "kind" | "body">[];
 type Range = [start: number, end: number];
 
-/** Matches timestamps. Like amounts and counts, they get no pseudonyms, because bug reports depend on them. */
+/**
+ * Matches timestamps. Like amounts and counts, they get no pseudonyms, because bug reports depend on them.
+ */
 const TIMESTAMP = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d[\d:.Z+-]*/g;
 const QUANTITY = /^(?:\d{1,8}|\d+\.\d+|[\d./-]{1,7})$/;
 const TOO_SHORT = /^(?:\w\w|.)$/;
 /**
- * Matches the text that may separate two words of a phrase. Quotes, tags and table borders end a phrase, so that JSON and markup
- * stay valid.
+ * Matches the text that may separate two words of a phrase. Quotes, tags and table borders end a phrase, so
+ * that JSON and markup stay valid.
  */
 const GAP = /^\s*[^"<>|{}[\]\s]{0,3}\s*$/;
 const ENCODED = /(?<!\\)(?:\\+x[\da-f]{12,}|[\w+/-]{12,})/g;
@@ -31,7 +34,10 @@ const ENCODED = /(?<!\\)(?:\\+x[\da-f]{12,}|[\w+/-]{12,})/g;
 const phraseOf = (words: readonly string[]): string => words.join(" ").toLowerCase();
 const isPseudonym = (word: string): boolean => word.startsWith("private-");
 
-/** Whether a phrase could identify someone. A phone number could, but "Item 1", which is common in reports, could not. */
+/**
+ * Whether a phrase could identify someone. A phone number could, but "Item 1", which is common in reports,
+ * could not.
+ */
 function isDistinctive(words: readonly string[]): boolean {
   const textCount = words.filter((word) => /\p{L}/u.test(word)).length;
   return textCount >= 2 || (textCount === 0 && words.join("").length >= (words.length === 2 ? 7 : 5));
@@ -55,8 +61,9 @@ function indexCopies(copies: Copies): { stored: TextSet; schema: Vocabulary; key
 }
 
 /**
- * Returns a function that replaces private text with pseudonyms, which are stable as long as the database rows do not change. The
- * hash is keyed by the rows, so a reader without the database copy cannot confirm a guess.
+ * Returns a function that replaces private text with pseudonyms, which are stable as long as the database
+ * rows do not change. The hash is keyed by the rows, so a reader without the database copy cannot confirm a
+ * guess.
  */
 export function createPseudonymizer(
   copies: Copies,
@@ -101,7 +108,10 @@ export function createPseudonymizer(
     return ranges;
   }
 
-  /** Whether hex or base64 text decodes to a private word. Short words are ignored, since hashes decode to noise that has some. */
+  /**
+   * Whether hex or base64 text decodes to a private word. Short words are ignored, since hashes decode to
+   * noise that has some.
+   */
   function encodesPrivateText(run: string): boolean {
     const [, hex] = /^(?:\\+x|0x)?([\da-f]+)$/i.exec(run) ?? [];
     const decoded = hex === undefined ? Buffer.from(run, "base64") : Buffer.from(hex, "hex");

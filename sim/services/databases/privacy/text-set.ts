@@ -1,4 +1,7 @@
-/** A set of strings that stores only 52-bit hashes. A large database copy has more phrases than a `Set` can hold. */
+/**
+ * A set of strings that stores only 52-bit hashes. A large database copy has more phrases than a `Set` can
+ * hold.
+ */
 export class TextSet {
   private slots = new Float64Array(1024);
   private size = 0;
@@ -18,7 +21,10 @@ export class TextSet {
     return this.slots[this.slotOf(hashOf(text))] !== 0;
   }
 
-  /** Returns the array index that holds the hash, or else the free index where it belongs (linear probing; 0 means free). */
+  /**
+   * Returns the array index that holds the hash, or else the free index where it belongs (linear probing; 0
+   * means free).
+   */
   private slotOf(hash: number): number {
     const mask = this.slots.length - 1;
     let slot = hash & mask;

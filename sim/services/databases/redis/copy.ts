@@ -1,4 +1,7 @@
-/** Copies Redis as plain commands, since an older server cannot restore a newer one's dumps. Strings hold raw bytes, as Latin-1. */
+/**
+ * Copies Redis as plain commands, since an older server cannot restore a newer one's dumps. Strings hold raw
+ * bytes, as Latin-1.
+ */
 import type { Input, Reading } from "../../../engine/wire/input.ts";
 import { latin1Command, readResp, type RespValue } from "../../../engine/wire/resp.ts";
 import { batchesOf } from "../../stores/keyed-rows.ts";
@@ -12,7 +15,10 @@ type Command = readonly string[];
 /** Sends the commands as one pipeline. Error replies are returned, not thrown. */
 type Run = (commands: readonly Command[]) => Promise<(RespValue | Error)[]>;
 
-/** For each Redis type: the command that reads a key, with the arguments that follow the key, and the command that writes it. */
+/**
+ * For each Redis type: the command that reads a key, with the arguments that follow the key, and the command
+ * that writes it.
+ */
 const TYPES: Readonly<Record<string, { readonly read: Command; readonly write: string }>> = {
   string: { read: ["GET"], write: "SET" },
   list: { read: ["LRANGE", "0", "-1"], write: "RPUSH" },
@@ -51,7 +57,8 @@ async function connectRedis(connection: LiveConnection): Promise<{ run: Run; ref
       readReplies(input, commands.length),
     );
   if (isTls) await connection.secure();
-  // Ignore an AUTH error, as clients do, since a server without a password rejects AUTH. A wrong password fails the next command.
+  // Ignore an AUTH error, as clients do, since a server without a password rejects AUTH. A wrong password
+  // fails the next command.
   const login =
     password === undefined ? [] : [["AUTH", ...(user === undefined ? [] : [user]), password].map(asBytes)];
   const [refusal] = await run(login);
@@ -145,7 +152,8 @@ async function copyKeys(run: Run, all: readonly string[], write: (command: Comma
     if (ttlMs >= 0) write(["PEXPIREAT", key, String(nowMs + ttlMs)]);
     if (type === "hash") hashes.push([key, items.filter((_, at) => at % 2 === 0)]);
   });
-  // Copy the TTLs of hash fields, which exist since Redis 7.4. Older servers return errors, which are ignored.
+  // Copy the TTLs of hash fields, which exist since Redis 7.4. Older servers return errors, which are
+  // ignored.
   const ttls = await run(
     hashes.map(([key, fields]) => ["HPTTL", key, "FIELDS", String(fields.length), ...fields]),
   );

@@ -33,7 +33,10 @@ const SCRIPT_LENGTH_MAX = 24;
 export const decodeResp: Decoder = (conversation) => {
   const { client, server, secrets } = conversation;
   conversation.substituter = failRedis;
-  /** The pending commands. `channels` counts outstanding replies, because Redis confirms a subscription once per channel. */
+  /**
+   * The pending commands. `channels` counts outstanding replies, because Redis confirms a subscription once
+   * per channel.
+   */
   const waiting: {
     readonly exchange: PendingCall;
     readonly name: string;
@@ -85,7 +88,8 @@ function commandOf(command: string, args: string[], secrets: Secrets): Request {
   const words = args.map((word, at) => {
     if (isLogin) return at > 0 || name === "AUTH" ? secrets.add(word) : word;
     if (places.includes(at)) return word;
-    // A value does not always follow its key directly, as in `SETEX user:1:token 60 VALUE` or `HSET tokens FIELD VALUE`.
+    // A value does not always follow its key directly, as in `SETEX user:1:token 60 VALUE` or
+    // `HSET tokens FIELD VALUE`.
     const isValue = /^P?SETEX$/.test(name) ? at === 2 : at > (places[0] ?? at) && isRandom(word);
     const isOfSecretKey = isValue && isSecret(keys[0] ?? "", word);
     return isOfSecretKey || isNamedSecret(args, at) ? secrets.add(word) : word;
@@ -108,7 +112,10 @@ function commandOf(command: string, args: string[], secrets: Secrets): Request {
   };
 }
 
-/** Whether the command returns the old value of a key that it sets, so that nil does not mean that it has done nothing. */
+/**
+ * Whether the command returns the old value of a key that it sets, so that nil does not mean that it has done
+ * nothing.
+ */
 function setsMissingKey(command: string, args: readonly string[]): boolean {
   const options = command === "set" ? args.slice(2).map((option) => option.toUpperCase()) : [];
   return command === "getset" || (options.includes("GET") && !options.includes("XX"));
@@ -120,7 +127,10 @@ function keyPattern(key: string): string {
   return rest.length > 0 && isWord(prefix) ? `${prefix}:*` : "*";
 }
 
-/** Whether the item follows a key or field with a secret's name. Numbers are not secrets, but fencing tokens or TTLs. */
+/**
+ * Whether the item follows a key or field with a secret's name. Numbers are not secrets, but fencing tokens
+ * or TTLs.
+ */
 function isNamedSecret(list: readonly Value[], at: number): boolean {
   const [name, value] = [list[at - 1], list[at]];
   return (
@@ -131,7 +141,10 @@ function isNamedSecret(list: readonly Value[], at: number): boolean {
   );
 }
 
-/** Registers the result of `GET user:1:token` or `HGET user:1 token` as a secret, since it may have been written before the run. */
+/**
+ * Registers the result of `GET user:1:token` or `HGET user:1 token` as a secret, since it may have been
+ * written before the run.
+ */
 function noteRead(command: string, args: readonly string[], reply: Value, secrets: Secrets): void {
   if (!/^(?:get(?:del|ex|set)?|h?mget|hget|[lr]pop|lrange|smembers)$/.test(command)) return;
   for (const value of [reply].flat())

@@ -1,4 +1,7 @@
-/** Most clients send `INFO` when they connect. Its values about the real host are replaced by 0, to keep runs deterministic. */
+/**
+ * Most clients send `INFO` when they connect. Its values about the real host are replaced by 0, to keep runs
+ * deterministic.
+ */
 import type { ConnectionEnds, Translator } from "../../backends/installed/installed-server.ts";
 
 const REQUEST = /(?:^|\n)info[ \r\n]/i;

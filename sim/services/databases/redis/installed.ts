@@ -22,14 +22,20 @@ const PERSISTENCE = {
   everysec: { save: "", appendonly: "yes", appendfsync: "everysec" },
   always: { save: "", appendonly: "yes", appendfsync: "always" },
 };
-/** Default Redis options. A run lasts only seconds, so the primary syncs a replica at once instead of waiting for more replicas. */
+/**
+ * Default Redis options. A run lasts only seconds, so the primary syncs a replica at once instead of waiting
+ * for more replicas.
+ */
 const CONFIG = { "repl-diskless-sync-delay": 0, "jemalloc-bg-thread": "no", "set-proc-title": "no" };
 /**
- * Turns off a check for a kernel bug that Redis does on arm64. It reads /proc, which the simulator makes look empty, so Redis
- * would exit.
+ * Turns off a check for a kernel bug that Redis does on arm64. It reads /proc, which the simulator makes look
+ * empty, so Redis would exit.
  */
 const ARM64_CONFIG = { "ignore-warnings": "ARM64-COW-BUG" };
-/** Options that users may not set, because the simulator sets them or cannot support them (I/O threads busy-wait). */
+/**
+ * Options that users may not set, because the simulator sets them or cannot support them (I/O threads
+ * busy-wait).
+ */
 const RESERVED =
   /^(port|tls-port|unixsocket|dir|daemonize|logfile|loglevel|io-threads|cluster-enabled|replicaof|slaveof)$/i;
 
@@ -60,10 +66,12 @@ export function redisServer(file: string, settings: RedisSettings): InstalledSer
     port: PORT,
     readyLine: /ready to accept connections/i,
     stopSignal: "SIGTERM",
-    // Idle wake-ups must not be delayed if there is a replica, because replication heartbeats must be on time.
+    // Idle wake-ups must not be delayed if there is a replica, because replication heartbeats must be on
+    // time.
     allowsSlowTicks: !replica,
     env: {
-      // Hide /proc, where Redis reads its resident memory and, on x86-64, whether it can use the CPU's counter as a clock.
+      // Hide /proc, where Redis reads its resident memory and, on x86-64, whether it can use the CPU's
+      // counter as a clock.
       CACHE_SIM_EMPTY_PROC: "1",
       // Keeps Redis from using the CPU's counter as a clock on arm64. See `native/counter.c`.
       CACHE_SIM_NO_FREQUENCY: "1",
@@ -87,7 +95,8 @@ export function redisServer(file: string, settings: RedisSettings): InstalledSer
         ...(primary !== undefined && { replicaof: `${primary} ${PORT}` }),
       };
       return [
-        // The socket path is relative because `CLIENT LIST` shows it, and the temporary folder's name is random.
+        // The socket path is relative because `CLIENT LIST` shows it, and the temporary folder's name is
+        // random.
         "--unixsocket",
         relative(data, socket),
         ...Object.entries(all).flatMap(([name, value]) => [`--${name}`, ...String(value).split(" ")]),
@@ -99,7 +108,8 @@ export function redisServer(file: string, settings: RedisSettings): InstalledSer
     },
     readSchema: () => idsOf(copies()),
     prepare(connect) {
-      // Every saved copy of Redis holds the whole server's data, so load only the first. The others only add their logins.
+      // Every saved copy of Redis holds the whole server's data, so load only the first. The others only add
+      // their logins.
       const [copy] = copies();
       return Promise.resolve(copy === undefined ? [] : loadCopy(connect(), copy, passwordOf()));
     },

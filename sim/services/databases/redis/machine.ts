@@ -2,16 +2,25 @@
 import type { Setup } from "../../backends/installed/setup.ts";
 
 export interface RedisSettings {
-  /** Copies of the server made by `cache-sim record`, including their logins. Each run starts from this data. */
+  /**
+   * Copies of the server made by `cache-sim record`, including their logins. Each run starts from this data.
+   */
   readonly data?: string | readonly string[];
   /**
-   * What survives a crash. `rdb`, the default of Redis: the last snapshot. `everysec` and `always`: the append-only file, with that
-   * `appendfsync`. `none`: only what `setup` wrote. With `data`, the default is that of the recorded server.
+   * What survives a crash. `rdb`, the default of Redis: the last snapshot. `everysec` and `always`: the
+   * append-only file, with that `appendfsync`. `none`: only what `setup` wrote. With `data`, the default is
+   * that of the recorded server.
    */
   readonly persistence?: "none" | "rdb" | "everysec" | "always";
-  /** If Redis cannot run here, use an empty `cache()` instead of failing. The result then lists the bugs that this can hide. */
+  /**
+   * If Redis cannot run here, use an empty `cache()` instead of failing. The result then lists the bugs that
+   * this can hide.
+   */
   readonly fallback?: boolean;
-  /** Adds a second machine with an asynchronous replica. The service's host name resolves to the current primary. */
+  /**
+   * Adds a second machine with an asynchronous replica. The service's host name resolves to the current
+   * primary.
+   */
   readonly replica?: boolean;
   /** How long the primary must be silent before the replica is promoted, 1000 by default. */
   readonly failoverMs?: number;
@@ -25,7 +34,10 @@ export interface RedisMachine {
   readonly redis: RedisSettings;
 }
 
-/** Runs the installed `redis-server` or `valkey-server` in virtual time. A machine named `queue` is reached at `redis://queue`. */
+/**
+ * Runs the installed `redis-server` or `valkey-server` in virtual time. A machine named `queue` is reached at
+ * `redis://queue`.
+ */
 export function redis(settings: RedisSettings = {}): RedisMachine {
   return { redis: settings };
 }

@@ -7,7 +7,8 @@ type Run = (command: readonly string[]) => Promise<unknown>;
 
 export const REDIS_RULES: SettingRules = {
   atStart: names("appendonly appendfsync databases"),
-  // The size limits of compact encodings are included because they affect the order in which members are returned.
+  // The size limits of compact encodings are included because they affect the order in which members are
+  // returned.
   afterLoad:
     names(`save auto-aof-* aof-load-truncated aof-use-rdb-preamble no-appendfsync-on-rewrite stop-writes-on-bgsave-error
     maxmemory* lfu-* maxclients timeout notify-keyspace-events lua-time-limit busy-reply-threshold proto-max-bulk-len

@@ -1,4 +1,7 @@
-/** Tracks data changes in Redis. With `CLIENT TRACKING`, the server reports which keys have changed, but not in which database. */
+/**
+ * Tracks data changes in Redis. With `CLIENT TRACKING`, the server reports which keys have changed, but not
+ * in which database.
+ */
 import type { Data } from "../../../engine/contract/history.ts";
 import type { ServerConnection } from "../../backends/installed/connection.ts";
 import { type ServerAccess, UnavailableError } from "../../backends/store-access.ts";
@@ -61,7 +64,10 @@ export function openRedis(access: ServerAccess): Store {
     });
   }
 
-  /** Runs the same number of commands for each key, after selecting that key's database. @returns the replies for each key */
+  /**
+   * Runs the same number of commands for each key, after selecting that key's database. @returns the replies
+   * for each key
+   */
   function runAt(
     places: readonly string[],
     commandsOf: (key: string, index: number) => Command[],
@@ -114,7 +120,10 @@ export function openRedis(access: ServerAccess): Store {
       });
       run(commands);
     },
-    /** In the recorded state, each table is a Redis database, and each row is the list of commands that create one key. */
+    /**
+     * In the recorded state, each table is a Redis database, and each row is the list of commands that create
+     * one key.
+     */
     load(tablesOf) {
       const commands = [...tablesOf("redis")].flatMap(([database, keys]) => [
         ["SELECT", database],
@@ -125,7 +134,10 @@ export function openRedis(access: ServerAccess): Store {
   };
 }
 
-/** Converts a Redis key to a row. The stored form is the remaining TTL (0 if none) followed by the key's `DUMP`. */
+/**
+ * Converts a Redis key to a row. The stored form is the remaining TTL (0 if none) followed by the key's
+ * `DUMP`.
+ */
 function rowsOf(place: string, [type, ttlMs, dump]: RespValue[] = [], value: RespValue = null): Rows | null {
   if (dump === null) return null;
   const [database, key] = partsOf(place);

@@ -1,4 +1,6 @@
-/** How each database's traffic is recognized, and searched for the login, inside the user's recorded process. */
+/**
+ * How each database's traffic is recognized, and searched for the login, inside the user's recorded process.
+ */
 import type { Reading } from "../../../engine/wire/input.ts";
 import { startsRespCommand } from "../../../engine/wire/resp.ts";
 import type { DatabaseKind } from "../../backends/needs.ts";

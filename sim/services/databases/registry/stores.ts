@@ -1,4 +1,7 @@
-/** For each database type, a function that opens a `Store`, which reads and undoes the database's changes during a run. */
+/**
+ * For each database type, a function that opens a `Store`, which reads and undoes the database's changes
+ * during a run.
+ */
 import type { DatabaseKind } from "../../backends/needs.ts";
 import type { ServerAccess } from "../../backends/store-access.ts";
 import type { Store } from "../../stores/store.ts";

@@ -26,7 +26,10 @@ interface Statement extends Pick<Request, "kind" | "action"> {
   readonly isHousekeeping: boolean;
 }
 
-/** Memoizes parsed statements, because a service sends the same few statements repeatedly with different parameters. */
+/**
+ * Memoizes parsed statements, because a service sends the same few statements repeatedly with different
+ * parameters.
+ */
 const statements = new Map<string, Statement>();
 const KEPT = { statementsMax: 500, lengthMax: 4096 };
 
@@ -70,7 +73,8 @@ function statementOf(sql: string, dialect: Dialect): Statement {
     .replace(/(savepoint) \S+/i, "$1 ?");
   const access = accessOf(tokens);
   const isHousekeeping = access.writes.length === 0 && SESSION.test(kind);
-  // Strip MySQL's `#` comments only for classification. `kind` must keep them, because saved plans identify calls by `kind`.
+  // Strip MySQL's `#` comments only for classification. `kind` must keep them, because saved plans identify
+  // calls by `kind`.
   const code = dialect === "mysql" && sql.includes("#") ? tokensOf(sql, dialect, true) : tokens;
   const words = code.map(({ text, name }) => (name === "" ? "?" : text.toLowerCase()));
   return { tokens, kind, access, action: sqlAction(words, dialect), isHousekeeping };
@@ -110,7 +114,8 @@ const unquoted = ({ text }: Token): string => text.replaceAll(/^['"]|['"]$/g, ""
 /**
  * Finds the values that follow a secret's name, or that are inserted into a column with such a name.
  *
- * @param isOfSecrets whether the statement writes to a table such as `tokens`, whose secret column may just be called `value`
+ * @param isOfSecrets whether the statement writes to a table such as `tokens`, whose secret column may just
+ * be called `value`
  */
 function secretValues(tokens: readonly Token[], isOfSecrets: boolean): Set<Token> {
   const found = new Set<Token>();

@@ -1,7 +1,10 @@
 /** A PostgreSQL lexer, just detailed enough to find where each statement ends. */
 
 export interface Token {
-  /** `quoted` is a string or a quoted identifier, `comment` is a `--` comment, and `command` is a psql backslash command. */
+  /**
+   * `quoted` is a string or a quoted identifier, `comment` is a `--` comment, and `command` is a psql
+   * backslash command.
+   */
   readonly kind: "word" | "quoted" | "comment" | "command" | "symbol";
   readonly start: number;
   readonly end: number;
@@ -22,7 +25,10 @@ export class Lexer {
     this.text = text;
   }
 
-  /** Returns null at the end of the text. An unterminated string or comment becomes one last token, for PostgreSQL to reject. */
+  /**
+   * Returns null at the end of the text. An unterminated string or comment becomes one last token, for
+   * PostgreSQL to reject.
+   */
   next(): Token | null {
     const { text } = this;
     let start = this.endOf(SPACE, this.position);

@@ -1,4 +1,6 @@
-/** Finds the migration files in a folder and their order, following the conventions of common migration tools. */
+/**
+ * Finds the migration files in a folder and their order, following the conventions of common migration tools.
+ */
 import { readdirSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path/posix";
 import { BackendError } from "../../backends/backend-error.ts";
@@ -19,13 +21,19 @@ const DOWN = /(?:^|\.)(?:down|rollback)\.sql$|^\d+\.undo\.|^U\d[\d._]*__/i;
 const DOWN_FOLDER = /(?:^|\/)(?:downs?|revert|rollbacks?|undo)\//i;
 /** Matches a migration that has its own folder, as in Prisma, Drizzle, Diesel and Hasura. */
 const OWN_FOLDER = /\/(?:migration|up)\.sql$/;
-/** Files next to the migrations folder that run before or after the migrations, in Supabase and Graphile Migrate. */
+/**
+ * Files next to the migrations folder that run before or after the migrations, in Supabase and Graphile
+ * Migrate.
+ */
 const BEFORE = /^roles\.sql$/;
 const AFTER = /^(?:seeds?|current)\.sql$/;
 const FLYWAY_VERSION = /^(?:V|B(?=.*__))(\d+(?:[._]\d+)*)(?:__.*)?\.sql$/;
 const FLYWAY_CALLBACK =
   /^(?:before|after)(?:Each)?(?:Migrate|Repeatables|Versioned|Undo|Clean|Info|Validate|Baseline|Repair|Connect)[A-Za-z]*(?=__|\.sql$)/;
-/** The sort rank of each Flyway callback that runs. Versioned migrations have rank 0, and repeatable ones rank 3. */
+/**
+ * The sort rank of each Flyway callback that runs. Versioned migrations have rank 0, and repeatable ones
+ * rank 3.
+ */
 const CALLBACK_RANKS: Readonly<Record<string, number>> = {
   afterConnect: -2,
   beforeMigrate: -1,
@@ -120,7 +128,10 @@ function isSql(file: string): boolean {
   return SQL.test(basename(file));
 }
 
-/** Whether a file is a down migration. `1-users-down.sql` needs a matching up file, since `2-cool-down.sql` may be a normal one. */
+/**
+ * Whether a file is a down migration. `1-users-down.sql` needs a matching up file, since `2-cool-down.sql`
+ * may be a normal one.
+ */
 function isDown(file: string, names: ReadonlySet<string>): boolean {
   if (DOWN.test(basename(file)) || DOWN_FOLDER.test(file)) return true;
   const counterparts = [
@@ -133,7 +144,8 @@ function isDown(file: string, names: ReadonlySet<string>): boolean {
 /** Returns the migration order from Drizzle's journal or Sqitch's plan, or null if the folder has neither. */
 function listedOrder(names: ReadonlySet<string>, readText: (file: string) => string): string[] | null {
   if (names.has("sqitch.plan")) {
-    // If a Sqitch change is reworked later, its earlier script is kept in a file named after a tag between the two entries.
+    // If a Sqitch change is reworked later, its earlier script is kept in a file named after a tag between
+    // the two entries.
     const entries: readonly string[] = readText("sqitch.plan").match(/(?<=^[ \t]*\+?)[^\s%#+-]\S*/gm) ?? [];
     return entries.flatMap((name, index) => {
       if (name.startsWith("@")) return [];
@@ -155,7 +167,8 @@ function listedOrder(names: ReadonlySet<string>, readText: (file: string) => str
 
 function reasonFor(file: string, chosen: ReadonlySet<string>): Reason {
   if (isSql(file)) return "subfolder";
-  // db-migrate generates a JavaScript wrapper for each pair of SQL files. It only runs them, so it is not a code migration.
+  // db-migrate generates a JavaScript wrapper for each pair of SQL files. It only runs them, so it is not a
+  // code migration.
   const sqlFile = join(dirname(file), "sqls", basename(file).replace(/\.js$/, "-up.sql"));
   return CODE.test(basename(file)) && !chosen.has(sqlFile) ? "code" : "other";
 }
@@ -168,7 +181,10 @@ function rankOf(file: string): number | null {
   return name.startsWith("R__") ? 3 : 0;
 }
 
-/** Returns the Flyway version in a file name, padded so that it sorts numerically. Returns null if there is none. */
+/**
+ * Returns the Flyway version in a file name, padded so that it sorts numerically. Returns null if there is
+ * none.
+ */
 function versionOf(file: string): string | null {
   const [, version] = FLYWAY_VERSION.exec(basename(file)) ?? [];
   return version === undefined ? null : padded(version.replaceAll("_", ".").replace(/(?:\.0+)+$/, ""));

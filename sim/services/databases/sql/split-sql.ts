@@ -1,4 +1,6 @@
-/** Splits an SQL file into statements as psql does, and omits the rollback ("down") sections of migrations. */
+/**
+ * Splits an SQL file into statements as psql does, and omits the rollback ("down") sections of migrations.
+ */
 import { Lexer, type Token } from "./lexer.ts";
 
 export interface Statement {
@@ -27,7 +29,10 @@ export const DOWN = [
   /^create above \/ drop below$/, // the marker of the tern migration tool
   /^\/\/\s*@undo$/, // the marker of MyBatis Migrations
 ];
-/** Marker comments that end a statement even without a semicolon, in Drizzle, goose, sql-migrate and Liquibase. */
+/**
+ * Marker comments that end a statement even without a semicolon, in Drizzle, goose, sql-migrate and
+ * Liquibase.
+ */
 const BREAK = /^(?:>\s*statement-breakpoint|\+(?:goose|migrate)\s+statementend|changeset\s+\S+:)/;
 const WORDS_MAX = 16;
 
@@ -50,7 +55,9 @@ export function splitSql(text: string): Statement[] {
     if (sections.isUp()) statements.push(whole);
   }
 
-  /** Reads the data rows of a `COPY`, which start on the next line and end at `\.` or at the end of the file. */
+  /**
+   * Reads the data rows of a `COPY`, which start on the next line and end at `\.` or at the end of the file.
+   */
   function takeRows(): NonNullable<Statement["rows"]> {
     const start = lexer.lineEnd(lexer.position) + 1;
     let end = start;
@@ -128,14 +135,17 @@ function wordsOfComment(comment: string): string {
 function createSections() {
   let isUp = true;
   /**
-   * The marker comment with which the file begins. A plain `-- down` ends the migration only if the file began with `-- up` or
-   * similar.
+   * The marker comment with which the file begins. A plain `-- down` ends the migration only if the file
+   * began with `-- up` or similar.
    */
   let style = "";
   return {
     isUp: (): boolean => isUp,
     enter: (up: boolean): void => void (isUp = up),
-    /** Returns true if the comment starts an "up" section, false if it starts a section to skip, and null if it is not a marker. */
+    /**
+     * Returns true if the comment starts an "up" section, false if it starts a section to skip, and null if
+     * it is not a marker.
+     */
     begunBy(comment: string, isFirst: boolean): boolean | null {
       if (isFirst && /^(?:atlas:txtar|up:?|up\s+migration\b.*)$/.test(comment)) style = comment;
       if (UP.some((marker) => marker.test(comment))) return true;
@@ -146,7 +156,9 @@ function createSections() {
   };
 }
 
-/** Returns a function that maps an offset to its line number. It is fast when successive offsets are close. */
+/**
+ * Returns a function that maps an offset to its line number. It is fast when successive offsets are close.
+ */
 function createLineCounter(text: string): (position: number) => number {
   let [at, line] = [0, 1];
   return (position) => {

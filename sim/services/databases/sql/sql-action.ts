@@ -1,6 +1,7 @@
 /**
- * Classifies a call's SQL by its keywords. It cannot see the statement behind `EXECUTE` or `CALL`, or the effect of MySQL's
- * `autocommit = 0`. The MySQL decoder adds the implicit commit that `BEGIN` causes inside an open transaction.
+ * Classifies a call's SQL by its keywords. It cannot see the statement behind `EXECUTE` or `CALL`, or the
+ * effect of MySQL's `autocommit = 0`. The MySQL decoder adds the implicit commit that `BEGIN` causes inside
+ * an open transaction.
  */
 import type { DatabaseAction } from "../../../engine/contract/call.ts";
 
@@ -24,8 +25,8 @@ const SHARED_RULES: readonly Rule[] = [
 ];
 const RULES: Readonly<Record<Dialect, readonly Rule[]>> = {
   postgres: [
-    // `COMMIT PREPARED` and `ROLLBACK PREPARED` run outside of a transaction, and finish one that any connection may have
-    // prepared.
+    // `COMMIT PREPARED` and `ROLLBACK PREPARED` run outside of a transaction, and finish one that any
+    // connection may have prepared.
     [/^(?:commit|rollback) prepared /, {}],
     [/^prepare transaction \? /, { ends: "prepare" }],
     [/^end /, COMMIT],
@@ -37,7 +38,8 @@ const RULES: Readonly<Record<Dialect, readonly Rule[]>> = {
     [/^xa (?:start|begin) /, BEGIN],
     [/^xa commit /, COMMIT],
     [/^xa rollback /, ROLLBACK],
-    // Schema changes commit implicitly, except these. See "Statements That Cause an Implicit Commit" in MySQL's manual.
+    // Schema changes commit implicitly, except these. See "Statements That Cause an Implicit Commit" in
+    // MySQL's manual.
     [/^(?:create (?:or replace )?temporary|drop temporary|drop prepare) /, {}],
     [/^(?:alter|create|drop|rename|truncate|grant|revoke|lock tables?) /, { ends: "commit" }],
     ...SHARED_RULES,
@@ -54,7 +56,8 @@ export function sqlAction(words: Words, dialect: Dialect): DatabaseAction {
     const [, own = {}] = RULES[dialect].find(([pattern]) => pattern.test(head)) ?? [];
     const { begins: isOpen, ...earlier } = action;
     const begins = own.ends === undefined ? own.begins === true || isOpen === true : / and chain /.test(head);
-    // Earlier statements take precedence, because the first commit or rollback ends the transaction in which the call was sent.
+    // Earlier statements take precedence, because the first commit or rollback ends the transaction in which
+    // the call was sent.
     action = { ...own, ...earlier, ...(begins && { begins }) };
   }
   const [write, ...others] = new Set(statements.flatMap(writesOf));
@@ -86,7 +89,10 @@ function opensBody(before: Words, next: string | undefined, dialect: Dialect): b
   return next === "not" || (before[0] === "create" && before.some(isRoutine));
 }
 
-/** Lists a statement's writes. In a `WITH` statement, each named query may write, and so may the main statement. */
+/**
+ * Lists a statement's writes. In a `WITH` statement, each named query may write, and so may the main
+ * statement.
+ */
 function writesOf(statement: Words): NonNullable<Write>[] {
   if (statement[0] !== "with") return [writeAt(statement, 0) ?? []].flat();
   return statement.flatMap((word, at) =>

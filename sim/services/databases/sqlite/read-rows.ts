@@ -25,7 +25,10 @@ export function* sqliteRows(marks: Map<string, string>, isLeftOut: IsLeftOut): R
   return rows;
 }
 
-/** The pseudo-table that holds each SQLite definition's name and SQL. It is needed because tests often build an in-memory schema. */
+/**
+ * The pseudo-table that holds each SQLite definition's name and SQL. It is needed because tests often build
+ * an in-memory schema.
+ */
 export const SQLITE_SCHEMA = "sqlite_master";
 export const SQLITE_TABLES = `select name from pragma_table_list
   where schema = 'main' and type = 'table' and substr(name, 1, 7) <> 'sqlite_' order by name`;

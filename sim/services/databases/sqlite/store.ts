@@ -1,4 +1,7 @@
-/** Tracks data changes in a machine's SQLite databases. A changed database is reread through the program's own SQLite binding. */
+/**
+ * Tracks data changes in a machine's SQLite databases. A changed database is reread through the program's own
+ * SQLite binding.
+ */
 import { ignoringErrors } from "../../../engine/kernel/try-or.ts";
 import type { Data } from "../../../engine/contract/history.ts";
 import { type ClientHook, UnavailableError } from "../../backends/store-access.ts";
@@ -26,19 +29,28 @@ interface Table {
 
 const VERSION =
   "select data_version, schema_version, total_changes() from pragma_data_version, pragma_schema_version";
-/** Selects the triggers to drop during an undo. Triggers that maintain a virtual table, such as a full-text index, must still fire. */
+/**
+ * Selects the triggers to drop during an undo. Triggers that maintain a virtual table, such as a full-text
+ * index, must still fire.
+ */
 const TRIGGERS = `select name, sql from sqlite_master where type = 'trigger'
   and not exists (select 1 from pragma_table_list v where v.type = 'virtual' and instr(sql, v.name))`;
 const LOCKED = /\b(?:locked|busy|within a transaction)\b/;
 
-/** Runs work in a transaction with foreign keys off, so that nothing cascades. Returns false if the database does not exist. */
+/**
+ * Runs work in a transaction with foreign keys off, so that nothing cascades. Returns false if the database
+ * does not exist.
+ */
 type InTransaction = (path: string, work: (query: Query, connection: Connection) => void) => boolean;
 
 function transactionsOn(tree: ProgramDisk["tree"]): InTransaction {
   const opened = sqliteOn(tree);
   const connections = new Map<string, readonly [ProgramInstance, Connection]>();
 
-  /** Returns a connection, or null if the database does not exist now. An in-memory database uses the program's own connection. */
+  /**
+   * Returns a connection, or null if the database does not exist now. An in-memory database uses the
+   * program's own connection.
+   */
   function connectionTo(path: string): Connection | null {
     if (path === IN_MEMORY) return opened.inMemory?.() ?? null;
     const instance = runningOn(tree);
@@ -183,7 +195,10 @@ export function openSqlite({ tree, version }: ProgramDisk, hook: ClientHook): St
     },
     // There is nothing to save, because restoring the disk also restores the database files.
     save: () => () => {},
-    /** Moves each table's next id into a separate range. Only tables with `AUTOINCREMENT` have a counter that can be moved. */
+    /**
+     * Moves each table's next id into a separate range. Only tables with `AUTOINCREMENT` have a counter that
+     * can be moved.
+     */
     separateIds(claim) {
       for (const path of paths()) {
         inTransaction(path, (query, connection) => {
@@ -201,7 +216,10 @@ export function openSqlite({ tree, version }: ProgramDisk, hook: ClientHook): St
   };
 }
 
-/** Commits or rolls back. A failed commit is rolled back, because one that is blocked by a reader leaves the transaction open. */
+/**
+ * Commits or rolls back. A failed commit is rolled back, because one that is blocked by a reader leaves the
+ * transaction open.
+ */
 function endTransaction(connection: Connection, end: string): void {
   try {
     connection.exec(end);

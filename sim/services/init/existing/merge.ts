@@ -1,6 +1,6 @@
 /**
- * Applies the difference between two generated machine files to the user's own file, leaving every other byte unchanged. Nothing
- * is removed: user code that must be replaced is kept as a comment.
+ * Applies the difference between two generated machine files to the user's own file, leaving every other byte
+ * unchanged. Nothing is removed: user code that must be replaced is kept as a comment.
  */
 import type { Edit } from "../../nodejs/program/transform/edits.ts";
 import type { Node } from "../../../engine/files/syntax.ts";
@@ -20,7 +20,10 @@ export interface Change {
 export interface Versions {
   /** The text of the user's file, as returned by `readUserText`. */
   readonly own: string;
-  /** `base` is the file that `init` would generate if it had found nothing new, and `next` is the file it generates now. */
+  /**
+   * `base` is the file that `init` would generate if it had found nothing new, and `next` is the file it
+   * generates now.
+   */
   readonly base: string;
   readonly next: string;
   /** The `defineSystem` fields that are replaced entirely instead of merged. */
@@ -41,7 +44,10 @@ export function merge(file: string, versions: Versions): { text: string; changes
   return { text: withEdits(edited.text, declarationsFor(edited, own, next)), changes };
 }
 
-/** Walks the three versions together. In its methods, `mine` is a node of `own`, `before` of `base`, and `now` of `next`. */
+/**
+ * Walks the three versions together. In its methods, `mine` is a node of `own`, `before` of `base`, and `now`
+ * of `next`.
+ */
 class Merger {
   readonly own: Source;
   readonly next: Source;
@@ -49,7 +55,10 @@ class Merger {
   private readonly base: Source;
   private readonly replaced: Versions["replaced"];
   private readonly edits = new Map<number, Edit>();
-  /** The properties to add to each object. They are keyed by name to avoid duplicates when machines share an object. */
+  /**
+   * The properties to add to each object. They are keyed by name to avoid duplicates when machines share an
+   * object.
+   */
   private readonly additions = new Map<ObjectNode, Map<string, string>>();
 
   constructor(file: string, { own, base, next, replaced }: Versions) {
@@ -136,7 +145,10 @@ class Merger {
     this.put(end, end, `${mine.arguments.length > 0 ? ", " : ""}${code}`);
   }
 
-  /** Merges the options (the second argument) of `routes()`, `openapi()` and the like. Hand-written operations are left alone. */
+  /**
+   * Merges the options (the second argument) of `routes()`, `openapi()` and the like. Hand-written operations
+   * are left alone.
+   */
   private mergeOperations(given: Node, before: Node | undefined, now: Node): void {
     const [mine, made] = [generatorIn(this.own, given), generatorIn(this.next, now)];
     const old = before && generatorIn(this.base, before);

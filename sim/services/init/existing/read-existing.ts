@@ -1,4 +1,7 @@
-/** Loads an existing machine file as the starting draft. The file is evaluated rather than parsed, so it may contain any code. */
+/**
+ * Loads an existing machine file as the starting draft. The file is evaluated rather than parsed, so it may
+ * contain any code.
+ */
 import { readEnvFile, readUserText } from "../../../engine/files/env-file.ts";
 import { findMissingServers, withFallbacks } from "../../machine-file/fallbacks.ts";
 import { readDefinition } from "../../machine-file/service-definition.ts";
@@ -23,7 +26,10 @@ export interface Existing {
   readonly program: Program;
   readonly machines: Readonly<Record<string, Machine>>;
   readonly startsAt?: ServiceSystem["startsAt"];
-  /** The configuration exactly as the user's file defines it. Comparing later versions with it shows what `init` has discovered. */
+  /**
+   * The configuration exactly as the user's file defines it. Comparing later versions with it shows what
+   * `init` has discovered.
+   */
   readonly base: Draft;
   /** Undefined if the file has only the `GET /` placeholder that `init` writes when it finds no routes. */
   readonly operations: GivenOperations | undefined;
@@ -58,7 +64,8 @@ export async function readExisting(
   );
   const base: Draft = { root: dirname(file), apps: [first, ...others], backends, notes: new Set() };
   const draft = structuredClone(base);
-  // If the database has no schema or setup, look for migrations again: the cause of an earlier failure may be fixed by now.
+  // If the database has no schema or setup, look for migrations again: the cause of an earlier failure may be
+  // fixed by now.
   const database = draft.backends.find(({ kind }) => isDatabase(kind));
   const { schema, setup, server } = fieldsOf(Object.values(machines[database?.name ?? ""] ?? {})[0]);
   if (
@@ -87,7 +94,8 @@ function appOf(
   const folder = located.folder ?? dirname(located.file);
   const envFiles = [machine.envFile ?? []].flat().map((each) => resolve(root, each));
   const all = Object.entries(textsOf(machine.env ?? {}));
-  // A variable whose value is not a literal in the file may come from a secret source, so its value is never copied.
+  // A variable whose value is not a literal in the file may come from a secret source, so its value is never
+  // copied.
   const computed = Object.fromEntries(all.filter(([, value]) => !text.includes(value)));
   const env = Object.fromEntries(all.filter(([key]) => !(key in computed)));
   const dotenv = join(folder, ".env");

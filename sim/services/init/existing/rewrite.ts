@@ -5,7 +5,8 @@ import { hostPath } from "../../nodejs/host/paths.ts";
 const BYTE_ORDER_MARK = "\uFEFF";
 
 /**
- * Overwrites a user's file but keeps its line endings and byte order mark, so that git does not show every line as changed.
+ * Overwrites a user's file but keeps its line endings and byte order mark, so that git does not show every
+ * line as changed.
  *
  * @param text the new content, with LF line endings and no byte order mark
  */

@@ -1,4 +1,6 @@
-/** Finds the parts of a machine file in its syntax tree, following references to constants and object spreads. */
+/**
+ * Finds the parts of a machine file in its syntax tree, following references to constants and object spreads.
+ */
 import type { ESTree } from "rolldown/utils";
 import { type Node, parse, walk } from "../../../engine/files/syntax.ts";
 
@@ -37,7 +39,10 @@ export class Source {
     return /^[ \t]*/.exec(this.text.slice(this.text.lastIndexOf("\n", offset - 1) + 1))?.[0] ?? "";
   }
 
-  /** Returns the underlying expression, after unwrapping type assertions and parentheses and following constants. */
+  /**
+   * Returns the underlying expression, after unwrapping type assertions and parentheses and following
+   * constants.
+   */
   resolve(node: Node): Node {
     if (
       node.type === "TSAsExpression" ||

@@ -1,4 +1,7 @@
-/** If the program did not start, its machine file gets a checksum comment. While that matches, `init` may overwrite the file. */
+/**
+ * If the program did not start, its machine file gets a checksum comment. While that matches, `init` may
+ * overwrite the file.
+ */
 import { hashOf } from "../../../engine/files/disk-cache.ts";
 
 const MARK = /^\/\/ Stub \w+: .*\n/m;
@@ -10,7 +13,10 @@ const asStub = (text: string): string =>
 
 export const isUneditedStub = (text: string): boolean => text === asStub(withoutStubMark(text));
 
-/** Adds or removes the checksum comment that marks an incomplete machine file. `before` is the file's current text, if it exists. */
+/**
+ * Adds or removes the checksum comment that marks an incomplete machine file. `before` is the file's current
+ * text, if it exists.
+ */
 export function withStubMark(text: string, before: string | undefined, isDown: boolean): string {
   if (before !== undefined && !isUneditedStub(before)) return text === before ? text : withoutStubMark(text);
   return isDown ? asStub(withoutStubMark(text)) : withoutStubMark(text);

@@ -6,7 +6,10 @@ import type { ObjectNode, Source } from "./source.ts";
 const PACKAGE = "cache-sim/node";
 const WIDTH = 110;
 
-/** Appends properties to an object literal. A single-line object is split over several lines if they do not fit. */
+/**
+ * Appends properties to an object literal. A single-line object is split over several lines if they do not
+ * fit.
+ */
 export function insertions(own: Source, object: ObjectNode, codes: readonly string[]): Edit[] {
   const { properties, start, end } = object;
   const [first, last] = [properties[0], properties.at(-1)];
@@ -33,7 +36,10 @@ export function insertions(own: Source, object: ObjectNode, codes: readonly stri
   return [...breaks, ...comma, [tail, end - 1, `${added}\n${outer}`]];
 }
 
-/** Returns edits that add the imports and constants which the new code needs, and drop imports that are no longer used. */
+/**
+ * Returns edits that add the imports and constants which the new code needs, and drop imports that are no
+ * longer used.
+ */
 export function declarationsFor(edited: Source, before: Source, next: Source): Edit[] {
   const [used, usedBefore] = [edited.usedNames(), before.usedNames()];
   const isPackage = (node: Node | undefined): boolean =>

@@ -1,6 +1,6 @@
 /**
- * Adds the settings `workingWrites` and `searchedWrites` to a machine file. Their values are known only after the file has been
- * run.
+ * Adds the settings `workingWrites` and `searchedWrites` to a machine file. Their values are known only after
+ * the file has been run.
  */
 import { type Change, merge } from "./merge.ts";
 import { Source } from "./source.ts";

@@ -10,7 +10,10 @@ import type { Caller } from "./caller.ts";
 import { learnBody, shapeOf } from "./learn-body.ts";
 import { PASSWORD } from "./schema-shape.ts";
 
-/** Authentication libraries serve these paths from middleware, so they do not appear in a framework's route list. */
+/**
+ * Authentication libraries serve these paths from middleware, so they do not appear in a framework's route
+ * list.
+ */
 const USUAL_PATHS = [
   "/api/auth/sign-in/email",
   "/api/auth/sign-up/email",
@@ -29,7 +32,10 @@ const targetOf = (route: Route): string => (route.procedure === undefined ? full
 export const routeAt = (request: string): Route => routesOf(descriptionOf({ [request]: null }))[0] as Route;
 export const isAboutAccounts = ({ path }: Route): boolean =>
   [...SIGN_IN_PATHS, ...SET_UP_PATHS, ...SIGN_UP_PATHS].some((pattern) => pattern.test(path));
-/** Whether a request is a sign-in. A body with at most two fields counts as one, unless the path suggests otherwise. */
+/**
+ * Whether a request is a sign-in. A body with at most two fields counts as one, unless the path suggests
+ * otherwise.
+ */
 export const signsIn = (path: string, body: object): boolean =>
   SIGN_IN_PATHS.some((pattern) => pattern.test(path)) ||
   (leavesOf(body).length <= 2 &&
@@ -53,7 +59,10 @@ export function postsLike(routes: readonly Route[], patterns: readonly RegExp[])
   return [...new Map(found.map((route) => [targetOf(route), route])).values()].slice(0, ROUTES_MAX);
 }
 
-/** If `routes` has no sign-in route, adds the common sign-in and sign-up paths that respond differently from a nonexistent path. */
+/**
+ * If `routes` has no sign-in route, adds the common sign-in and sign-up paths that respond differently from a
+ * nonexistent path.
+ */
 export async function withUsualPaths(caller: Caller, routes: readonly Route[]): Promise<readonly Route[]> {
   if (postsLike(routes, SIGN_IN_PATHS).length > 0) return routes;
   const unknown = await caller.call(routeAt("POST /no-such-path"), {});
@@ -75,14 +84,16 @@ export async function findSignIns(caller: Caller, routes: readonly Route[]): Pro
   for (const route of postsLike(routes, SIGN_IN_PATHS)) {
     const { shape } = await learnBody(shapeOf(route.body?.media["schema"]), async (body) => {
       const given = await caller.call(route, body);
-      // Report a complete body as 403, so that "Wrong email or password" is not mistaken for a validation error.
+      // Report a complete body as 403, so that "Wrong email or password" is not mistaken for a validation
+      // error.
       const isComplete = hasPassword(body) && leavesOf(body).length > 1;
       return isComplete || isAccepted(given) ? { ...given, status: 403 } : given;
     });
     const [path, isForm] = [targetOf(route), route.body?.type.includes("urlencoded") === true];
     const completed = hasPassword(shape) ? shape : withPassword(shape);
     if (hasPassword(completed)) found.push({ path, body: caller.draw(completed) as object, isForm });
-    // No password field was found: a library may have copied the body, or the route may take only forms. Try the common bodies.
+    // No password field was found: a library may have copied the body, or the route may take only forms. Try
+    // the common bodies.
     else if (SIGN_IN_PATHS.slice(0, -1).some((pattern) => pattern.test(path)))
       for (const asForm of [false, true])
         for (const name of ["email", "username"])
@@ -91,7 +102,10 @@ export async function findSignIns(caller: Caller, routes: readonly Route[]): Pro
   return found;
 }
 
-/** Adds a password field next to each user field, since a handler may read the password only after it has found the user. */
+/**
+ * Adds a password field next to each user field, since a handler may read the password only after it has
+ * found the user.
+ */
 function withPassword(shape: Shape): Shape {
   if (!isObject(shape)) return shape;
   const fields = mapFields(shape, (field) => withPassword(field as Shape));
@@ -99,7 +113,10 @@ function withPassword(shape: Shape): Shape {
   return hasUser ? { ...fields, password: PASSWORD } : fields;
 }
 
-/** Fills a request body with the account's credentials. Fields unrelated to the account are dropped unless `keepsOthers` is set. */
+/**
+ * Fills a request body with the account's credentials. Fields unrelated to the account are dropped unless
+ * `keepsOthers` is set.
+ */
 export function asAccount(body: unknown, account: KnownAccount, keepsOthers = false): object {
   const { email, name, password } = account;
   const fields = mapFields(body, (field, key) => {
@@ -130,7 +147,10 @@ export interface SignUp {
   readonly optional: readonly string[];
 }
 
-/** Returns `wanted`, but uses the random value from `drawn` for each field that violates the schema's pattern or length limits. */
+/**
+ * Returns `wanted`, but uses the random value from `drawn` for each field that violates the schema's pattern
+ * or length limits.
+ */
 function withinShape(wanted: unknown, drawn: unknown, shape: unknown): unknown {
   if (isObject(wanted))
     return mapFields(wanted, (field, key) => withinShape(field, fieldsOf(drawn)[key], fieldsOf(shape)[key]));
@@ -139,7 +159,10 @@ function withinShape(wanted: unknown, drawn: unknown, shape: unknown): unknown {
   return isLimited && createSchemaCheck()(schema, wanted) !== undefined ? drawn : wanted;
 }
 
-/** Fills a sign-in body for the account. Any field that the sign-up body also had gets the same value, whatever its name. */
+/**
+ * Fills a sign-in body for the account. Any field that the sign-up body also had gets the same value,
+ * whatever its name.
+ */
 export function asSignedUp(signIn: object, account: KnownAccount, signUp: object): object {
   const given = new Map(leavesOf(signUp).toReversed());
   const usual = fieldsOf(asAccount(signIn, account));
@@ -151,7 +174,10 @@ export function asSignedUp(signIn: object, account: KnownAccount, signUp: object
   return definedFields(fields);
 }
 
-/** Learns the sign-up body using the real account in every attempt, because the first user created is often the administrator. */
+/**
+ * Learns the sign-up body using the real account in every attempt, because the first user created is often
+ * the administrator.
+ */
 export async function learnSignUp(
   caller: Caller,
   route: Route,
@@ -169,13 +195,15 @@ export async function learnSignUp(
     const body = bodyFor(account);
     const answer = await caller.call(route, body as Shape);
     const isSure = isAccepted(answer) || answer.status === 302 || answer.status === 303;
-    // Keep a 5xx as a fallback, since the user may have been stored, for example if only the confirmation email failed.
+    // Keep a 5xx as a fallback, since the user may have been stored, for example if only the confirmation
+    // email failed.
     if (isSure || (best === undefined && answer.status >= 500))
       best = { path: targetOf(route), body, bodyFor, optional: answer.reads, isSure };
     return isSure ? { ...answer, status: 200, reads: [] } : answer;
   }
   await learnBody(shapeOf(route.body?.media["schema"]), send);
-  // A single-user server asks only for a password, and may check for that field without a read that we can observe.
+  // A single-user server asks only for a password, and may check for that field without a read that we can
+  // observe.
   if (!hasSentPassword && SET_UP_PATHS.some((pattern) => pattern.test(route.path)))
     await learnBody({ password: PASSWORD }, send);
   return best;
@@ -183,7 +211,10 @@ export async function learnSignUp(
 
 type Confirmation = NonNullable<PasswordLoginSettings["confirm"]>["request"];
 
-/** Finds requests that may confirm an email address. The emailed link may open a front end, which then sends such a request. */
+/**
+ * Finds requests that may confirm an email address. The emailed link may open a front end, which then sends
+ * such a request.
+ */
 export async function findConfirmations(
   caller: Caller,
   routes: readonly Route[],

@@ -11,11 +11,17 @@ export const isAccepted = ({ status }: ObservedResponse): boolean => status >= 2
 export const isAboutBody = ({ status }: ObservedResponse): boolean =>
   [0, 400, 406, 409, 412, 422, 500].includes(status);
 
-/** Whether a validator may have rejected the request. 401 counts too, because some services use it for every rejection. */
+/**
+ * Whether a validator may have rejected the request. 401 counts too, because some services use it for every
+ * rejection.
+ */
 export const mayBeInvalid = (response: ObservedResponse): boolean =>
   response.hasUnknownInput === true && (isAboutBody(response) || response.status === 401);
 
-/** Patterns that extract a field name from the errors of hand-written checks, express-validator, Sequelize and databases. */
+/**
+ * Patterns that extract a field name from the errors of hand-written checks, express-validator, Sequelize and
+ * databases.
+ */
 const COMPLAINTS = [
   /["'`]([a-z][\w.]*)["'`]? (?:is (?:a )?required|is missing|must |should |cannot be|can't be|doesn't have a default)/g,
   /"([A-Z][a-z]+(?: [A-Za-z]+)?) is required/g,
@@ -27,7 +33,10 @@ const COMPLAINTS = [
 const CHOICES = /one of:? \[?((?:["']?[\w-]+["']?(?:, ?| ?\| ?))+["']?[\w-]+)/g;
 
 export const lastName = (path: string): string => path.replace(/.*\./, "");
-/** Returns the response text with quotes unescaped and stack traces removed, so function names are not mistaken for fields. */
+/**
+ * Returns the response text with quotes unescaped and stack traces removed, so function names are not
+ * mistaken for fields.
+ */
 export const plain = ({ text }: ObservedResponse): string =>
   text.replaceAll(/\\+"|&quot;|&#39;/g, '"').replaceAll(/(?:\\n|\n|<br>)(?: |&nbsp;)+at [^"\n]*/g, "");
 export const mentions = (response: ObservedResponse, path: string): boolean =>

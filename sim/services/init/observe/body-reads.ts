@@ -1,14 +1,21 @@
 /**
- * Observes which request fields a program reads, and which schemas it validates them with. Every framework parses bodies with
- * `JSON.parse`, so that function is patched to return a proxy for any text that ends with `MARK`.
+ * Observes which request fields a program reads, and which schemas it validates them with. Every framework
+ * parses bodies with `JSON.parse`, so that function is patched to return a proxy for any text that ends with
+ * `MARK`.
  */
 import { replaceMethod } from "../../nodejs/replacement.ts";
 import { type Fields, mapFields } from "../../workloads/openapi/json.ts";
 import { schemaAt } from "./schema-shape.ts";
 
-/** Appended to a JSON request body so that the patched `JSON.parse` recognizes it. It is whitespace, so the body stays valid. */
+/**
+ * Appended to a JSON request body so that the patched `JSON.parse` recognizes it. It is whitespace, so the
+ * body stays valid.
+ */
 export const MARK = " \t \t";
-/** The name of an extra field that holds its object's path, so that copies of the object and the parsed query can be recognized. */
+/**
+ * The name of an extra field that holds its object's path, so that copies of the object and the parsed query
+ * can be recognized.
+ */
 export const PROBE = "simulatedProbe";
 
 /** Matches properties that libraries read from any object, and that are therefore not request fields. */
@@ -21,7 +28,10 @@ const DISTINCT_LENGTH = 8;
 export interface Observed {
   /** The fields that the program read but the request lacked, such as `user.email`. */
   readonly reads: readonly string[];
-  /** The JSON Schemas that parts of the request were validated against. `prefix` is the part's path, such as `user.`, or empty. */
+  /**
+   * The JSON Schemas that parts of the request were validated against. `prefix` is the part's path, such as
+   * `user.`, or empty.
+   */
   readonly schemas?: readonly { readonly prefix: string; readonly schema: Fields }[];
   /** Whether a validator received an object that could not be traced to a part of the request. */
   readonly hasUnknownInput?: boolean;
@@ -54,7 +64,8 @@ function prefixOf(value: unknown): string | undefined {
 }
 
 /**
- * Records that a validator is about to check `value`: part of the request, a wrapper around such parts, or something else.
+ * Records that a validator is about to check `value`: part of the request, a wrapper around such parts, or
+ * something else.
  *
  * @param convert returns the validator's JSON Schema
  */

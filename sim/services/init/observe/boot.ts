@@ -1,4 +1,7 @@
-/** Runs one boot: starts the draft's machines in the simulator, without faults, and sends requests to the first program. */
+/**
+ * Runs one boot: starts the draft's machines in the simulator, without faults, and sends requests to the
+ * first program.
+ */
 import { stripVTControlCharacters } from "node:util";
 import { memoized } from "../../../engine/kernel/collections.ts";
 import type { BackendMachine } from "../../backends/backend-machine.ts";
@@ -35,7 +38,10 @@ export interface Boot<T> {
   readonly record: RunRecord;
   /** The log output without colour codes. Lines that were printed at the same instant form one entry. */
   readonly logs: readonly LogLine[];
-  /** A copy of the configuration without the migrations, seeds and backends that failed. The next boot tries them again. */
+  /**
+   * A copy of the configuration without the migrations, seeds and backends that failed. The next boot tries
+   * them again.
+   */
   readonly working: Draft;
   /** For each HTTP stub, the fields that programs read from its responses but did not find. */
   readonly missed: ReadonlyMap<string, ReadonlySet<string>>;
@@ -52,12 +58,20 @@ export type Visit<T> = (client: Client, seen: Seen, port: number, seeds: Seeds) 
 /** Give up on a program that has exited this many times. */
 const STARTS_MAX = 2;
 const STEP_MS = 50;
-/** How long to wait for a program's background work, and for connections that it opens after it starts listening. */
+/**
+ * How long to wait for a program's background work, and for connections that it opens after it starts
+ * listening.
+ */
 const SETTLE_MS = 1000;
-/** How long to keep running, in order to detect a program that endlessly retries Redis commands which `cache()` rejects. */
+/**
+ * How long to keep running, in order to detect a program that endlessly retries Redis commands which
+ * `cache()` rejects.
+ */
 const LOOP_MS = 10_000;
 
-/** Preparing a database takes seconds, so the result is reused across boots while its settings stay the same. */
+/**
+ * Preparing a database takes seconds, so the result is reused across boots while its settings stay the same.
+ */
 const prepared = new Map<string, Promise<BackendMachine | undefined>>();
 
 /** The inputs that are the same for every boot. */
@@ -72,7 +86,10 @@ export interface BootInputs {
   readonly recordedMs?: number | undefined;
 }
 
-/** Builds the `defineSystem` value for one boot. An existing machine file is evaluated too, for its login and stub functions. */
+/**
+ * Builds the `defineSystem` value for one boot. An existing machine file is evaluated too, for its login and
+ * stub functions.
+ */
 function definitionOf(
   { existing, ...inputs }: BootInputs,
   draft: Draft,
@@ -110,7 +127,10 @@ function machineOf({ cache, existing }: BootInputs, draft: Draft, name: string):
   return existing && own ? withNewVariables(machine, existing.base.apps[0], draft.apps[0]) : machine;
 }
 
-/** Passes variables newly added to the main program on to a database's setup steps, which share that program's settings. */
+/**
+ * Passes variables newly added to the main program on to a database's setup steps, which share that program's
+ * settings.
+ */
 function withNewVariables(machine: Machine, base: App, app: App): Machine {
   const added = Object.entries(app.env).filter(([name, value]) => base.env[name] !== value);
   const [[kind, settings]] = Object.entries(machine) as [
@@ -129,7 +149,10 @@ const namesStep = ({ root }: Draft, steps: Setup["steps"], problem: string): boo
 const isOfSetup = (draft: Draft, { schema, steps }: Setup, problem: string): boolean =>
   (schema !== undefined && /^schema|\.sql\b|has a command/.test(problem)) || namesStep(draft, steps, problem);
 
-/** Loads a backend. After each failure, retries without the failing part: the user's setup, the seeds, a migration or the backend. */
+/**
+ * Loads a backend. After each failure, retries without the failing part: the user's setup, the seeds, a
+ * migration or the backend.
+ */
 async function prepare(
   draft: Draft,
   backend: Backend,
@@ -148,7 +171,8 @@ async function prepare(
     backend.answer,
     backend.kind === "http" && inputs.existing?.text,
   ]);
-  // Use a new file name for each configuration, because an installed server is prepared only once per file name.
+  // Use a new file name for each configuration, because an installed server is prepared only once per file
+  // name.
   const file = join(draft.root, `draft-${prepared.size}.sim.ts`);
   const loading = memoized(prepared, key, () =>
     loadBackends(
@@ -180,7 +204,8 @@ async function prepare(
       return undefined;
     }
     const [first = []] = migrations;
-    // Whether the error names the first migration. Seeds may use the same tool, so this does not prove that it failed.
+    // Whether the error names the first migration. Seeds may use the same tool, so this does not prove that
+    // it failed.
     const isOfFirst =
       typeof first === "string" ? !problem.startsWith("setup") : namesStep(draft, first, problem);
     const isOfSeeds = seeds.length > 0 && (!isOfFirst || namesStep(draft, seeds, problem));
@@ -293,7 +318,9 @@ async function dropBrokenWorkers(draft: Draft, inputs: BootInputs): Promise<void
   }
 }
 
-/** Returns the last output of a program that exited or never started listening, and otherwise an empty string. */
+/**
+ * Returns the last output of a program that exited or never started listening, and otherwise an empty string.
+ */
 export function troubleOf({ record, logs, seen }: Boot<unknown>, app: App): string {
   const ending = record.endings?.findLast(({ machine }) => machine === app.name);
   if (ending !== undefined || seen.get(app)?.listening.size !== 0) return ending?.lastWords ?? "";

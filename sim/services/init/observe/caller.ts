@@ -1,4 +1,7 @@
-/** Sends the requests with which `init` explores a simulated program. They are generated and encoded just as `routes()` does it. */
+/**
+ * Sends the requests with which `init` explores a simulated program. They are generated and encoded just as
+ * `routes()` does it.
+ */
 import { hasEffect, hasEffectInDatabase, type SeenChange } from "../../effects/has-effect.ts";
 import type { SeenQuery } from "../../effects/query-log.ts";
 import type { Client } from "../../workloads/generated-workload.ts";
@@ -40,7 +43,10 @@ export interface Caller {
   /** Requests a path that may not exist. A failure is not added to `refusals`. */
   readonly ask: Ask;
   get(path: string): Promise<ObservedResponse>;
-  /** Sends one generated request to a route. `shape`, if given, replaces the route's template for the body and the query. */
+  /**
+   * Sends one generated request to a route. `shape`, if given, replaces the route's template for the body and
+   * the query.
+   */
   call(route: Route, shape?: Shape): Promise<ObservedResponse>;
   /** The requests made through `call`, with their responses. */
   readonly exchanges: readonly Explored[];
@@ -53,7 +59,10 @@ export interface Caller {
 export const TIMEOUT_MS = 3000;
 /** The limit on the total time spent waiting for rate limits. A boot may last at most an hour. */
 const WAIT_MS_MAX = 35 * 60_000;
-/** Stop calling a route after this many requests got no response, since each crash means reloading all modules. */
+/**
+ * Stop calling a route after this many requests got no response, since each crash means reloading all
+ * modules.
+ */
 const SILENCES_MAX = 4;
 
 export function createCaller(client: Client, machine: string, port: number, reads: RequestWatch): Caller {
@@ -120,13 +129,15 @@ export function createCaller(client: Client, machine: string, port: number, read
     async call(given, shape) {
       unlinked.set(given.label, given);
       const route = withShape(linked.get(given.label) ?? given, shape);
-      // Count crashes separately for each source of ids, because a made-up id may be what crashed the program.
+      // Count crashes separately for each source of ids, because a made-up id may be what crashed the
+      // program.
       const request = [given.label, ...(route.idKinds?.keys() ?? [])].join();
       const silent = silences.get(request) ?? 0;
       if (silent >= SILENCES_MAX) return { status: 0, text: "", reads: [] };
       const operation = String((seed += 4));
       const drawn = drawInput(route, new Map(), seed);
-      // A DELETE uses the resource from the last request, since older ones may have been deleted along with their parents.
+      // A DELETE uses the resource from the last request, since older ones may have been deleted along with
+      // their parents.
       const isOnTrial = route.method === "DELETE" && route.idKinds !== undefined;
       const input = ids.fill(route, drawn, (isOnTrial && exchanges.at(-1)?.operation) || operation);
       const { method, target, headers, body } = encodeRequest(route, input);

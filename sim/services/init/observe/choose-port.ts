@@ -9,7 +9,10 @@ const PROBES_MAX = 12;
 const READS_MIN = 3;
 const PARAMETER = /\{\{.*?\}\}|:\w+/g;
 
-/** Returns test requests that have no side effects. Express responds to `OPTIONS` on every path that has a route. */
+/**
+ * Returns test requests that have no side effects. Express responds to `OPTIONS` on every path that has a
+ * route.
+ */
 function probesFor(requests: readonly Registered[]): Registered[] {
   const reads = requests.filter(({ method, path }) => method === "GET" && path.search(PARAMETER) < 0);
   const others = requests
@@ -18,7 +21,10 @@ function probesFor(requests: readonly Registered[]): Registered[] {
   return sample([...reads, ...others], PROBES_MAX);
 }
 
-/** Returns the fraction of `probes` that this origin serves. A catch-all response counts only a little, as it may be a login page. */
+/**
+ * Returns the fraction of `probes` that this origin serves. A catch-all response counts only a little, as it
+ * may be a login page.
+ */
 async function shareServed(client: Client, origin: string, probes: readonly Registered[]): Promise<number> {
   async function send(method: string, path: string): Promise<string | undefined> {
     try {
@@ -39,7 +45,9 @@ async function shareServed(client: Client, origin: string, probes: readonly Regi
   return score / probes.length;
 }
 
-/** @returns the best port, or undefined if the program has a localhost-only port that must be exposed first */
+/**
+ * @returns the best port, or undefined if the program has a localhost-only port that must be exposed first
+ */
 export async function choosePort(
   client: Client,
   { machine, usual }: { readonly machine: string; readonly usual: number },

@@ -26,7 +26,10 @@ const OTHERS_MAX = 100;
 
 export const descriptionFiles = (folder: string): string[] => findNamed(folder, FILE);
 
-/** Parses `content` as an OpenAPI description, or returns an empty list if it is not one. `file` is the machine file. */
+/**
+ * Parses `content` as an OpenAPI description, or returns an empty list if it is not one. `file` is the
+ * machine file.
+ */
 export function tryDescription(
   source: string,
   content: string | Uint8Array,
@@ -42,7 +45,10 @@ export function tryDescription(
   }
 }
 
-/** Yields paths that may serve the description, likeliest first: registered routes, and string literals that middleware may match. */
+/**
+ * Yields paths that may serve the description, likeliest first: registered routes, and string literals that
+ * middleware may match.
+ */
 function* pathsOf(frameworks: Frameworks, texts: readonly string[]): Generator<string> {
   const isLikely = (path: string): boolean => ABOUT_DOCS.test(path) || VIEWER_NAME.test(path);
   const mounts = frameworks.mounts().filter((path) => path !== "/");
@@ -60,7 +66,10 @@ function* pathsOf(frameworks: Frameworks, texts: readonly string[]): Generator<s
   yield* below([...unregistered.filter(isLikely), ...ofPackages]);
 }
 
-/** Requests likely paths until one returns an OpenAPI description. `texts` are the string literals in the program's source code. */
+/**
+ * Requests likely paths until one returns an OpenAPI description. `texts` are the string literals in the
+ * program's source code.
+ */
 export async function servedDescription(
   ask: Ask,
   frameworks: Frameworks,
@@ -74,7 +83,8 @@ export async function servedDescription(
     asked.add(path);
     const found = await findDescription(ask, path);
     if (!("description" in found)) continue;
-    // If the API description is in a script, use the path of its page, since requesting the page may be what fills it in.
+    // If the API description is in a script, use the path of its page, since requesting the page may be what
+    // fills it in.
     const source = `GET ${found.path.endsWith(".js") ? path : found.path}`;
     return tryDescription(source, Buffer.from(found.description), file, notes);
   }
@@ -85,7 +95,10 @@ export async function servedDescription(
 export const patternOf = (path: string): string =>
   path.replace(/\/?(?:\?.*)?$/, "").replaceAll(/\{[^}]*\}|:\w+/g, ":");
 
-/** Returns the first description that covers at least half of the program's routes and describes request bodies. */
+/**
+ * Returns the first description that covers at least half of the program's routes and describes request
+ * bodies.
+ */
 export function chooseDescription(
   descriptions: readonly Description[],
   registered: readonly Registered[],
@@ -120,7 +133,9 @@ export function chooseDescription(
   return undefined;
 }
 
-/** Whether an object schema has no properties. NestJS emits such schemas if its compiler plugin has not run. */
+/**
+ * Whether an object schema has no properties. NestJS emits such schemas if its compiler plugin has not run.
+ */
 function isBlank(schema: unknown): boolean {
   const { properties } = Object(schema) as { readonly properties?: object };
   return properties !== undefined && Object.keys(properties).length === 0;

@@ -1,4 +1,7 @@
-/** Discovers the API of a running program and calls each route, which also reveals the services that the program depends on. */
+/**
+ * Discovers the API of a running program and calls each route, which also reveals the services that the
+ * program depends on.
+ */
 import { isUnavailable, waitUntil } from "../../workloads/listening.ts";
 import { matching } from "../../workloads/openapi/load-openapi.ts";
 import { fieldsOf, textsIn } from "../../workloads/openapi/json.ts";
@@ -34,9 +37,15 @@ export interface Api extends Partial<Overrides>, Pick<Operations, "description" 
   readonly port: number;
   /** Whether the machine file should state the port even if it is the default. */
   readonly namesPort?: boolean;
-  /** The route table for `routes()`. If there is an OpenAPI description, this holds only the writing routes that it omits. */
+  /**
+   * The route table for `routes()`. If there is an OpenAPI description, this holds only the writing routes
+   * that it omits.
+   */
   readonly table: Readonly<Record<string, Shape>>;
-  /** The file and variables for `recorded()`. `isPrivate` says whether the password among the variables is secret. */
+  /**
+   * The file and variables for `recorded()`. `isPrivate` says whether the password among the variables is
+   * secret.
+   */
   readonly recorded?: {
     readonly source?: string;
     readonly variables: Readonly<Variables>;
@@ -142,7 +151,8 @@ export async function exploreApi(
     method === "DELETE" &&
     !isItem &&
     (procedure !== undefined || routes.some((each) => each.path === path && each.creates !== undefined));
-  // Whether the user's file lacks the route. Routes that it has are never excluded, unless a login is being added.
+  // Whether the user's file lacks the route. Routes that it has are never excluded, unless a login is being
+  // added.
   const isNew = (route: Route): boolean =>
     given === undefined || (entryOf(route, table) !== undefined && entryOf(route, own) === undefined);
   const hasLogin = (login?.settings ?? login?.headers) !== undefined || given?.hasLogin === true;
@@ -171,7 +181,8 @@ export async function exploreApi(
   const stays = ({ label }: Route): boolean => !apart.includes(label);
   for (const request of Object.keys(table)) if (!stays(routeAt(request))) delete table[request];
   const paths = [...leads.paths, ...registered.flatMap(({ method, path }) => (method === "GET" ? path : []))];
-  // Add the socket routes that the table lacks. Skip them if there is a `basePath`, which would be prefixed to them too.
+  // Add the socket routes that the table lacks. Skip them if there is a `basePath`, which would be prefixed
+  // to them too.
   const added = Object.entries(isForLogin || basePath !== "" ? {} : await sockets.explore(paths)).filter(
     ([request]) => !(request in table),
   );

@@ -1,4 +1,7 @@
-/** Finds a program's socket endpoints, connects to each one, and learns its socket.io events. The result is added to `routes()`. */
+/**
+ * Finds a program's socket endpoints, connects to each one, and learns its socket.io events. The result is
+ * added to `routes()`.
+ */
 import { REFERENCE } from "../../workloads/openapi/ids.ts";
 import { fieldsOf } from "../../workloads/openapi/json.ts";
 import { type Route, SLOT, fullPath } from "../../workloads/openapi/routes.ts";
@@ -25,7 +28,10 @@ export class SocketExplorer {
   private readonly watch: () => SocketWatch;
   private readonly notes: Set<string>;
   private readonly table: Table = {};
-  /** For each socket.io room that received a broadcast, the id field of the request that caused it, such as `roomId`. */
+  /**
+   * For each socket.io room that received a broadcast, the id field of the request that caused it, such as
+   * `roomId`.
+   */
   private readonly rooms = new Map<string, string>();
 
   constructor(caller: Caller, watch: () => SocketWatch, notes: Set<string>) {
@@ -40,7 +46,10 @@ export class SocketExplorer {
     this.noteRooms(kind === undefined ? referenceIn(shape) : `${kind}Id`);
   }
 
-  /** Returns the table of socket routes. `paths` are tried if a WebSocket server does not declare its own path. */
+  /**
+   * Returns the table of socket routes. `paths` are tried if a WebSocket server does not declare its own
+   * path.
+   */
   async explore(paths: readonly string[]): Promise<Table> {
     const { servers, webSockets } = this.watch();
     for (const server of servers)
@@ -71,14 +80,20 @@ export class SocketExplorer {
     for (const room of this.watch().addressed.splice(0)) if (field !== undefined) this.rooms.set(room, field);
   }
 
-  /** Returns the first accepted handshake. The login's headers alone are tried first, and then each of `others`. */
+  /**
+   * Returns the first accepted handshake. The login's headers alone are tried first, and then each of
+   * `others`.
+   */
   private async handshakeOf(request: string, others: readonly Table[]): Promise<Table | undefined> {
     for (const each of [{}, ...("authorization" in this.caller.credentials ? others : [])])
       if (isAccepted(await this.caller.call(routeAt(request), each))) return each;
     return undefined;
   }
 
-  /** Tries to connect to a socket. It is added to the table even if it rejects the handshake, so it is reported as untested. */
+  /**
+   * Tries to connect to a socket. It is added to the table even if it rejects the handshake, so it is
+   * reported as untested.
+   */
   private async connect(request: string, others: readonly Table[]): Promise<Table | undefined> {
     const handshake = await this.handshakeOf(request, others);
     this.table[request] = handshake ?? {};
@@ -93,7 +108,10 @@ export class SocketExplorer {
     }
   }
 
-  /** Learns a namespace's events. Those whose handlers join a room are subscriptions, which each connection sends first. */
+  /**
+   * Learns a namespace's events. Those whose handlers join a room are subscriptions, which each connection
+   * sends first.
+   */
   private async exploreNamespace(path: string, namespace: string): Promise<void> {
     const handshake = await this.connect(`SOCKETIO ${path}`, [...IN_AUTH, IN_QUERY]);
     if (handshake === undefined) return;
@@ -123,14 +141,18 @@ export class SocketExplorer {
     for (const [request, message] of messages) this.table[request] = { ...opening(), ...message };
   }
 
-  /** Finds the argument that a socket.io event takes. `joined` returns the rooms that the last message made the client join. */
+  /**
+   * Finds the argument that a socket.io event takes. `joined` returns the rooms that the last message made
+   * the client join.
+   */
   private async learnMessage(
     parameterCount: number,
     send: (message: Table) => Promise<ObservedResponse>,
     joined: () => readonly string[],
   ): Promise<Table> {
     const first = await send({ data: {}, ack: true });
-    // Keep requesting an acknowledgement if one came or the handler has a second parameter, as it may just have failed on `{}`.
+    // Keep requesting an acknowledgement if one came or the handler has a second parameter, as it may just
+    // have failed on `{}`.
     let ack = first.status !== 0 || parameterCount > 1 ? { ack: true } : {};
     if (
       first.reads.length > 0 ||

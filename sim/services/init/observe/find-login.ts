@@ -56,7 +56,8 @@ export async function findLogin(
   if (best !== undefined) return { ...best.login, ...facts };
   const [useless] = search.tried;
   const problem = `${guards[0]?.route.label} answers HTTP ${guards[0]?.status}`;
-  // Keep a successful sign-in even if it unlocked nothing, since some routes, such as webhooks, reject every user.
+  // Keep a successful sign-in even if it unlocked nothing, since some routes, such as webhooks, reject every
+  // user.
   if (useless !== undefined && (useless.login.settings !== undefined || own !== undefined)) {
     caller.credentials = useless.credentials;
     return { ...useless.login, ...facts, isRefused: true };
@@ -69,7 +70,10 @@ export async function findLogin(
     : { problem: `${problem}, and no route for signing in was found`, ...facts };
 }
 
-/** Extends the login hints with `likelyHeaders` if those unlock a route, and with the header names that CORS allows. */
+/**
+ * Extends the login hints with `likelyHeaders` if those unlock a route, and with the header names that CORS
+ * allows.
+ */
 async function withHeaders(search: LoginSearch): Promise<LoginLeads> {
   const { caller, leads, guards } = search;
   const { likelyHeaders, headers, texts } = leads;
@@ -101,7 +105,9 @@ async function tryOwn(search: LoginSearch, own: NonNullable<LoginLeads["own"]>):
   }
 }
 
-/** Whether a header's name matches a variable's name. For example, `x-shop-application-id` matches `APP_ID`. */
+/**
+ * Whether a header's name matches a variable's name. For example, `x-shop-application-id` matches `APP_ID`.
+ */
 function isNamedAfter(header: string, variable: string): boolean {
   const words = variable.toLowerCase().split("_");
   const ends = header.toLowerCase().split("-").slice(-words.length);
@@ -121,7 +127,8 @@ async function tryKeys(search: LoginSearch): Promise<void> {
     );
   for (const some of all.length > 1 ? [all, ...all.map((one) => [one])] : all.map((one) => [one]))
     await rate(search, { headers: Object.fromEntries(some) }, Object.fromEntries(some));
-  // Send the best headers with later login attempts too: they may only identify the client app, so a user still has to sign in.
+  // Send the best headers with later login attempts too: they may only identify the client app, so a user
+  // still has to sign in.
   search.leads = { ...search.leads, headers: bestOf(search)?.login.headers };
   for (const [variable, list] of variables.filter(([name]) => KEY_VARIABLE.test(name))) {
     const [key] = list.split(",");

@@ -1,4 +1,7 @@
-/** Finds a running program's operations in an OpenAPI description, a GraphQL schema, a tRPC router or its web framework. */
+/**
+ * Finds a running program's operations in an OpenAPI description, a GraphQL schema, a tRPC router or its web
+ * framework.
+ */
 import type { Ask } from "../../workloads/openapi/served-description.ts";
 import type { Caller } from "./caller.ts";
 import { ABOUT_DOCS, chooseDescription, type Description, servedDescription } from "./descriptions.ts";
@@ -22,7 +25,10 @@ export interface OperationLeads extends SourceLeads {
   readonly frameworks: () => Frameworks;
 }
 
-/** Lists the program's operations. `chosen` is the path of the GraphQL or tRPC API that the machine file already uses. */
+/**
+ * Lists the program's operations. `chosen` is the path of the GraphQL or tRPC API that the machine file
+ * already uses.
+ */
 export async function findOperations(
   caller: Caller,
   leads: OperationLeads,
@@ -41,9 +47,11 @@ export async function findOperations(
   const hasOthers =
     api === undefined || all.filter(({ method }) => method !== "GET").length > api.routes.length;
   const served = hasOthers ? await servedDescription(ask, frameworks, leads.login.texts, file, notes) : [];
-  // Treat a served API description like a refused request, since it may list only the operations that this user may call.
+  // Treat a served API description like a refused request, since it may list only the operations that this
+  // user may call.
   wasRefused ||= served.length > 0;
-  // Drop documentation routes, but keep a path like `/docs` if it has writing routes, since it is then a real resource.
+  // Drop documentation routes, but keep a path like `/docs` if it has writing routes, since it is then a real
+  // resource.
   const registered = all.filter(
     ({ path }) =>
       !served.some(({ source }) => source === `GET ${path}`) &&

@@ -1,4 +1,7 @@
-/** Collects the routes that a program registers with Express, Fastify, Koa, Hono, AdonisJS or Next.js, also through NestJS. */
+/**
+ * Collects the routes that a program registers with Express, Fastify, Koa, Hono, AdonisJS or Next.js, also
+ * through NestJS.
+ */
 import type * as channels from "node:diagnostics_channel";
 import { pushTo } from "../../../engine/kernel/collections.ts";
 import type { CommonModule, ModuleClass } from "../../nodejs/program/common-modules.ts";
@@ -52,7 +55,9 @@ interface Fastify {
   ): void;
 }
 
-/** An app may use any of Hono's routers, so all are watched. The first one to match a request is the app's. */
+/**
+ * An app may use any of Hono's routers, so all are watched. The first one to match a request is the app's.
+ */
 const HONO_ROUTERS = ["smart", "pattern", "linear", "reg-exp", "trie"].map(
   (name) => `hono/router/${name}-router`,
 );
@@ -60,7 +65,8 @@ const HONO_ROUTERS = ["smart", "pattern", "linear", "reg-exp", "trie"].map(
 const ANY_METHOD = "ALL";
 
 /**
- * Call this before the program starts, and await `ready` if set. Hono and Next.js routes appear after the first request.
+ * Call this before the program starts, and await `ready` if set. Hono and Next.js routes appear after the
+ * first request.
  *
  * @param file the program's entry file
  */
@@ -70,7 +76,10 @@ export function watchFrameworks(
 ): Frameworks & { readonly ready: Promise<unknown> | undefined } {
   const readers: (() => Registered[])[] = [];
   const mounts = new WeakMap<object, unknown>();
-  /** Maps each layer or handler to the package that first registered it. Mounting a router may register its handlers again. */
+  /**
+   * Maps each layer or handler to the package that first registered it. Mounting a router may register its
+   * handlers again.
+   */
   const registrars = new Map<unknown, string | undefined>();
   const registrarOf = (key: unknown): string | undefined =>
     (registrars.has(key) ? registrars : registrars.set(key, registeringPackage())).get(key);
@@ -197,7 +206,10 @@ function innermost(handler: unknown): unknown {
   return inner === undefined ? handler : innermost(inner);
 }
 
-/** Records field reads through `request.input()` and `only()`, since AdonisJS copies the body before a handler sees it. */
+/**
+ * Records field reads through `request.input()` and `only()`, since AdonisJS copies the body before a handler
+ * sees it.
+ */
 function watchAdonisInput(exports: unknown): void {
   const { Request, HttpRequest = Request } = exports as Record<string, { prototype: object }>;
   function note(request: { all(): object }, names: string | string[]): void {
@@ -233,7 +245,10 @@ function routesIn(
   });
 }
 
-/** Drops wildcard routes and duplicates, and strips regex constraints and optional markers from path parameters. */
+/**
+ * Drops wildcard routes and duplicates, and strips regex constraints and optional markers from path
+ * parameters.
+ */
 function callable(routes: readonly Registered[]): Registered[] {
   const plain = routes
     .map((route) => ({

@@ -23,7 +23,10 @@ export interface GivenOperations extends Partial<Overrides> {
   readonly procedurePath: string | undefined;
 }
 
-/** Adapts the discovered operations to the kind that the user's machine file already uses, such as `routes()` or `openapi()`. */
+/**
+ * Adapts the discovered operations to the kind that the user's machine file already uses, such as `routes()`
+ * or `openapi()`.
+ */
 export async function asGiven(
   caller: Caller,
   found: Operations,
@@ -60,7 +63,10 @@ export const routesOfTable = (table: Readonly<Record<string, Shape>>, basePath: 
 /** Compares two routes such as `GET /notes/:id`, ignoring the names of their parameters. */
 export const isSameRoute = (one: string, other: string): boolean => patternOf(one) === patternOf(other);
 
-/** Returns the route that serves a request, such as `PUT /notes/:slug` for `PUT /notes/first`, or else the request itself. */
+/**
+ * Returns the route that serves a request, such as `PUT /notes/:slug` for `PUT /notes/first`, or else the
+ * request itself.
+ */
 export function routeFor(request: string, routes: readonly string[]): string {
   const parts = patternOf(request).split("/");
   const serves = (route: string): boolean => {

@@ -1,6 +1,7 @@
 /**
- * Finds a request body that a route accepts. It uses the schemas that the program validates the request against. If the program
- * validates by hand, it adds the fields that the program reads or demands, and varies those that are rejected.
+ * Finds a request body that a route accepts. It uses the schemas that the program validates the request
+ * against. If the program validates by hand, it adds the fields that the program reads or demands, and varies
+ * those that are rejected.
  */
 import { REFERENCE } from "../../workloads/openapi/ids.ts";
 import {
@@ -58,7 +59,10 @@ const OTHERS: readonly (Shape | undefined)[] = [
   undefined,
 ];
 
-/** The value types to try for an id field. There are few, since an id is usually rejected for a missing row and not for its type. */
+/**
+ * The value types to try for an id field. There are few, since an id is usually rejected for a missing row
+ * and not for its type.
+ */
 const OF_IDS: typeof OTHERS = ["string", "uuid", ["string"], undefined];
 
 function guess(path: string): Shape {
@@ -80,7 +84,10 @@ function withField(
   return definedFields(fields) as Shape;
 }
 
-/** Adds a field that the program tried to read. A read such as `items.map` means that `items` must be an array. */
+/**
+ * Adds a field that the program tried to read. A read such as `items.map` means that `items` must be an
+ * array.
+ */
 function withMissing(shape: Shape | undefined, path: string): Shape | undefined {
   const names = path.split(".");
   const isList =
@@ -101,7 +108,10 @@ const shapeAt = (shape: unknown, names: readonly string[]): unknown =>
 
 type Optional = readonly [path: readonly string[], shape: Shape];
 
-/** Removes the optional fields from a body template and adds them to `found`. Without `found`, makes them required instead. */
+/**
+ * Removes the optional fields from a body template and adds them to `found`. Without `found`, makes them
+ * required instead.
+ */
 function withoutOptional(shape: Shape, found?: Optional[], path: readonly string[] = []): Shape {
   if (Array.isArray(shape)) return shape.map((each: Shape) => withoutOptional(each, found, [...path, "0"]));
   if (!hasFields(shape)) return shape;
@@ -120,7 +130,9 @@ export function shapeOf(schema: unknown): Shape {
   return pathsIn(needed).length > 0 ? needed : withoutOptional(whole);
 }
 
-/** Returns the response text without numbers and generated strings, so that error messages can be compared. */
+/**
+ * Returns the response text without numbers and generated strings, so that error messages can be compared.
+ */
 const saidIn = ({ answer }: Attempt): string => plain(answer).replaceAll(/\d+|\b[a-z]{8}\b/g, "");
 
 type SendBody = (shape: Shape) => Promise<ObservedResponse>;
@@ -128,7 +140,8 @@ type SendBody = (shape: Shape) => Promise<ObservedResponse>;
 /**
  * Like `learnBody`, but also adds the optional fields that the service accepts.
  *
- * @param earlier the previous result for this route. It is reused if the service accepts it or responds as it did before
+ * @param earlier the previous result for this route. It is reused if the service accepts it or responds as it
+ * did before
  */
 export async function learnAgain(
   earlier: Attempt | undefined,
@@ -147,7 +160,10 @@ export async function learnAgain(
   return withOptional(await learnBody(start, send, optional), optional, send);
 }
 
-/** Adds the optional fields. Each is tested against the service first, because a schema does not show every rule. */
+/**
+ * Adds the optional fields. Each is tested against the service first, because a schema does not show every
+ * rule.
+ */
 async function withOptional(least: Attempt, all: readonly Optional[], send: SendBody): Promise<Attempt> {
   const open = all.filter(
     ([path]) =>
@@ -164,7 +180,8 @@ async function withOptional(least: Attempt, all: readonly Optional[], send: Send
   if (open.length === 0) return least;
   let [kept, answer] = [open, await send(withAll(open, true))];
   if (!isAccepted(answer)) {
-    // The request failed for a reason other than its body, such as a missing resource, so the fields cannot be tested.
+    // The request failed for a reason other than its body, such as a missing resource, so the fields cannot
+    // be tested.
     if (!isAboutBody(answer) && !isAccepted(least.answer)) return { shape: withAll(open, false), answer };
     [kept, answer] = [[], least.answer];
     for (const each of open.slice(0, OPTIONAL_MAX)) {
@@ -172,7 +189,8 @@ async function withOptional(least: Attempt, all: readonly Optional[], send: Send
       if (isAccepted(next)) [kept, answer] = [[...kept, each], next];
     }
   }
-  // If the minimal body was rejected, the service may need at least one of these fields, so none is reported as optional.
+  // If the minimal body was rejected, the service may need at least one of these fields, so none is reported
+  // as optional.
   const optional = (isAccepted(least.answer) ? open : [])
     .slice(0, OPTIONAL_MAX)
     .map((each): OptionalField => {
@@ -203,7 +221,10 @@ export interface Attempt {
   readonly answer: ObservedResponse;
 }
 
-/** Finds a body that the route accepts, beginning with `start` (null for no body). Optional fields go into `optional`, unsent. */
+/**
+ * Finds a body that the route accepts, beginning with `start` (null for no body). Optional fields go into
+ * `optional`, unsent.
+ */
 export async function learnBody(start: Shape, send: SendBody, optional: Optional[] = []): Promise<Attempt> {
   let requests = 0;
   const known = new Set(pathsIn(start));
@@ -220,7 +241,10 @@ export async function learnBody(start: Shape, send: SendBody, optional: Optional
         schemaAt(schema, namesOf(prefix.slice(outer.length))) !== undefined,
     );
 
-  /** Updates the shape from the schemas that the program applied to the request. Returns undefined if none of them is new. */
+  /**
+   * Updates the shape from the schemas that the program applied to the request. Returns undefined if none of
+   * them is new.
+   */
   function asDescribed(shape: Shape, answer: ObservedResponse): Shape | undefined {
     let described: Shape | undefined;
     for (const { prefix, schema } of answer.schemas ?? []) {
@@ -237,7 +261,10 @@ export async function learnBody(start: Shape, send: SendBody, optional: Optional
     return described;
   }
 
-  /** Resends the request with a marker field in the query and each object without a schema, to see which one gets validated. */
+  /**
+   * Resends the request with a marker field in the query and each object without a schema, to see which one
+   * gets validated.
+   */
   async function probe({ shape, answer }: Attempt): Promise<Shape | undefined> {
     const open = ["$query.", "", ...pathsIn(shape).map((path) => `${path}.`)].filter(
       (prefix) =>
@@ -275,13 +302,17 @@ export async function learnBody(start: Shape, send: SendBody, optional: Optional
     );
   }
 
-  /** Updates the shape from validation errors, for validators that cannot be hooked (bundled ones). Undefined if nothing changes. */
+  /**
+   * Updates the shape from validation errors, for validators that cannot be hooked (bundled ones). Undefined
+   * if nothing changes.
+   */
   function asDemanded({ shape, answer }: Attempt): Shape | undefined {
     let demanded: Shape | undefined = shape;
     for (const { path: whole, shape: field } of isAboutBody(answer) && schemas.size === 0
       ? demandsIn(answer.text)
       : []) {
-      // Middleware may validate the body, params and query as one object, so the path may start with one of those names.
+      // Middleware may validate the body, params and query as one object, so the path may start with one of
+      // those names.
       const isPart =
         whole.length > 1 &&
         /^(?:body|params|query)$/.test(whole[0] ?? "") &&
@@ -345,7 +376,10 @@ export async function learnBody(start: Shape, send: SendBody, optional: Optional
   return accepted ?? (schemas.has("") ? undefined : await withFewestFields(now, send)) ?? now;
 }
 
-/** If the error does not name the field, only the likeliest shapes are tried. A body's only field is often a wrapper object. */
+/**
+ * If the error does not name the field, only the likeliest shapes are tried. A body's only field is often a
+ * wrapper object.
+ */
 function shapesToTry(path: string, isNamed: boolean, isOnlyField: boolean): typeof OTHERS {
   if (REFERENCE.test(lastName(path))) return OF_IDS;
   return isNamed ? OTHERS : ["integer", ...(isOnlyField ? [{}] : []), undefined];
@@ -354,8 +388,8 @@ function shapesToTry(path: string, isNamed: boolean, isOnlyField: boolean): type
 const REQUIRED_MAX = 6;
 
 /**
- * A fallback for programs that report only their first validation error, in free text. An optional field may be the cause, so
- * this starts with an empty body and keeps each field that changes the response.
+ * A fallback for programs that report only their first validation error, in free text. An optional field may
+ * be the cause, so this starts with an empty body and keeps each field that changes the response.
  */
 async function withFewestFields(
   { shape: full, answer }: Attempt,
@@ -384,7 +418,8 @@ async function withFewestFields(
       const tried = [first];
       for (const field of ["string", "url", "email", "integer", "boolean", "date-time"])
         if (!tried.some((each) => isAccepted(each.answer))) tried.push(await withValue(field));
-      // Most wrong values cause the same error and the right one causes a different error, so prefer the rarest response.
+      // Most wrong values cause the same error and the right one causes a different error, so prefer the
+      // rarest response.
       const rarity = (each: Attempt): number =>
         tried.filter((other) => saidIn(other) === saidIn(each)).length;
       const changed = tried.filter(

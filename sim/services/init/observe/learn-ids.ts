@@ -1,6 +1,7 @@
 /**
- * Finds which route supplies an id when the parameter's name does not say, as in `PUT /edit/:id`. It tries ids from other
- * responses, starting with the table that the service queried. A source is kept only if it makes the request succeed.
+ * Finds which route supplies an id when the parameter's name does not say, as in `PUT /edit/:id`. It tries
+ * ids from other responses, starting with the table that the service queried. A source is kept only if it
+ * makes the request succeed.
  */
 import { isSuccess } from "../../workloads/openapi/exchange.ts";
 import { findId, itemsIn, REFERENCE } from "../../workloads/openapi/ids.ts";
@@ -20,7 +21,10 @@ type Sources = Overrides["ids"][string];
 interface Source {
   readonly route: Route;
   readonly tables: readonly string[];
-  /** Whether the ids are numeric. Tables number their rows alike, so an id from the wrong table may be accepted by accident. */
+  /**
+   * Whether the ids are numeric. Tables number their rows alike, so an id from the wrong table may be
+   * accepted by accident.
+   */
   readonly isNumeric: boolean;
   /** Whether the route lists the account that the clients sign in with, which they must not modify. */
   readonly hasOwnAccount: boolean;
@@ -38,7 +42,10 @@ export interface IdSearch {
   readonly optionalFieldsOf: (route: Route) => readonly OptionalField[];
   /** Adds an optional field to the route's body, after a source for its ids has been found. */
   readonly keep: (route: Route, field: OptionalField) => void;
-  /** Learns the route's body again, since a handler may validate the body only after it has found the resource. */
+  /**
+   * Learns the route's body again, since a handler may validate the body only after it has found the
+   * resource.
+   */
   readonly learnBody: (route: Route) => Promise<unknown>;
 }
 
@@ -72,7 +79,10 @@ export async function learnIds(search: IdSearch): Promise<Overrides["ids"]> {
     !callsOf(route).some((call) => isSuccess(call) && !hasMadeUpPath(call)) &&
     callsOf(route).some((call) => suspectsIn(call).length > 0);
 
-  /** Calls a route again to see whether it can supply ids. This also recreates resources that exploration has deleted. */
+  /**
+   * Calls a route again to see whether it can supply ids. This also recreates resources that exploration has
+   * deleted.
+   */
   async function addSource(route: Route): Promise<void> {
     const earlier = callsOf(route).findLast(isSuccess);
     if (earlier === undefined || !canGiveIds(route) || sources.get(route) !== undefined) return;
@@ -108,14 +118,18 @@ export async function learnIds(search: IdSearch): Promise<Overrides["ids"]> {
       const relearned = route.body === undefined ? call : await bestOf(route, search.learnBody);
       [best, found] = [isSuccess(call) && !isFurther(relearned, call, next.name) ? call : relearned, own];
     }
-    // A 200 may mean that the handler found nothing, so also require a write, unless the program never writes to any store.
+    // A 200 may mean that the handler found nothing, so also require a write, unless the program never writes
+    // to any store.
     const isIdle =
       route.method !== "GET" && !best.hasWritten && caller.exchanges.some((each) => each.hasWritten);
     if (best !== first && isSuccess(best) && !isIdle) ids[requestOf(route.label)] = found;
     caller.useIds(search.routes, ids);
   }
 
-  /** Finds an id source for an optional field. The request works without it, but skips the code that links the two resources. */
+  /**
+   * Finds an id source for an optional field. The request works without it, but skips the code that links the
+   * two resources.
+   */
   async function findOptionalSource(route: Route, field: OptionalField): Promise<void> {
     const candidatesIn = (call: Explored) =>
       leavesOf([call.input.query, call.input.body]).filter(
@@ -124,7 +138,8 @@ export async function learnIds(search: IdSearch): Promise<Overrides["ids"]> {
           (field.isRejected || (!REFERENCE.test(name) && tablesWith(call, value).length > 0)),
       );
     const first = callsOf(route).findLast((call) => candidatesIn(call).length > 0);
-    // Skip a field whose request crashed the program (status 0), since each further id that we tried would cost a restart.
+    // Skip a field whose request crashed the program (status 0), since each further id that we tried would
+    // cost a restart.
     if (first === undefined || first.status === 0) return;
     const send = (): Promise<Explored> => bestOf(route, () => search.send(route, field.required));
     const insertsOf = ({ queries }: Explored): number => queries.filter(({ isInsert }) => isInsert).length;
@@ -170,7 +185,10 @@ export async function learnIds(search: IdSearch): Promise<Overrides["ids"]> {
   return ids;
 }
 
-/** Describes a route that can supply ids, if two calls show that it lists resources or creates a new one each time. */
+/**
+ * Describes a route that can supply ids, if two calls show that it lists resources or creates a new one each
+ * time.
+ */
 function sourceOf(
   route: Route,
   earlier: Explored,
@@ -268,7 +286,8 @@ function isFurther(call: Explored, before: Explored, name: string): boolean {
           Number(each.status !== 0),
           each.answer.reads.length + (each.answer.schemas?.length ?? 0),
           each.queries.length,
-          // A database reports one violated foreign key at a time, so a different violation counts as progress.
+          // A database reports one violated foreign key at a time, so a different violation counts as
+          // progress.
           Number(lackOf(each) !== undefined && lackOf(each) !== lackOf(before)),
           Number(each.status !== 404),
           Number(!mentions(each.answer, name)),

@@ -31,7 +31,10 @@ export interface RequestLeads extends Pick<IdSearch, "account"> {
   readonly sockets: Pick<SocketExplorer, "visited">;
 }
 
-/** Returns a route's key in the table, or undefined if the route comes from elsewhere, such as an OpenAPI description. */
+/**
+ * Returns a route's key in the table, or undefined if the route comes from elsewhere, such as an OpenAPI
+ * description.
+ */
 export const entryOf = ({ label }: Route, table: Readonly<Record<string, Shape>>): string | undefined =>
   Object.keys(table).find((each) => each.split("?")[0] === requestOf(label));
 
@@ -51,7 +54,10 @@ export async function learnRequests(
     return attempt;
   }
 
-  /** Calls a route from the API description. If the program's validator rejects the described body, the validator's schema wins. */
+  /**
+   * Calls a route from the API description. If the program's validator rejects the described body, the
+   * validator's schema wins.
+   */
   async function learnDescribed(route: Route): Promise<ObservedResponse> {
     const { body, label, procedure } = route;
     const first = await caller.call(route);
@@ -72,7 +78,8 @@ export async function learnRequests(
     const isWritten = written.has(request);
     const asWritten = isWritten ? await caller.call(route, start) : undefined;
     if (asWritten !== undefined && isAccepted(asWritten)) return asWritten;
-    // An update route with no known fields usually takes the same body as the POST route that creates the resource.
+    // An update route with no known fields usually takes the same body as the POST route that creates the
+    // resource.
     const created =
       route.isItem && start !== null && Object.keys(start).length === 0
         ? table[request.replace(/^\w+ (.*)\/:\w+$/, "POST $1")]

@@ -36,16 +36,17 @@ export function codeOf(name: string, modules: Modules): string {
 }
 
 /**
- * Clears `library` on routes that really belong to the project. A decorator or tracing package may register the project's
- * handlers, so a package owns its routes only if its code contains at least half of their paths. If the project has no writing
- * route of its own, the library routes are tested instead.
+ * Clears `library` on routes that really belong to the project. A decorator or tracing package may register
+ * the project's handlers, so a package owns its routes only if its code contains at least half of their
+ * paths. If the project has no writing route of its own, the library routes are tested instead.
  *
  * @param routes each with the package that registered it
  */
 export function withLibraries(routes: readonly Registered[], codeOf: (name: string) => string): Registered[] {
   function hasPaths(name: string): boolean {
     const code = codeOf(name);
-    // Compare only the last path segment, because the earlier ones depend on where the project mounted the library.
+    // Compare only the last path segment, because the earlier ones depend on where the project mounted the
+    // library.
     const ends = routes.flatMap(({ library, path }) =>
       library === name ? (path.match(/\/[\w-]+(?=\/|$)/g)?.at(-1) ?? []) : [],
     );
@@ -58,7 +59,10 @@ export function withLibraries(routes: readonly Registered[], codeOf: (name: stri
   return routes.map((route) => (hasOwn && !isOwn(route) ? route : { ...route, library: undefined }));
 }
 
-/** Returns a phrase such as `9 writing routes of @bull-board/express`, or undefined if libraries have no writing routes. */
+/**
+ * Returns a phrase such as `9 writing routes of @bull-board/express`, or undefined if libraries have no
+ * writing routes.
+ */
 export function libraryWrites(routes: readonly Registered[]): string | undefined {
   const names = routes.flatMap(({ method, library }) => (method === "GET" ? [] : (library ?? [])));
   if (names.length === 0) return undefined;

@@ -1,4 +1,7 @@
-/** Holds the state of the search for a working login, and scores each attempt by the protected routes that it unlocks. */
+/**
+ * Holds the state of the search for a working login, and scores each attempt by the protected routes that it
+ * unlocks.
+ */
 import type { OpenapiSettings } from "../../workloads/declarations.ts";
 import { loginFetch } from "../../workloads/openapi/login-fetch.ts";
 import type { Route } from "../../workloads/openapi/routes.ts";
@@ -10,18 +13,26 @@ import { type Caller, sample, TIMEOUT_MS } from "./caller.ts";
 
 export type Headers = Readonly<Record<string, string>>;
 
-/** The login that was found. If `settings` and `headers` are both unset, the user's existing login applies or none was found. */
+/**
+ * The login that was found. If `settings` and `headers` are both unset, the user's existing login applies or
+ * none was found.
+ */
 export interface Login {
   readonly settings?: PasswordLoginSettings;
   /** Set if fixed headers, such as an API key, are enough to authenticate. */
   readonly headers?: Headers;
   /** Whether the password or the headers must be kept out of the machine file. */
   readonly isPrivate?: boolean | undefined;
-  /** The source code of the machine file's existing login, so that it survives when the file's operations are replaced. */
+  /**
+   * The source code of the machine file's existing login, so that it survives when the file's operations are
+   * replaced.
+   */
   readonly code?: string | undefined;
   /** Why the login does not work yet. */
   readonly problem?: string;
-  /** Whether the service rejected the sign-in, or every protected route rejected the resulting credentials. */
+  /**
+   * Whether the service rejected the sign-in, or every protected route rejected the resulting credentials.
+   */
   readonly isRefused?: boolean;
   /** Whether a newly registered account may work once its confirmation email is read. */
   readonly needsMail?: boolean;
@@ -47,7 +58,10 @@ export interface LoginLeads {
 
 const ASKS_FOR_LOGIN = /\btoken\b|unauthori[sz]ed|authenticat|\blog(?:ged)? ?in\b/i;
 const UNCONFIRMED = /verif|confirm|activat/i;
-/** Try only a few accounts, because password hashing is slow and many programs block an address after failed logins. */
+/**
+ * Try only a few accounts, because password hashing is slow and many programs block an address after failed
+ * logins.
+ */
 export const ACCOUNTS_MAX = 6;
 const GUARDS_MAX = 16;
 const PROBES_MAX = 100;
@@ -66,7 +80,10 @@ interface Guard {
 export interface Tried {
   readonly login: Login;
   readonly credentials: Headers;
-  /** 2 points for each protected route that the login unlocks, and 1 for each whose status merely changes, as from 401 to 403. */
+  /**
+   * 2 points for each protected route that the login unlocks, and 1 for each whose status merely changes, as
+   * from 401 to 403.
+   */
   readonly score: number;
   readonly isUnconfirmed: boolean;
 }
@@ -113,7 +130,8 @@ export async function rate(
   let [score, isUnconfirmed] = [0, false];
   for (const { route, status } of guards) {
     const response = await caller.call(route);
-    // A 500 does not count as unlocked, because the authentication check itself may have failed on the header.
+    // A 500 does not count as unlocked, because the authentication check itself may have failed on the
+    // header.
     if (!isGuarded(response) && response.status !== 0 && response.status !== 500) score += 2;
     else if (response.status !== status && response.status !== 401) score += 1;
     isUnconfirmed ||=
@@ -131,7 +149,10 @@ export const callOf = ({ caller: { url, client, fetch }, routes }: LoginSearch) 
   signal: client.timeout(3 * TIMEOUT_MS),
 });
 
-/** Returns a header template, such as `x-admin-token: *`, for each string that looks like an authentication header's name. */
+/**
+ * Returns a header template, such as `x-admin-token: *`, for each string that looks like an authentication
+ * header's name.
+ */
 export const headersIn = (texts: readonly string[]): string[] =>
   texts
     .filter((text) => /^x(?:-[a-z]+)*-(?:key|token|secret|auth)$/i.test(text) && !/[cx]srf/i.test(text))

@@ -20,7 +20,10 @@ interface Built {
 
 export const isNextServer = (file: string): boolean => file.endsWith("/next/dist/server/next-server.js");
 
-/** Hooks the start of a Next.js server, and calls `found` with its routes before it responds to its first request. */
+/**
+ * Hooks the start of a Next.js server, and calls `found` with its routes before it responds to its first
+ * request.
+ */
 export function watchNext(module: CommonModule, found: (routes: Registered[]) => void): void {
   wrapMethod<() => Promise<void>>(
     (module.exports as { default: { prototype: object } }).default.prototype,

@@ -1,4 +1,7 @@
-/** Looks for a GraphQL endpoint or tRPC router in a running program. Both are middleware, so route lists omit them. */
+/**
+ * Looks for a GraphQL endpoint or tRPC router in a running program. Both are middleware, so route lists omit
+ * them.
+ */
 import { WorkloadError } from "../../workloads/generated-workload.ts";
 import { type Procedure, procedureRoutes } from "../../workloads/openapi/procedures.ts";
 import type { Route } from "../../workloads/openapi/routes.ts";
@@ -50,7 +53,10 @@ const SCHEMA_FILE = /\.(?:graphqls?|gql)$/;
 
 const routesOf = (procedures: readonly Procedure[]): Route[] => procedureRoutes(procedures, new Set());
 
-/** Finds the program's GraphQL or tRPC API. Of several, it prefers the machine file's, then the one with the most operations. */
+/**
+ * Finds the program's GraphQL or tRPC API. Of several, it prefers the machine file's, then the one with the
+ * most operations.
+ */
 export async function findProcedureApi(ask: Ask, leads: ProcedureLeads): Promise<ProcedureApi | undefined> {
   const found = [
     ...(await trpcApis(ask, leads)),

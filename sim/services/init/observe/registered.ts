@@ -7,7 +7,10 @@ export interface Registered {
   readonly schema?: { readonly body?: unknown; readonly querystring?: unknown } | undefined;
   /** Whether the route also serves every path below its own. */
   readonly hasRest?: boolean;
-  /** Whether one handler receives all HTTP methods. The route is then listed once per method, though it may not support them all. */
+  /**
+   * Whether one handler receives all HTTP methods. The route is then listed once per method, though it may
+   * not support them all.
+   */
   readonly takesAnyMethod?: boolean;
   /** The package that registered the route, unless the project did so itself. */
   readonly library?: string | undefined;

@@ -1,4 +1,7 @@
-/** Replays a recording against a booted program, to reveal which services it calls and whether the recorded account exists. */
+/**
+ * Replays a recording against a booted program, to reveal which services it calls and whether the recorded
+ * account exists.
+ */
 import {
   type Client,
   type GeneratedWorkload,
@@ -25,7 +28,10 @@ export interface Recording {
   readonly machine: string;
   readonly env: Variables;
   readonly load: Loader;
-  /** Returns the program's writing routes. It is a function because some frameworks know their routes only after a request. */
+  /**
+   * Returns the program's writing routes. It is a function because some frameworks know their routes only
+   * after a request.
+   */
   readonly writing: () => readonly string[];
   /** The account that the recording signs in with, unless the recording creates that account itself. */
   readonly user: { readonly name: string; readonly password: string } | undefined;
@@ -62,8 +68,8 @@ export function userOf({ variables }: Script): Recording["user"] {
 }
 
 /**
- * Sends the recorded requests to the program. `login` is set if the recording has no sign-in, and `caller` then has its
- * credentials.
+ * Sends the recorded requests to the program. `login` is set if the recording has no sign-in, and `caller`
+ * then has its credentials.
  */
 export async function replayRecording(
   caller: Caller,
@@ -100,14 +106,16 @@ export async function replayRecording(
       const { label, refusal } = outcomes.find((each) => each.isSignIn === true) ?? {};
       problem = refusal && `${label} got ${refusal.text}`;
     } catch (error) {
-      // Only sign-in errors matter here. Other workload errors are reported later, in the trial run of the machine file.
+      // Only sign-in errors matter here. Other workload errors are reported later, in the trial run of the
+      // machine file.
       if (!(error instanceof WorkloadError)) throw error;
       if (/\b(?:log|sign)(?:ing)?[ -]?in\b/.test(error.message)) problem = error.message;
     }
     return { as, outcomes, problem };
   }
   const others = account !== undefined || isGiven ? [] : accounts.slice(0, ACCOUNTS_MAX);
-  // Try the account that `init` made up first, since the simulated database is unlikely to contain the recorded one.
+  // Try the account that `init` made up first, since the simulated database is unlikely to contain the
+  // recorded one.
   const madeUp = user && others.find(({ password }) => password === PASSWORD);
   let best = await replay(madeUp ?? account);
   for (const other of others.map((each) => (each === madeUp ? undefined : each))) {

@@ -15,15 +15,24 @@ import { applicable, isMarked, partsOf } from "../../workloads/openapi/schema-ke
 import { FORMATS, schemaOf, type Shape } from "../../workloads/route-table.ts";
 
 export const PASSWORD = "Simulated-1!";
-/** Optional fields are omitted beyond depth `optional`, and all fields beyond `max`. This cuts off recursive schemas. */
+/**
+ * Optional fields are omitted beyond depth `optional`, and all fields beyond `max`. This cuts off recursive
+ * schemas.
+ */
 const DEPTH = { optional: 3, max: 8 };
 /** Generated strings are shorter than this, so a higher `maxLength` can be omitted. */
 const LENGTH_MAX = 99;
-/** The total number of optional fields and union alternatives to keep for one body, so that the machine file stays readable. */
+/**
+ * The total number of optional fields and union alternatives to keep for one body, so that the machine file
+ * stays readable.
+ */
 const FIELD_BUDGET = 1000;
 const ALTERNATIVES_MAX = 8;
 
-/** Returns the schema of the field at a path, or undefined if there is none. The path segment `0` selects an array's items. */
+/**
+ * Returns the schema of the field at a path, or undefined if there is none. The path segment `0` selects an
+ * array's items.
+ */
 export function schemaAt(schema: unknown, [name, ...rest]: readonly string[]): Fields | undefined {
   if (name === undefined) return isObject(schema) ? schema : undefined;
   return applicable([schema])
@@ -56,7 +65,10 @@ export function shapeOf(given: unknown, name = "", depth = 0, budget = FIELD_BUD
   return type === "boolean" ? type : textShape(schema, name);
 }
 
-/** Returns the shorthand `plain` if it means the same as `schema`. It may not: the string `email` denotes a format, not a literal. */
+/**
+ * Returns the shorthand `plain` if it means the same as `schema`. It may not: the string `email` denotes a
+ * format, not a literal.
+ */
 function orSchema(plain: Shape, schema: Fields): Shape {
   const written = JSON.stringify(schema);
   return JSON.stringify(schemaOf(plain)) === written ? plain : { $schema: JSON.parse(written) as Shape };

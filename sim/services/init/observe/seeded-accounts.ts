@@ -1,4 +1,7 @@
-/** Finds seeded accounts by looking for stored rows that contain a hash which a program was observed to compute. */
+/**
+ * Finds seeded accounts by looking for stored rows that contain a hash which a program was observed to
+ * compute.
+ */
 import { countEach, groupBy } from "../../../engine/kernel/collections.ts";
 import { isRandom } from "../../../engine/text/secret-names.ts";
 import type { Description } from "../../stores/store.ts";
@@ -37,7 +40,10 @@ function itemsIn(value: unknown): object[] {
   return Array.isArray(value) ? [...value.filter((each) => Object(each) === each), ...inner] : inner;
 }
 
-/** Finds the accounts in stored rows. The most unusual come first, since an administrator tends to differ from other users. */
+/**
+ * Finds the accounts in stored rows. The most unusual come first, since an administrator tends to differ from
+ * other users.
+ */
 function accountsInRows(hashed: readonly Hashed[], rows: readonly Description[]): KnownAccount[] {
   const byMark = new Map(hashed.flatMap((each) => each.marks.map((mark) => [mark, each] as const)));
   function hashIn(text: string): Hashed | undefined {
@@ -48,11 +54,15 @@ function accountsInRows(hashed: readonly Hashed[], rows: readonly Description[])
     }
     return undefined;
   }
-  /** Recovers the password from a hash's input, by removing any salt stored in the row and following a hash of a hash. */
+  /**
+   * Recovers the password from a hash's input, by removing any salt stored in the row and following a hash of
+   * a hash.
+   */
   function passwordOf({ texts }: Hashed, stored: readonly string[]): string | undefined {
     const parts = stored.flatMap((each) => [each, ...each.split(/[:$]/)]);
     const salts = parts.filter(isRandom);
-    // Prefer hashed text that is not in the row, as a Gravatar hashes the email. Else accept a user name, as in admin/admin.
+    // Prefer hashed text that is not in the row, as a Gravatar hashes the email. Else accept a user name, as
+    // in admin/admin.
     const text =
       texts.find((each) => !parts.includes(each)) ??
       texts.find((each) => !EMAIL.test(each) && !isRandom(each));
@@ -92,7 +102,8 @@ function accountsInRows(hashed: readonly Hashed[], rows: readonly Description[])
       return (account.email ?? name) === undefined ? [] : { account, traits };
     });
   });
-  // Group the accounts by shared values, such as a role. Return one from each group first, starting with the smallest group.
+  // Group the accounts by shared values, such as a role. Return one from each group first, starting with the
+  // smallest group.
   const holders = countEach(found.flatMap(({ traits }) => traits));
   const kinds = groupBy(found, ({ traits }) =>
     traits.filter((trait) => 10 * ((holders.get(trait) ?? 0) - 1) >= found.length).join(),
@@ -108,8 +119,10 @@ const isUserName = ([name, value]: Field): boolean =>
   IDENTITY.test(name) && typeof value === "string" && value !== "" && !EMAIL.test(value) && !isRandom(value);
 
 /**
- * @param texts the program's string literals. Their email addresses are tried if no stored row holds an account
- * @param isPublic whether a string is committed to git. Other credentials must be kept out of the machine file
+ * @param texts the program's string literals. Their email addresses are tried if no stored row holds an
+ * account
+ * @param isPublic whether a string is committed to git. Other credentials must be kept out of the machine
+ * file
  */
 export function seededAccounts(
   { ofSetup, ofStart, rows }: Seeds,

@@ -1,4 +1,7 @@
-/** Finds which HTTP methods a handler really supports when it receives all of them, as a Next.js API route does. */
+/**
+ * Finds which HTTP methods a handler really supports when it receives all of them, as a Next.js API route
+ * does.
+ */
 import { type Route, SLOT } from "../../workloads/openapi/routes.ts";
 import { type ObservedResponse, isAccepted } from "./answer.ts";
 import type { Caller } from "./caller.ts";
@@ -14,13 +17,17 @@ export interface Outcome {
 const CONTROL_METHOD = "PROPPATCH";
 const NOT_ALLOWED = 405;
 
-/** Whether the handler supports `method`, judged by comparing its outcome with that of a method that no API implements (`control`). */
+/**
+ * Whether the handler supports `method`, judged by comparing its outcome with that of a method that no API
+ * implements (`control`).
+ */
 export function isServed(method: string, own: Outcome, control: Outcome): boolean {
   if (own.status === NOT_ALLOWED) return false;
   // If even the made-up method changed data, the handler ignores the method, so testing POST alone is enough.
   if (control.hasChanged) return method === "POST";
   if (own.status !== control.status || own.hasChanged) return true;
-  // The method behaved like the made-up one. Keep GET anyway, and keep a rejected POST, which may just need a login.
+  // The method behaved like the made-up one. Keep GET anyway, and keep a rejected POST, which may just need a
+  // login.
   return method === "GET" || (method === "POST" && !isAccepted({ ...own, text: "", reads: [] }));
 }
 
@@ -47,7 +54,10 @@ export function watchMethods(caller: Caller, registered: readonly Registered[], 
     return own;
   }
 
-  /** Returns the routes whose method is unsupported. Call this last: it also tries unvisited routes, which may delete all data. */
+  /**
+   * Returns the routes whose method is unsupported. Call this last: it also tries unvisited routes, which may
+   * delete all data.
+   */
   async function unserved(routes: readonly Route[]): Promise<Route[]> {
     for (const route of routes)
       if (isOpen(route) && !verdicts.has(route)) await visit(route, (each) => caller.call(each));

@@ -46,7 +46,9 @@ const USUAL_ACCOUNTS = ["admin", "password"].map((password) => ({
   name: "admin",
   password,
 }));
-/** Signs in only once, since sign-ins are often rate-limited, and then tries the token in different headers. */
+/**
+ * Signs in only once, since sign-ins are often rate-limited, and then tries the token in different headers.
+ */
 async function trySettings(
   search: LoginSearch,
   settings: PasswordLoginSettings,
@@ -57,7 +59,8 @@ async function trySettings(
     given = await passwordLogin({ ...settings, header: "token: *" })(callOf(search));
   } catch (error) {
     const refused = { settings, isPrivate, problem: (error as Error).message };
-    // Prefer to report the failure of a newly registered account, which is more informative than that of a guessed one.
+    // Prefer to report the failure of a newly registered account, which is more informative than that of a
+    // guessed one.
     if (search.refused === undefined || (settings.signUp && !search.refused.settings?.signUp))
       search.refused = refused;
     return undefined;
@@ -105,7 +108,8 @@ export async function tryPasswords(search: LoginSearch): Promise<void> {
         signIn === leads.signIn || more?.signUp === undefined
           ? usual
           : asSignedUp(signIn.body, account, more.signUp[1]);
-      // Build the second user here if needed, because the default one only varies names and emails and ignores the schema.
+      // Build the second user here if needed, because the default one only varies names and emails and
+      // ignores the schema.
       const other = { ...account, email: `second.${account.email}`, name: `${account.name}b` };
       const secondUser =
         second && !isDeepStrictEqual(body, usual) && asSignedUp(signIn.body, other, second(other));
@@ -132,7 +136,10 @@ export async function tryPasswords(search: LoginSearch): Promise<void> {
 
   const first = leads.account ?? SIMULATED;
   let count = 0;
-  /** Returns a new account for each sign-up attempt, because an earlier attempt may already have created the last one. */
+  /**
+   * Returns a new account for each sign-up attempt, because an earlier attempt may already have created the
+   * last one.
+   */
   const fresh = (): KnownAccount =>
     count++ === 0 || leads.account
       ? first

@@ -1,4 +1,7 @@
-/** Parses Zod and Ajv errors in a response to learn each field's required shape. For a bundled validator, this is the only clue. */
+/**
+ * Parses Zod and Ajv errors in a response to learn each field's required shape. For a bundled validator, this
+ * is the only clue.
+ */
 import { type Fields, fieldsOf, isObject, jsonOf, listOf, textOf } from "../../workloads/openapi/json.ts";
 import { type Shape, TEXT_LENGTH } from "../../workloads/route-table.ts";
 
@@ -63,7 +66,10 @@ function demandsOf(issue: Fields): Demand[] {
   return demandFor(path, shapeFor(issue));
 }
 
-/** Ajv 6 uses `dataPath`, in pointer or JavaScript syntax. Missing fields are skipped, as their shape is guessed from the name. */
+/**
+ * Ajv 6 uses `dataPath`, in pointer or JavaScript syntax. Missing fields are skipped, as their shape is
+ * guessed from the name.
+ */
 function demandsOfAjv({ keyword, instancePath, dataPath, params }: Fields): Demand[] {
   const path = (textOf(instancePath ?? dataPath).match(/[\w$-]+/g) ?? []).map((name) =>
     name.replace(/^\d+$/, "0"),

@@ -1,4 +1,7 @@
-/** Builds JSON Schemas for validation libraries that have no converter of their own, or whose converter drops constraints. */
+/**
+ * Builds JSON Schemas for validation libraries that have no converter of their own, or whose converter drops
+ * constraints.
+ */
 import { type Fields, fieldsOf, isObject, listOf, mapFields, textOf } from "../../workloads/openapi/json.ts";
 
 type Rule = readonly [name: unknown, ...args: unknown[]];
@@ -10,8 +13,9 @@ const bounds = (side: "min" | "max", limit: unknown): Fields =>
     : {};
 
 /**
- * Maps type and rule names from Joi, Yup, Valibot, class-validator and Mongoose to JSON Schema keywords. Names are in lower case,
- * without `is` and `_`. A bound sets the number, string and array keywords at once, and only the relevant one applies.
+ * Maps type and rule names from Joi, Yup, Valibot, class-validator and Mongoose to JSON Schema keywords.
+ * Names are in lower case, without `is` and `_`. A bound sets the number, string and array keywords at once,
+ * and only the relevant one applies.
  */
 const KEYWORDS: Readonly<Record<string, (first: unknown, second: unknown) => Fields>> = {
   string: text({}),
@@ -120,7 +124,8 @@ export function ofYup(described: unknown): Fields {
       ([name]) => name !== "matches",
     ) as Rule[];
   });
-  // Yup implements formats as complex patterns that generate unreadable values, so drop the pattern if there is a format.
+  // Yup implements formats as complex patterns that generate unreadable values, so drop the pattern if there
+  // is a format.
   const { pattern, ...keywords } = keywordsOf([[type === "tuple" ? "array" : type], ...own]);
   const isRequired = (field: Fields): boolean =>
     field["optional"] === false ||
@@ -200,7 +205,10 @@ export function ofMongoose(schema: unknown, isUpdate: boolean, outer: readonly u
 export interface Decorators {
   /** Returns the class's validation rules, each with `name`, `propertyName`, `constraints` and `each`. */
   of(target: unknown): readonly Fields[];
-  /** Returns a property's class, from `@Type` or TypeScript's metadata, and whether the property is declared as an array. */
+  /**
+   * Returns a property's class, from `@Type` or TypeScript's metadata, and whether the property is declared
+   * as an array.
+   */
   typeOf(target: unknown, property: string): { readonly type: unknown; readonly isList: boolean };
 }
 

@@ -14,14 +14,20 @@ export interface Seen {
   /** The bind address of each listening port. Null means all addresses. */
   readonly listening: Map<number, string | null>;
   readonly targets: Map<string, Target>;
-  /** The variables that were read but had no value. The flag is true if the project's own code read the variable. */
+  /**
+   * The variables that were read but had no value. The flag is true if the project's own code read the
+   * variable.
+   */
   readonly unset: Map<string, boolean>;
   /** The stack frame that last read each unset variable. */
   readonly readAt: Map<string, string>;
   readsHome?: boolean;
   /** Whether a port that clients may need is bound only to localhost. */
   needsExposing?: boolean;
-  /** The unset variables read by a product, meaning a ready-made server that the project installs as a package. */
+  /**
+   * The unset variables read by a product, meaning a ready-made server that the project installs as a
+   * package.
+   */
   readonly ofProduct: Set<string>;
   /** The shell commands that the program tried to run and that had no stub, oldest first. */
   readonly commands: string[];
@@ -32,7 +38,10 @@ export interface Seen {
 }
 
 const FRAMES_MAX = 30;
-/** Limits the stack traces captured per variable, because they are slow and some packages read variables on every request. */
+/**
+ * Limits the stack traces captured per variable, because they are slow and some packages read variables on
+ * every request.
+ */
 const READS_MAX = 200;
 /** Packages that read environment variables on behalf of the project. */
 const CONFIGURATION = /^(?:@nestjs\/config|lodash|envalid|envsafe|env-var|zod|valibot|convict|@t3-oss\/.*)$/;
@@ -53,7 +62,10 @@ function kindOf(frames: readonly string[], host: string, port: number): Kind | u
   return kind ?? (frames.some((frame) => /undici|node:_?http/.test(frame)) ? "http" : kindAt(port));
 }
 
-/** Wraps a program to observe its ports, connections and variables. `isProduct` recognizes third-party server packages. */
+/**
+ * Wraps a program to observe its ports, connections and variables. `isProduct` recognizes third-party server
+ * packages.
+ */
 export function watchProgram(
   program: Program,
   isProduct: (name: string) => boolean,

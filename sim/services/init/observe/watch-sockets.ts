@@ -17,7 +17,10 @@ export class SocketWatch {
   readonly servers = new Set<IoServer>();
   /** Each handler's parameter count, by namespace and event. Filled in once a client has connected. */
   readonly handlers = new Map<string, Map<string, number>>();
-  /** The rooms that handlers have joined, and (`addressed`) the rooms that were broadcast to. Readers clear these lists. */
+  /**
+   * The rooms that handlers have joined, and (`addressed`) the rooms that were broadcast to. Readers clear
+   * these lists.
+   */
   readonly joined: string[] = [];
   readonly addressed: string[] = [];
   /** The options of each `ws` server, except the servers that socket.io uses internally. */
@@ -50,7 +53,8 @@ export class SocketWatch {
     });
     onCall(prototype, "dispatch", (socket: object, packet: unknown[]) => {
       hasMessage.add(socket);
-      // Parse the payload again with `MARK`, so that the handler's field reads are recorded as they are for HTTP bodies.
+      // Parse the payload again with `MARK`, so that the handler's field reads are recorded as they are for
+      // HTTP bodies.
       if (typeof packet[1] === "object") packet[1] = JSON.parse(JSON.stringify(packet[1]) + MARK);
     });
     onCall(prototype, "join", (socket: object, rooms: unknown) => {

@@ -1,4 +1,7 @@
-/** Hooks the validation libraries in a simulated program, to report each validated value along with its schema. */
+/**
+ * Hooks the validation libraries in a simulated program, to report each validated value along with its
+ * schema.
+ */
 import { ignoringErrors } from "../../../engine/kernel/try-or.ts";
 import { memoized } from "../../../engine/kernel/collections.ts";
 import { wrapMethod } from "../../nodejs/replacement.ts";
@@ -36,7 +39,9 @@ interface TypeStorage {
   findTypeMetadata(target: unknown, property: string): { typeFunction?(): unknown } | undefined;
 }
 
-/** Reports that a value is being validated. The JSON Schema that `convert` returns is memoized under `key`. */
+/**
+ * Reports that a value is being validated. The JSON Schema that `convert` returns is memoized under `key`.
+ */
 type Check = (value: unknown, key: object, convert: () => unknown) => void;
 
 /** The state of the hooks in one start of a program. */
@@ -242,7 +247,8 @@ const PATCHES: readonly (readonly [RegExp, Patch])[] = [
 
 /**
  * @param global the program's global object
- * @returns a lookup from a module's path to a function that patches and returns its exports, for CommonJS and ES modules
+ * @returns a lookup from a module's path to a function that patches and returns its exports, for CommonJS and
+ * ES modules
  */
 export function watchValidators(global: Fields): (path: string) => ((exports: object) => object) | undefined {
   const watch: Watch = { check: createCheck(), global };

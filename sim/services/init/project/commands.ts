@@ -1,4 +1,7 @@
-/** Finds the Node.js programs that a shell command starts, through npm scripts, shell scripts, watchers and process managers. */
+/**
+ * Finds the Node.js programs that a shell command starts, through npm scripts, shell scripts, watchers and
+ * process managers.
+ */
 import { existsSync } from "node:fs";
 import { optionsOf } from "./command-options.ts";
 import { Follower, type FoundLaunch, type CommandContext, type Started } from "./follower.ts";
@@ -22,7 +25,10 @@ const RUNNERS =
 const WITHOUT_BEARING =
   /^(?::|true|echo|printf|sleep|wait|trap|return|break|continue|umask|ulimit|unset|chown|chmod|ls|pwd|id|date|nc|pg_isready|mysqladmin|wait-on|wait-port|corepack)$/;
 
-/** Interprets one known command. It receives the arguments, its own copy of the shell state, and the command's name. */
+/**
+ * Interprets one known command. It receives the arguments, its own copy of the shell state, and the command's
+ * name.
+ */
 type Handler = (follower: Follower, rest: readonly string[], shell: Shell, name: string) => void;
 
 /** Handles a command that runs its operands as another command, after the first `skipCount` of them. */

@@ -55,14 +55,21 @@ export interface Interpolation {
 }
 
 const NAME = /^(?:docker-)?compose(?:[.-](.+))?\.ya?ml$/;
-/** Service attributes that are either handled here or irrelevant (images, logging, privileges, host networking). */
+/**
+ * Service attributes that are either handled here or irrelevant (images, logging, privileges, host
+ * networking).
+ */
 const KNOWN =
   /^(?:x-.*|image|build|entrypoint|command|working_dir|environment|env_file|ports|expose|volumes|tmpfs|secrets|configs|depends_on|healthcheck|profiles|scale|deploy|restart|extends|links|networks|container_name|hostname|labels|annotations|logging|platform|pull_policy|develop|init|tty|stdin_open|attach|user|cap_add|cap_drop|security_opt|privileged|shm_size)$/;
-/** A synthetic key that lists a mapping's `!reset` and `!override` keys, which are not merged with those from earlier files. */
+/**
+ * A synthetic key that lists a mapping's `!reset` and `!override` keys, which are not merged with those from
+ * earlier files.
+ */
 const REPLACED = "!replaced";
 
 /**
- * Finds the main Compose file and its override file. If there are none, it falls back to a development variant.
+ * Finds the main Compose file and its override file. If there are none, it falls back to a development
+ * variant.
  *
  * @param named the value of `COMPOSE_FILE`
  * @returns the chosen files, and the unused Compose files in the same folder
@@ -94,7 +101,8 @@ export function findComposeFiles(root: string, named = ""): { files: string[]; o
 }
 
 function parsed(text: string): unknown {
-  // Keep every scalar as a string, so that variable values such as `1.10` and `0123` are not parsed as numbers.
+  // Keep every scalar as a string, so that variable values such as `1.10` and `0123` are not parsed as
+  // numbers.
   const document = parseDocument(text, {
     schema: "failsafe",
     customTags: ["null"],
@@ -159,7 +167,9 @@ export function readCompose(
     const fields = normalized(own, folder);
     return merged(base, isIgnored(file) ? madeUp.inService(fields) : fields);
   }
-  /** Merges Compose files into one project. Relative paths in all of them start from the first file's folder. */
+  /**
+   * Merges Compose files into one project. Relative paths in all of them start from the first file's folder.
+   */
   function projectOf(
     paths: readonly string[],
     outer: readonly string[],
@@ -279,7 +289,10 @@ function normalized(service: Fields, folder: string): Fields {
 const textsIn = (fields: unknown): Variables =>
   filterFields(fieldsOf(fields), (value) => typeof value === "string") as Variables;
 
-/** Converts a merged Compose service. `links` holds the `links` entries of all services, as pairs of service name and alias. */
+/**
+ * Converts a merged Compose service. `links` holds the `links` entries of all services, as pairs of service
+ * name and alias.
+ */
 function serviceOf(
   name: string,
   service: Fields,

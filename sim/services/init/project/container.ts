@@ -20,11 +20,16 @@ export interface Container {
   readonly workdir: string;
   /** The paths that the Dockerfile copies and that Compose mounts. */
   readonly mounts: readonly Mount[];
-  /** The folders in which the command may start, likeliest first. Empty if the container runs no package from the project. */
+  /**
+   * The folders in which the command may start, likeliest first. Empty if the container runs no package from
+   * the project.
+   */
   readonly folders: readonly string[];
 }
 
-/** Matches variables that refer to tools and folders inside the image, and so do not apply in the simulator. */
+/**
+ * Matches variables that refer to tools and folders inside the image, and so do not apply in the simulator.
+ */
 const OF_IMAGE =
   /^(?:PATH|NODE_PATH|NODE_EXTRA_CA_CERTS|(?:\w+_)?HOME|(?:NPM|YARN|PNPM|COREPACK|LD|PUPPETEER|PLAYWRIGHT|CHROME)_\w+)$/i;
 /** Matches system folders that a simulated machine either already has or does not need. */
@@ -35,7 +40,9 @@ const SETTINGS = /\.(?:[cm]?[jt]s|json5?|ya?ml|toml|ini|conf)$/;
 export const shortName = (image: string): string => basename(image).replace(/[:@].*/, "");
 const isIn = (folder: string, path: string): boolean => `${path}/`.startsWith(`${folder}/`);
 
-/** Describes a Compose service's container or, without a service, the container of the Dockerfile in `folder`. */
+/**
+ * Describes a Compose service's container or, without a service, the container of the Dockerfile in `folder`.
+ */
 export function containerOf(folder: string, service?: ComposeService): Container {
   const build =
     service === undefined
@@ -48,7 +55,8 @@ export function containerOf(folder: string, service?: ComposeService): Container
     ...(service?.mounts ?? []).toSorted((a, b) => a.target.length - b.target.length),
   ];
   const isNode = build !== undefined || /^(?:node|bun)$/.test(shortName(service?.image ?? ""));
-  // If the Dockerfile does not show where files are copied, guess from the working directory: /app/api may be ./api.
+  // If the Dockerfile does not show where files are copied, guess from the working directory: /app/api may be
+  // ./api.
   const parts = service?.workingDir?.split("/").filter(Boolean) ?? [];
   const guesses =
     build === undefined ? [] : parts.slice(1).map((_, at) => join(build.context, ...parts.slice(at + 1)));
@@ -60,7 +68,8 @@ export function containerOf(folder: string, service?: ComposeService): Container
     ...[hostPathOf(mounts, workdir) ?? [], guesses]
       .flat()
       .filter((each) => existsSync(each) || pathInBuild(each) !== undefined)
-      // If the build folder does not exist yet, also try its package, since the build may be a copy with the same start scripts.
+      // If the build folder does not exist yet, also try its package, since the build may be a copy with the
+      // same start scripts.
       .flatMap((each) => (existsSync(each) ? each : [each, packageOf(each) ?? each])),
     ...packages.filter((each) => isFile(join(each, "package.json"))),
   ].filter((each) => isNode && (packageOf(each) !== undefined || service === undefined));
@@ -85,7 +94,10 @@ export const commandOf = ({ service, image }: Container): readonly string[] => [
   ...(service?.command ?? (service?.entrypoint === undefined ? image.command : [])),
 ];
 
-/** Follows the container's command in each candidate folder, and returns the first result that starts a program. */
+/**
+ * Follows the container's command in each candidate folder, and returns the first result that starts a
+ * program.
+ */
 export function startedIn(
   container: Container,
   placeOf: (folder: string) => CommandContext,
@@ -111,11 +123,16 @@ export const imageVariables = ({ image }: Container): Variables =>
 export interface Disk {
   /** The folders that the simulated machine needs, and that may not exist on this computer. */
   readonly folders: string[];
-  /** The environment variables, with container paths of project files translated to paths on this computer. */
+  /**
+   * The environment variables, with container paths of project files translated to paths on this computer.
+   */
   readonly env: Variables;
   /** Descriptions of the mounts that cannot be reproduced, so the program will not find their files. */
   readonly leftOut: string[];
-  /** Config files that the Docker image renames. The program looks for `target`, which does not exist outside the container. */
+  /**
+   * Config files that the Docker image renames. The program looks for `target`, which does not exist outside
+   * the container.
+   */
   readonly renamed: (readonly [source: string, target: string])[];
 }
 
@@ -141,7 +158,8 @@ export function diskOf(container: Container, cwd: string, variables: Variables):
     const mount = given.findLast(({ target }) => isIn(target, path));
     if (mount !== undefined) used.add(mount);
     const found = mount === undefined ? inProject(path) : (hostPathOf([mount], path) as string);
-    // A URL prefix such as `/app` looks like a file path, so also require a mount, a telling variable name or a file.
+    // A URL prefix such as `/app` looks like a file path, so also require a mount, a telling variable name or
+    // a file.
     const isPath =
       mount !== undefined ||
       (isInWorkdir(path) &&

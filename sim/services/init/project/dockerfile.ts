@@ -1,4 +1,6 @@
-/** Reads a Dockerfile to find the image's command, its environment variables, and where its files come from. */
+/**
+ * Reads a Dockerfile to find the image's command, its environment variables, and where its files come from.
+ */
 import { existsSync, readdirSync } from "node:fs";
 import posix from "node:path/posix";
 import { tryJson } from "../../../engine/text/try-json.ts";
@@ -32,7 +34,10 @@ export interface Build {
   readonly args: Readonly<Variables>;
 }
 
-/** Maps a container path to where it is on this computer, or would be after a build. Later mounts hide earlier ones. */
+/**
+ * Maps a container path to where it is on this computer, or would be after a build. Later mounts hide earlier
+ * ones.
+ */
 export function hostPathOf(mounts: readonly Mount[], path: string): string | undefined {
   const paths = mounts
     .toReversed()

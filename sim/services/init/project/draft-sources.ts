@@ -1,4 +1,7 @@
-/** Reads the source code of a draft's programs. A recorded value is kept in the request file only if the sources contain it. */
+/**
+ * Reads the source code of a draft's programs. A recorded value is kept in the request file only if the
+ * sources contain it.
+ */
 import { inputsSoFar } from "../../nodejs/files/inputs.ts";
 import { readSources, type Sources } from "../../workloads/recorded/script/project-sources.ts";
 import type { Draft } from "../draft.ts";

@@ -1,4 +1,7 @@
-/** Chooses a program's env files. Only a committed example file is treated as public: any other may hold real secrets. */
+/**
+ * Chooses a program's env files. Only a committed example file is treated as public: any other may hold real
+ * secrets.
+ */
 import { readdirSync } from "node:fs";
 import { readEnvFile } from "../../../engine/files/env-file.ts";
 import { ignoredAmong } from "../../../engine/files/git-ignore.ts";
@@ -30,7 +33,8 @@ function exampleIn(folder: string, root: string, hosts: readonly string[]): stri
 }
 
 /**
- * Prefers an example file to `.env`, so that the machine file works in every checkout, unless the example lacks a key pair.
+ * Prefers an example file to `.env`, so that the machine file works in every checkout, unless the example
+ * lacks a key pair.
  *
  * @param named the files from Compose's `env_file`
  * @param hosts the names of the Compose services

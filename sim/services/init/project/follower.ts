@@ -1,4 +1,7 @@
-/** Collects the programs that a shell command would start, and resolves the paths in it. `commands.ts` interprets each command. */
+/**
+ * Collects the programs that a shell command would start, and resolves the paths in it. `commands.ts`
+ * interprets each command.
+ */
 import { existsSync } from "node:fs";
 import { isAbsolute, join } from "../../nodejs/host/paths.ts";
 import { filterFields } from "../../workloads/openapi/json.ts";
@@ -78,7 +81,10 @@ export class Follower implements Commands {
     return this.pathsOf(path, shell).slice(0, 1).some(existsSync);
   }
 
-  /** Returns the local files that a path may refer to. Without a known mapping, `/app/src/a.js` may be `src/a.js` or `a.js`. */
+  /**
+   * Returns the local files that a path may refer to. Without a known mapping, `/app/src/a.js` may be
+   * `src/a.js` or `a.js`.
+   */
   pathsOf(given: string, { folder }: Shell): string[] {
     // Drop an unknown leading folder, as in `node "$(dirname "$0")/cli.js"`.
     const path = given.startsWith(`${UNKNOWN}/`) ? given.slice(UNKNOWN.length) : given;

@@ -1,4 +1,7 @@
-/** Finds the file that a command refers to. Source files are preferred to build output, which may be missing or stale. */
+/**
+ * Finds the file that a command refers to. Source files are preferred to build output, which may be missing
+ * or stale.
+ */
 import { tsconfigOf } from "../../nodejs/program/resolve/tsconfig.ts";
 import { isFile } from "../draft.ts";
 import { readManifest } from "./manifest.ts";
@@ -6,14 +9,20 @@ import { basename, dirname, join, relative, resolve } from "../../nodejs/host/pa
 
 export interface Located {
   readonly program: string;
-  /** Whether the command refers to build output. If so, `program` is the corresponding source file, if one was found. */
+  /**
+   * Whether the command refers to build output. If so, `program` is the corresponding source file, if one was
+   * found.
+   */
   readonly isBuilt: boolean;
 }
 
 const OUTPUT = /^(?:dist|build|out|lib|\.output|\.build)(?:\/|$)/;
 const ENDINGS = ["", ".js", ".ts", ".mjs", ".mts", ".cjs", ".cts", "/index.js", "/index.ts"];
 
-/** Returns the folder of the package that contains `path`, ignoring a copy of `package.json` in a build folder. */
+/**
+ * Returns the folder of the package that contains `path`, ignoring a copy of `package.json` in a build
+ * folder.
+ */
 export function packageOf(path: string): string | undefined {
   for (let folder = path; folder !== dirname(folder); folder = dirname(folder)) {
     const isCopy = /^(?:dist|build|out)$/.test(basename(folder)) && isFile(join(folder, "../package.json"));
@@ -64,7 +73,10 @@ function sourcesOf(path: string, inBuild: string): string[] {
   ].map((each) => join(folder, each));
 }
 
-/** Resolves an absolute path to a program file. With `prefersBuild`, existing build output wins over its source. */
+/**
+ * Resolves an absolute path to a program file. With `prefersBuild`, existing build output wins over its
+ * source.
+ */
 export function locate(path: string, prefersBuild = false): Located | undefined {
   const inBuild = pathInBuild(path);
   const sources = inBuild === undefined ? [] : sourcesOf(path, inBuild);

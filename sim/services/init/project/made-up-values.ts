@@ -1,6 +1,7 @@
 /**
- * Replaces the secret values in a git-ignored Compose file, because the machine file gets committed. Each replacement keeps the
- * length and format of the original so that programs accept it, and equal values get equal replacements.
+ * Replaces the secret values in a git-ignored Compose file, because the machine file gets committed. Each
+ * replacement keeps the length and format of the original so that programs accept it, and equal values get
+ * equal replacements.
  */
 import { isCommon, isRandom, isSecret, isSetting } from "../../../engine/text/secret-names.ts";
 import { mapLeaves } from "../../../engine/text/secrets.ts";

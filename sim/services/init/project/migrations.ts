@@ -11,7 +11,10 @@ import { findNamed } from "./own-files.ts";
 import { siblingsOf } from "./workspace.ts";
 import { join, relative } from "../../nodejs/host/paths.ts";
 
-/** Where to look for SQL. Migrations come first, since a schema dump may be stale and lacks the rows that migrations insert. */
+/**
+ * Where to look for SQL. Migrations come first, since a schema dump may be stale and lacks the rows that
+ * migrations insert.
+ */
 const PLACES = [/^supabase$/, /^migrations?$/, /^drizzle$/, /^(?:schema|structure|init|database|db)\.sql$/];
 const NOT_FORWARD =
   /^(?:pre|post)|gen|create|make|new|revert|undo|down|rollback|reset|drop|fresh|status|show|list|test/;
@@ -21,7 +24,10 @@ const SQL_PLACES_MAX = 4;
 const INSTALLS =
   /^(?:bootstrap|setup|(?:init|install|setup)[:_-]?(?:db|database)|(?:db|database)[:_-]?(?:init|install|setup|bootstrap))$/i;
 const SQL_BYTES_MAX = 2_000_000;
-/** Default commands for projects without a migration script. `sign` is a file or folder that shows that the package is in use. */
+/**
+ * Default commands for projects without a migration script. `sign` is a file or folder that shows that the
+ * package is in use.
+ */
 const USUAL = [
   {
     name: "@adonisjs/lucid",
@@ -33,7 +39,10 @@ const USUAL = [
   { name: "sequelize-cli", sign: ".sequelizerc", migrate: "sequelize-cli db:migrate" },
 ];
 
-/** Lists the project's own migration tool before plain SQL, because the tool also records which migrations it has applied. */
+/**
+ * Lists the project's own migration tool before plain SQL, because the tool also records which migrations it
+ * has applied.
+ */
 export function findMigrations(folder: string, kind: Kind): Pick<Backend, "migrations" | "seeds"> {
   const scripts = (wanted: RegExp): Launch[][] =>
     [

@@ -1,4 +1,6 @@
-/** Interprets `node` commands, and the compilers, watchers and other tools that are run in place of `node`. */
+/**
+ * Interprets `node` commands, and the compilers, watchers and other tools that are run in place of `node`.
+ */
 import { tryOr } from "../../../engine/kernel/try-or.ts";
 import { join, relative } from "../../nodejs/host/paths.ts";
 import { parseNodeOptions } from "../../nodejs/program/node-options.ts";
@@ -16,7 +18,10 @@ export const BUILDERS =
 /** Matches preloaded compilers, which are dropped because the simulator's module loader does their job. */
 const COMPILERS =
   /^(?:tsx|ts-node|tsconfig-paths|@poppinss\/ts-exec|@swc|esbuild-register|@babel|source-map-support)/;
-/** Matches Node.js options that change a program's behaviour. Other runner options only affect watching, compiling or debugging. */
+/**
+ * Matches Node.js options that change a program's behaviour. Other runner options only affect watching,
+ * compiling or debugging.
+ */
 const OF_NODE =
   /^--(?:experimental-|unhandled-rejections|no-experimental|preserve-symlinks|max-http|insecure-http|openssl|tls-|expose-gc|permission|frozen)/;
 const RUNNER_VALUES =
@@ -76,7 +81,10 @@ export function nest(follower: Follower, rest: readonly string[], shell: Shell):
   );
 }
 
-/** Records a package command such as `knex`, dropping watch flags and replacing build output paths with their sources. */
+/**
+ * Records a package command such as `knex`, dropping watch flags and replacing build output paths with their
+ * sources.
+ */
 export function tool(follower: Follower, rest: readonly string[], shell: Shell, program: string): void {
   const args = rest
     .filter((each) => each !== "-w" && each !== "--watch")

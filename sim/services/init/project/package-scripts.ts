@@ -23,7 +23,8 @@ export function runPackageScript(
     scripts.get(name) ??
     (name === "start" && isFile(join(folder, "server.js")) ? "node server.js" : undefined);
   if (text === undefined) return false;
-  // Run the script in the package's folder, unless the shell is in a build folder, whose package.json starts the built files.
+  // Run the script in the package's folder, unless the shell is in a build folder, whose package.json starts
+  // the built files.
   const own = {
     ...structuredClone(shell),
     folder: /^(?:dist|build|out)$/.test(relative(folder, shell.folder)) ? shell.folder : folder,

@@ -1,4 +1,7 @@
-/** Interprets PM2 commands. A JavaScript config file is parsed rather than executed, so only its literals are read. */
+/**
+ * Interprets PM2 commands. A JavaScript config file is parsed rather than executed, so only its literals are
+ * read.
+ */
 import { readUserText } from "../../../engine/files/env-file.ts";
 import { dirname } from "../../nodejs/host/paths.ts";
 import { type Node, oxc, walk } from "../../../engine/files/syntax.ts";

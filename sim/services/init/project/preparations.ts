@@ -1,4 +1,6 @@
-/** Detects what must be built or generated before a program can start, and suggests the command that does it. */
+/**
+ * Detects what must be built or generated before a program can start, and suggests the command that does it.
+ */
 import { existsSync, readdirSync } from "node:fs";
 import { checkProgram } from "../../nodejs/program/check-program.ts";
 import { ProgramError } from "../../nodejs/program/program-error.ts";
@@ -33,7 +35,10 @@ function scriptsLike(root: string, folder: string, patterns: readonly RegExp[]):
 export const buildCommands = (root: string, folder: string): string[] =>
   [...new Set([folder, root])].flatMap((each) => scriptsLike(root, each, BUILD_SCRIPTS));
 
-/** Builds the prompt that asks the user to build the project, because the start command needs the missing file `output`. */
+/**
+ * Builds the prompt that asks the user to build the project, because the start command needs the missing file
+ * `output`.
+ */
 export function buildQuestion(root: string, output: string): Question {
   return askToBuild(
     `the start needs ${relative(root, output)}, which is not built, and whose source was not found`,

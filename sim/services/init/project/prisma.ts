@@ -1,4 +1,7 @@
-/** Works out what a Prisma project needs before it can be simulated: a generated client, a driver adapter or an SQL schema. */
+/**
+ * Works out what a Prisma project needs before it can be simulated: a generated client, a driver adapter or
+ * an SQL schema.
+ */
 import { existsSync } from "node:fs";
 import { readUserText } from "../../../engine/files/env-file.ts";
 import { adviceOnPrisma, isOfVersion, packagesForPrisma } from "../../nodejs/addons/prisma.ts";
@@ -48,7 +51,8 @@ function prismaOf(folder: string): Prisma | undefined {
       file,
       provider: field("provider", datasource)?.replace(/^postgres$/, "postgresql") ?? "",
       version,
-      // Look for the generated schema file, because a stub client exists even before `prisma generate` has run.
+      // Look for the generated schema file, because a stub client exists even before `prisma generate` has
+      // run.
       isGenerated:
         output === undefined
           ? resolveInProject(".prisma/client/schema.prisma", manifest ?? client) !== null ||
@@ -100,7 +104,10 @@ export function prismaQuestion(root: string, { folder }: App): Question | undefi
   };
 }
 
-/** Yields notes on which Prisma engine runs, and on how to export SQL for a schema that only a native tool can apply. */
+/**
+ * Yields notes on which Prisma engine runs, and on how to export SQL for a schema that only a native tool can
+ * apply.
+ */
 export function* notesOnSchemas({ root, apps: [{ folder }], backends }: Draft): Generator<string> {
   const prisma = prismaOf(folder);
   if (prisma?.engine === "library" && packagesForPrisma(prisma.provider, prisma.version) !== undefined)

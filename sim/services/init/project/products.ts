@@ -1,4 +1,7 @@
-/** Recognizes products: ready-made servers that a project installs as a package and merely configures and starts. */
+/**
+ * Recognizes products: ready-made servers that a project installs as a package and merely configures and
+ * starts.
+ */
 import { readFileSync, statSync } from "node:fs";
 import { fieldsOf, textOf } from "../../workloads/openapi/json.ts";
 import { type App, isFile, type Kind } from "../draft.ts";
@@ -23,7 +26,10 @@ function needsOf(folder: string): string[] {
 
 const scopeOf = (name: string): string => name.replace(/^@|\/.*/g, "");
 
-/** Returns the dependencies that provide the app's program, or that depend on both a web framework and a database client. */
+/**
+ * Returns the dependencies that provide the app's program, or that depend on both a web framework and a
+ * database client.
+ */
 export function productsOf({ folder, launch: { program } }: App): string[] {
   return readManifest(folder).dependencies.filter((name) => {
     const own = installedFolder(folder, name);
@@ -39,11 +45,17 @@ export function productsOf({ folder, launch: { program } }: App): string[] {
   });
 }
 
-/** Whether a package shares its npm scope with one of `products`. For example, `@shop/api` is part of `shop` and `@shop/server`. */
+/**
+ * Whether a package shares its npm scope with one of `products`. For example, `@shop/api` is part of `shop`
+ * and `@shop/server`.
+ */
 export const isPartOf = (products: readonly string[], name: string): boolean =>
   products.some((each) => scopeOf(each) === scopeOf(name));
 
-/** Returns the folders of the app's installed server packages, and of their dependencies in the same npm scope. */
+/**
+ * Returns the folders of the app's installed server packages, and of their dependencies in the same npm
+ * scope.
+ */
 function foldersOf(app: App): string[] {
   const products = productsOf(app);
   return products.flatMap((name) => {
@@ -53,7 +65,10 @@ function foldersOf(app: App): string[] {
   });
 }
 
-/** Scans config and installation code for variable names, since boots cannot observe reads from a copy of `process.env`. */
+/**
+ * Scans config and installation code for variable names, since boots cannot observe reads from a copy of
+ * `process.env`.
+ */
 export function variablesInCode(folders: readonly string[]): string[] {
   const files = folders
     .flatMap((folder) =>
@@ -78,7 +93,10 @@ export const packagesOf = (app: App): string[] => [
   ...readManifest(app.folder).devDependencies,
 ];
 
-/** Returns the oldest Node.js major version that the app and its server packages all accept, or 0 if none states one. */
+/**
+ * Returns the oldest Node.js major version that the app and its server packages all accept, or 0 if none
+ * states one.
+ */
 export function nodeMajorMin(app: App): number {
   const minima = [app.folder, ...foldersOf(app)].map((folder) => {
     const range = textOf(fieldsOf(readJson(join(folder, "package.json"))["engines"])["node"]);

@@ -1,4 +1,7 @@
-/** Builds the first draft from Compose, the Dockerfile, `package.json` and env files, and notes anything that it skips. */
+/**
+ * Builds the first draft from Compose, the Dockerfile, `package.json` and env files, and notes anything that
+ * it skips.
+ */
 import { existsSync } from "node:fs";
 import { memoized } from "../../../engine/kernel/collections.ts";
 import { filterFields, mapFields } from "../../workloads/openapi/json.ts";
@@ -104,7 +107,10 @@ function noteLeftOut(notes: Set<string>, owner: string, items: readonly string[]
   if (items.length > 0) notes.add(`left out of ${owner}: ${[...new Set(items)].join("; ")}`);
 }
 
-/** Describes one program with its variables and folders. `isFirst` is true for the first program in its container. */
+/**
+ * Describes one program with its variables and folders. `isFirst` is true for the first program in its
+ * container.
+ */
 function appOf(
   { root, notes, questions }: StartSearch & { readonly questions: Question[] },
   start: Start,
@@ -114,11 +120,13 @@ function appOf(
 ): App {
   const { folder, launch, steps, container, started, count } = start;
   const { service } = container;
-  // Compose's env files come last so that they win: a command that loads a file does not override variables already set.
+  // Compose's env files come last so that they win: a command that loads a file does not override variables
+  // already set.
   const named = [...[...steps, launch].flatMap(({ envFiles }) => envFiles), ...(service?.envFiles ?? [])];
   const files = envFilesOf(root, folder, named, hosts);
   const { NODE_ENV, ...inline } = launch.env;
-  // Let env files override these defaults: the files assume one NODE_ENV, and another may require TLS or hide the API docs.
+  // Let env files override these defaults: the files assume one NODE_ENV, and another may require TLS or hide
+  // the API docs.
   const defaults = { ...imageVariables(container), ...(NODE_ENV !== undefined && { NODE_ENV }) };
   const disk = diskOf(container, launch.cwd, {
     ...filterFields(defaults, (_, key) => !(key in files.fromFiles)),
@@ -177,7 +185,10 @@ function restartOf(policy: string): App["restart"] {
   return policy.startsWith("on-failure") ? "on-failure" : undefined;
 }
 
-/** Moves migrations and seeds into the database's setup, where they run once. Other steps run on their program's machine. */
+/**
+ * Moves migrations and seeds into the database's setup, where they run once. Other steps run on their
+ * program's machine.
+ */
 function addSteps(
   draft: Draft,
   search: StartSearch,
@@ -227,12 +238,16 @@ function addSteps(
   }
   if (database === undefined || setup.length === 0) return;
   if (hasMigration) database.migrations.unshift(setup);
-  // Keep the seed scripts that `init` found, for their accounts, unless Compose or the start command handles seeding.
+  // Keep the seed scripts that `init` found, for their accounts, unless Compose or the start command handles
+  // seeding.
   if (!hasMigration) database.seeds = setup;
   else if (jobs.length > 0 || setup.some(isSeed)) database.seeds = [];
 }
 
-/** Warns about programs that share a disk or localhost in the project, since each simulated machine has its own. */
+/**
+ * Warns about programs that share a disk or localhost in the project, since each simulated machine has its
+ * own.
+ */
 function noteSharing({ root, apps, notes }: Draft, starts: readonly Start[]): void {
   const machinesOf = (isAmong: (start: Start) => boolean): App[] =>
     apps.filter((_, at) => isAmong(starts[at] as Start));

@@ -1,4 +1,7 @@
-/** Reads the settings that Compose gives a database or Redis through its command, a mounted config file or environment variables. */
+/**
+ * Reads the settings that Compose gives a database or Redis through its command, a mounted config file or
+ * environment variables.
+ */
 import { readUserText } from "../../../engine/files/env-file.ts";
 import { ignoredAmong } from "../../../engine/files/git-ignore.ts";
 import { type Backend, isFile, type Kind, type Variables } from "../draft.ts";
@@ -11,9 +14,15 @@ type Setting = readonly [name: string, value: string];
 
 interface Server {
   readonly program: RegExp;
-  /** Matches settings that are silently ignored because the simulator controls them: addresses, paths and logging. */
+  /**
+   * Matches settings that are silently ignored because the simulator controls them: addresses, paths and
+   * logging.
+   */
   readonly withoutBearing: RegExp;
-  /** Whether a setting is carried over. The rest are reported as left out: they need other files or machines, or vary by version. */
+  /**
+   * Whether a setting is carried over. The rest are reported as left out: they need other files or machines,
+   * or vary by version.
+   */
   readonly isFollowed: (name: string, value: string) => boolean;
 }
 
@@ -51,7 +60,10 @@ const SERVERS: Partial<Record<Kind, Server>> = {
   },
 };
 
-/** Returns the server's arguments. If the command starts with an option or a file, the image prepends the server's name itself. */
+/**
+ * Returns the server's arguments. If the command starts with an option or a file, the image prepends the
+ * server's name itself.
+ */
 function argumentsOf(
   { entrypoint = [], command = [], environment }: ComposeService,
   { program }: Server,
@@ -61,7 +73,8 @@ function argumentsOf(
     const at = words.findIndex((word) => program.test(basename(word)));
     const script = words.findIndex((word, index) => /^-\w*c$/.test(word) && words[index - 1]?.endsWith("sh"));
     if (script >= 0) {
-      // Treat variables that Compose does not set as unknown, because they come from an env file and may be secret.
+      // Treat variables that Compose does not set as unknown, because they come from an env file and may be
+      // secret.
       const variables = {
         ...Object.fromEntries(
           [...words.join(" ").matchAll(/\$\{?(\w+)/g)].map(([, name]) => [name, UNKNOWN]),
@@ -100,7 +113,9 @@ function settingsOfFile(file: string): Setting[] {
   );
 }
 
-/** Copies the server's Compose settings into the backend, and returns the names of those that were left out. */
+/**
+ * Copies the server's Compose settings into the backend, and returns the names of those that were left out.
+ */
 export function applyServerFlags({ kind, settings }: Backend, service: ComposeService): string[] {
   const server = SERVERS[kind];
   if (server === undefined) return [];

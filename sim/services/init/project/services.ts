@@ -24,7 +24,10 @@ export interface Services {
 const TESTS = /(?:^|[-_])(?:tests?|e2e)$/;
 const FILLS_DATABASE = /migrat|seed/;
 
-/** Reads the Compose services that would start. Adds a message to `notes` for each service or file that is left out. */
+/**
+ * Reads the Compose services that would start. Adds a message to `notes` for each service or file that is
+ * left out.
+ */
 export function readServices(root: string, answers: Answers, notes: Set<string>): Services {
   const { COMPOSE_FILE, COMPOSE_PROFILES = "" } = {
     ...envFilesOf(root, root, [], []).fromFiles,
@@ -76,7 +79,10 @@ export function readServices(root: string, answers: Answers, notes: Set<string>)
   return { files, hosts, lasting: started.filter((each) => !isJob(each)), jobs: inOrder };
 }
 
-/** Adds the build settings to a service whose image is built by another service, or is this project's published image. */
+/**
+ * Adds the build settings to a service whose image is built by another service, or is this project's
+ * published image.
+ */
 function withBuild(root: string, service: ComposeService, all: readonly ComposeService[]): ComposeService {
   if (service.build !== undefined || service.image === "" || kindOf(service) !== undefined) return service;
   const plain = (image: string): string => image.replace(/:latest$/, "");
@@ -108,7 +114,8 @@ function startedAmong(
       kindOf(each) === undefined &&
       containerOf(root, each).folders.length > 0,
   );
-  // Developers often start only the databases by default and put the app behind a profile, so enable that profile.
+  // Developers often start only the databases by default and put the app behind a profile, so enable that
+  // profile.
   const [profile] = programs.some(isEnabled) ? [] : (programs[0]?.profiles ?? []);
   if (profile !== undefined) {
     profiles.add(profile);

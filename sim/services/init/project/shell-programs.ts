@@ -31,12 +31,16 @@ export function source(follower: Follower, path: string, shell: Shell): void {
   else runScript(readUserText(file, path), shell, follower);
 }
 
-/** Interprets one of the project's script files, which may be on the image's `PATH`. Returns whether it was found. */
+/**
+ * Interprets one of the project's script files, which may be on the image's `PATH`. Returns whether it was
+ * found.
+ */
 export function runFile(follower: Follower, path: string, args: readonly string[], shell: Shell): boolean {
   const places = path.includes("/") ? [path] : [`/usr/local/bin/${path}`, `/usr/bin/${path}`, path];
   const file = places.flatMap((each) => follower.pathsOf(each, shell)).find(isFile);
   if (file === undefined || file.includes("/node_modules/")) {
-    // Assume that a missing entrypoint script ends with `exec "$@"`, as most do, including the `node` image's.
+    // Assume that a missing entrypoint script ends with `exec "$@"`, as most do, including the `node`
+    // image's.
     if (!/entrypoint/.test(path)) return false;
     if (path !== "docker-entrypoint.sh") follower.leaveOut([path]);
     follower.run(args, shell);
@@ -74,7 +78,8 @@ export function dotenv(follower: Follower, rest: readonly string[], shell: Shell
     .flatMap((mode) => [`.env.${mode}.local`, ".env.local", `.env.${mode}`])
     .filter((each) => follower.exists(each, shell));
   const named = all(name === "dotenv" ? /^-e$/ : /^(?:-f|--file|--env-file)$/);
-  // Reverse the order, because the first env file wins in these tools but the last one wins in a machine file.
+  // Reverse the order, because the first env file wins in these tools but the last one wins in a machine
+  // file.
   for (const file of [...cascade, ...named].toReversed()) follower.envFile(file, shell);
   if (name === "env-cmd" && all(/^(?:-e|--environments)$/).length > 0)
     follower.leaveOut(["the variables of .env-cmdrc"]);

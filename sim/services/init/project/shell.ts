@@ -1,6 +1,7 @@
 /**
- * Walks through a shell script as it would run on a first start, and passes each simple command to the caller. Nothing is
- * executed: every command is assumed to succeed, and only tests of variables and files can fail.
+ * Walks through a shell script as it would run on a first start, and passes each simple command to the
+ * caller. Nothing is executed: every command is assumed to succeed, and only tests of variables and files can
+ * fail.
  */
 import {
   type AndOr,
@@ -49,7 +50,10 @@ export interface Commands {
   /** Calls `work`, and treats the commands in it as background jobs. */
   inBackground(work: () => void): void;
   exists(path: string, shell: Shell): boolean;
-  /** Whether to follow the command after `echo TEXT |`. Off for start scripts, where it usually just tests the text. */
+  /**
+   * Whether to follow the command after `echo TEXT |`. Off for start scripts, where it usually just tests the
+   * text.
+   */
   readonly takesInput?: boolean;
 }
 
@@ -65,7 +69,10 @@ export function matches(pattern: string, text: string, separator = ""): boolean 
   return new RegExp(`^${source}$`, "s").test(text);
 }
 
-/** Splits a command into words and removes quotes, without expansion. Returns undefined if it needs a shell, as `a && b` does. */
+/**
+ * Splits a command into words and removes quotes, without expansion. Returns undefined if it needs a shell,
+ * as `a && b` does.
+ */
 export function wordsOf(text: string): string[] | undefined {
   const words: string[] = [];
   let end = 0;
@@ -83,7 +90,10 @@ export function wordsOf(text: string): string[] | undefined {
   return words;
 }
 
-/** Expands an unset variable to nothing, as bash does, and anything that only a real run could show to `UNKNOWN`. */
+/**
+ * Expands an unset variable to nothing, as bash does, and anything that only a real run could show to
+ * `UNKNOWN`.
+ */
 function scopeOf({ variables, args, secrets = [] }: Shell): Scope {
   const unknown = (): string => UNKNOWN;
   return {
@@ -176,7 +186,8 @@ export function runScript(
       if (rest[0] === "--") shell.args = rest.slice(1);
       else if (/^[-+]\w*a/.test(rest[0] ?? "")) exportsAll = rest[0]?.startsWith("-") === true;
     } else if (name === "shift") shell.args = shell.args.slice(Number(rest[0] ?? 1));
-    // Continue after a failing `exit`. It usually means a missing variable or file, which starting the program will reveal.
+    // Continue after a failing `exit`. It usually means a missing variable or file, which starting the
+    // program will reveal.
     else if (name === "exit") isOver = (rest[0] ?? "0") === "0";
     else if (name !== "false") return undefined;
     return name !== "false";
@@ -280,7 +291,10 @@ export function runScript(
   runAll(script.commands, start);
 }
 
-/** Returns the words of each command in a script that runs inside an image. All file existence tests are false. */
+/**
+ * Returns the words of each command in a script that runs inside an image. All file existence tests are
+ * false.
+ */
 export function commandsIn(
   text: string,
   variables: Variables,

@@ -1,4 +1,7 @@
-/** Chooses the programs to simulate: those that Compose builds, or else those that the project's start command runs. */
+/**
+ * Chooses the programs to simulate: those that Compose builds, or else those that the project's start command
+ * runs.
+ */
 import { isDeepStrictEqual } from "node:util";
 import { ProgramError } from "../../nodejs/program/program-error.ts";
 import { ownSources } from "../../nodejs/program/sources.ts";
@@ -89,7 +92,10 @@ export function placeIn(
   return { folder, variables: variablesIn(folder, container), prefersBuild };
 }
 
-/** Returns the long-running programs, each with the steps that precede it. Programs that listen on a port come first. */
+/**
+ * Returns the long-running programs, each with the steps that precede it. Programs that listen on a port come
+ * first.
+ */
 function startsOf({ root }: StartSearch, container: Container, started: Started): Start[] {
   const launches = started.launches.length > 0 ? started.launches : started.others.slice(-1);
   const all: Start[] = [];
@@ -124,7 +130,10 @@ function startsOf({ root }: StartSearch, container: Container, started: Started)
   return kept.length > 1 ? sortedBy(kept, (start) => [!listens(start), isWorker(start)]) : kept;
 }
 
-/** Combines a Procfile into one shell script: the `release` command first, then all other processes in parallel. */
+/**
+ * Combines a Procfile into one shell script: the `release` command first, then all other processes in
+ * parallel.
+ */
 function procfileCommand(folder: string): string[] {
   const lines = [...(textAt(join(folder, "Procfile")) ?? "").matchAll(/^([\w-]+):[ \t]*(.+)$/gm)];
   const commands = (isRelease: boolean): string[] =>
@@ -132,7 +141,10 @@ function procfileCommand(folder: string): string[] {
   return lines.length === 0 ? [] : [[...commands(true), commands(false).join(" & ")].join("\n")];
 }
 
-/** Finds the programs that the container's command, or else a package script, starts. Missing build outputs go into `unbuilt`. */
+/**
+ * Finds the programs that the container's command, or else a package script, starts. Missing build outputs go
+ * into `unbuilt`.
+ */
 function startsIn(
   search: StartSearch,
   container: Container,
@@ -182,7 +194,8 @@ function startsIn(
     notes.add(
       `"${textOf(way)}" is used as the start command in ${pathFrom(root, folder)}, since "${textOf(ways[0] as typeof way)}" leads to no program: ${ways[0]?.started.leftOut.join(", ") || "it starts none"}`,
     );
-  // If another script runs the same source without a build, borrow its variables, since they suit the unbuilt code.
+  // If another script runs the same source without a build, borrow its variables, since they suit the unbuilt
+  // code.
   const sources = ways.flatMap(({ started }) => started.launches.filter(({ isBuilt }) => !isBuilt));
   return starts.map((start) => {
     const twin = start.launch.isBuilt ? sources.find((each) => isSame(each, start.launch)) : undefined;
@@ -199,7 +212,10 @@ function startsIn(
   });
 }
 
-/** Counts a repeated program as a replica, unless it is for another mode (dev, prod) or has different variables. */
+/**
+ * Counts a repeated program as a replica, unless it is for another mode (dev, prod) or has different
+ * variables.
+ */
 function withoutRepeats({ notes }: StartSearch, starts: readonly Start[]): Start[] {
   const kept: Start[] = [];
   for (const start of starts) {
@@ -246,7 +262,10 @@ function chosenPackage({ root, answers }: StartSearch): string | undefined {
   return folder;
 }
 
-/** For a project without Compose, returns the programs that the root package starts, or else those of its only server package. */
+/**
+ * For a project without Compose, returns the programs that the root package starts, or else those of its only
+ * server package.
+ */
 function startsOfRoot(search: StartSearch, chosen: string | undefined, unbuilt: string[]): Start[] {
   const { root, notes } = search;
   const packages = [...packagesBelow(root).packages.values()];
@@ -278,7 +297,10 @@ function startsOfRoot(search: StartSearch, chosen: string | undefined, unbuilt: 
   return startsIn(search, containerOf(only), unbuilt);
 }
 
-/** Returns the folder in which `npm start` would run the program. A program from outside the project runs in its own folder. */
+/**
+ * Returns the folder in which `npm start` would run the program. A program from outside the project runs in
+ * its own folder.
+ */
 function startFolder(path: string, root: string): string {
   if (/^\.\.|\bnode_modules\b/.test(relative(root, path))) return dirname(path);
   const folder = packageOf(dirname(path)) ?? root;
@@ -360,7 +382,9 @@ export function findStarts(
 /** Matches names that are too generic to identify a program. */
 const NAMELESS = /^(?:index|main|server|app|start|bin|www|src|service)$/;
 
-/** Returns candidate machine names, best first: from the program's file, its package, and then its folders. */
+/**
+ * Returns candidate machine names, best first: from the program's file, its package, and then its folders.
+ */
 export function namesOf(
   { launch: { program }, folder }: { readonly launch: { readonly program: string }; readonly folder: string },
   root: string,

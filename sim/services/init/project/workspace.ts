@@ -1,4 +1,6 @@
-/** Finds the packages of an npm, pnpm, Yarn or Lerna workspace, and builds commands for its package manager. */
+/**
+ * Finds the packages of an npm, pnpm, Yarn or Lerna workspace, and builds commands for its package manager.
+ */
 import { readdirSync } from "node:fs";
 import { tryOr } from "../../../engine/kernel/try-or.ts";
 import { fieldsOf, listOf, textOf } from "../../workloads/openapi/json.ts";
@@ -69,7 +71,10 @@ export function workspaceOf(folder: string): Workspace {
   }
 }
 
-/** Returns the workspace packages below `root`, or else the packages in its subfolders, such as `backend` and `frontend`. */
+/**
+ * Returns the workspace packages below `root`, or else the packages in its subfolders, such as `backend` and
+ * `frontend`.
+ */
 export function packagesBelow(root: string): Workspace {
   const declared = [...workspaceOf(root).packages].filter(([, folder]) => folder.startsWith(`${root}/`));
   const inside = foldersAt(root, ["*"]).filter(
@@ -78,7 +83,10 @@ export function packagesBelow(root: string): Workspace {
   return { root, packages: declared.length > 0 ? new Map(declared) : byName(inside) };
 }
 
-/** Returns the folders of the packages that match names, folders or globs, as `--filter` does. No filter selects all. */
+/**
+ * Returns the folders of the packages that match names, folders or globs, as `--filter` does. No filter
+ * selects all.
+ */
 export function selectPackages({ root, packages }: Workspace, filters: readonly string[]): string[] {
   function isSelected(filter: string, name: string, folder: string): boolean {
     const plain = filter.replaceAll(/^!|^\.{3}\^?|\^?\.{3}$|[{}]/g, "");

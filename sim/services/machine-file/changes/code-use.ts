@@ -1,9 +1,9 @@
 /**
  * Tracks which functions of the user's code run for which requests, in one run.
  *
- * The run is divided into periods, called stretches. A new one begins when a request is sent while no other is in flight, so it
- * includes its requests' background work. Unrelated code that runs in that period is attributed to them too, which can only make
- * a later search larger.
+ * The run is divided into periods, called stretches. A new one begins when a request is sent while no other
+ * is in flight, so it includes its requests' background work. Unrelated code that runs in that period is
+ * attributed to them too, which can only make a later search larger.
  */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { SentOperation } from "../../../engine/contract/host.ts";
@@ -18,12 +18,18 @@ export interface Evaluation {
 }
 
 interface Watched extends Evaluation {
-  /** For each counter: its last sampled count, and the number of the last group of requests during which it grew. */
+  /**
+   * For each counter: its last sampled count, and the number of the last group of requests during which it
+   * grew.
+   */
   readonly seen: Map<number, { readonly count: number; readonly stretch: number }>;
 }
 
 export class CodeUse {
-  /** Ids of the code that every request depends on: top-level code, and functions that ran during boot or setup. */
+  /**
+   * Ids of the code that every request depends on: top-level code, and functions that ran during boot or
+   * setup.
+   */
   readonly shared = new Set<string>();
   /** For each operation, the ids of the functions that ran while its request was the only one in flight. */
   readonly byOperation = new Map<string, Set<string>>();
@@ -64,7 +70,10 @@ export class CodeUse {
     return taken;
   }
 
-  /** Returns the functions that a live process ran for only one group of requests. They may have initialized state for later ones. */
+  /**
+   * Returns the functions that a live process ran for only one group of requests. They may have initialized
+   * state for later ones.
+   */
   ranOnce(): string[] {
     return this.modules
       .flatMap(({ seen, functions }) => [...seen.keys()].map((counter) => functions.get(counter) as string))

@@ -7,7 +7,10 @@ import type { PairResult } from "../../trials/results.ts";
 /** Observes the code that one run executes. */
 export interface CodeWatch {
   evaluated(file: string, module: Instrumented, counts: Float64Array): void;
-  /** Called when a program reads the source of a function or class. @param text the source, including coverage counters */
+  /**
+   * Called when a program reads the source of a function or class. @param text the source, including coverage
+   * counters
+   */
   quoted(text: string): void;
   watched(driver: Driver): Driver;
   afterPair?(result: PairResult): void;

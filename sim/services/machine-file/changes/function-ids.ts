@@ -1,8 +1,9 @@
 /**
- * Gives each part of a module a content hash as its id, so a part has changed exactly when its id is no longer found in its file.
+ * Gives each part of a module a content hash as its id, so a part has changed exactly when its id is no
+ * longer found in its file.
  *
- * The parts are the top-level code and each function body. A part's hash excludes nested function bodies, and includes the hash
- * of the enclosing part, whose variables it can use. Comments and formatting are ignored.
+ * The parts are the top-level code and each function body. A part's hash excludes nested function bodies, and
+ * includes the hash of the enclosing part, whose variables it can use. Comments and formatting are ignored.
  */
 import { cached, hashOf } from "../../../engine/files/disk-cache.ts";
 import { memoized } from "../../../engine/kernel/collections.ts";
@@ -45,7 +46,10 @@ export function partsOf(text: string): Parts {
   return { outside, functions: found.sort((a, b) => a.start - b.start).map(({ hash }) => hash) };
 }
 
-/** Returns the ids of a file's parts, each as `path#hash`. @throws if the file is missing or has a syntax error */
+/**
+ * Returns the ids of a file's parts, each as `path#hash`. @throws if the file is missing or has a syntax
+ * error
+ */
 export function idsOf(file: string): ModuleIds {
   const { text } = codeOf(projectFiles, file);
   const { outside, functions } = cached(["parts", text], () => partsOf(text));
@@ -73,7 +77,10 @@ export function createChangeTest(): (id: string) => boolean {
   return (id) => !memoized(byFile, fileOf(id), () => presentIn(fileOf(id))).has(id);
 }
 
-/** Whether every path is a module with functions in `ids`. Only such files can be checked for changes function by function. */
+/**
+ * Whether every path is a module with functions in `ids`. Only such files can be checked for changes function
+ * by function.
+ */
 export function areModulesOf(ids: readonly string[], paths: readonly string[]): boolean {
   const modules = new Set(ids.map(fileOf));
   return paths.every((path) => modules.has(path));

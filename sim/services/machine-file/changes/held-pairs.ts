@@ -1,6 +1,6 @@
 /**
- * Stores on disk which request pairs passed a search, with the code they ran and the files read, as paths and hashes only. A pair
- * that failed, had a warning or was not tested is not stored, so it is searched again.
+ * Stores on disk which request pairs passed a search, with the code they ran and the files read, as paths and
+ * hashes only. A pair that failed, had a warning or was not tested is not stored, so it is searched again.
  */
 import type { Plan } from "../../../engine/contract/plan.ts";
 import type { TrialPair } from "../../../campaign/trials/trials.ts";
@@ -31,7 +31,10 @@ interface Basis {
   readonly code: readonly string[];
 }
 
-/** Hashes `data` with each request id replaced by the request itself, because ids depend on the order of discovery. */
+/**
+ * Hashes `data` with each request id replaced by the request itself, because ids depend on the order of
+ * discovery.
+ */
 function contentOf({ operations }: TrialCatalog, data: unknown): string {
   const requests = new Map(operations.map(({ id, ...request }) => [id, JSON.stringify(request)]));
   return hashOf(
@@ -79,7 +82,8 @@ export function keepingHeldPairs<T>(
         const pair = trials.pairs[doneCount++] as TrialPair;
         const ran = use.take();
         if (!hasHeld(result)) return forget(keyOf(subject, catalog, pair));
-        // The pair's result may reuse earlier runs of the same requests, so it also depends on the code that those runs executed.
+        // The pair's result may reuse earlier runs of the same requests, so it also depends on the code that
+        // those runs executed.
         const named = requestsOfPair(pair).map((id) => operationOf.get(id) ?? "");
         const ofOperations = [...named, ...ran.operations].flatMap((f) => [
           ...(use.byOperation.get(f) ?? []),
@@ -118,11 +122,17 @@ export function forgetPairs(subject: string, catalog: TrialCatalog, seeds: reado
 
 export interface Unchanged {
   readonly seeds: readonly number[];
-  /** Why a request pair that passed earlier must be tested again (the first reason found), or null if none must. */
+  /**
+   * Why a request pair that passed earlier must be tested again (the first reason found), or null if none
+   * must.
+   */
   readonly why: string | null;
 }
 
-/** Finds the request pairs that passed earlier and whose code, input files and settings have not changed since. */
+/**
+ * Finds the request pairs that passed earlier and whose code, input files and settings have not changed
+ * since.
+ */
 export function unchangedPairs(subject: string, catalog: TrialCatalog): Unchanged {
   const settings = settingsOf(catalog);
   const hasChanged = createChangeTest();

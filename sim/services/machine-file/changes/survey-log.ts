@@ -1,4 +1,7 @@
-/** Logs the fault-free requests that were sent to list the request pairs, and replays some later to see if the results still match. */
+/**
+ * Logs the fault-free requests that were sent to list the request pairs, and replays some later to see if the
+ * results still match.
+ */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import { hashOf } from "../../../engine/files/disk-cache.ts";
 import { groupBy, countEach } from "../../../engine/kernel/collections.ts";
@@ -46,7 +49,10 @@ export function logSurvey(runner: TrialRunner, { setup, trials }: SurveyLog): vo
   };
 }
 
-/** Replays the log entries that use these operations, and returns whether the results match. False if an operation has no entry. */
+/**
+ * Replays the log entries that use these operations, and returns whether the results match. False if an
+ * operation has no entry.
+ */
 export async function showsTheSame(
   runner: TrialRunner,
   { setup, trials }: SurveyLog,
@@ -63,7 +69,8 @@ export async function showsTheSame(
     const { before, trial, refusals } = each;
     if (each.restarts && hasSentSinceStart) runner.requireRestart();
     hasSentSinceStart &&= !each.restarts;
-    // After replaying an entry, also replay the read-only entries that follow, since they reveal state that it left in memory.
+    // After replaying an entry, also replay the read-only entries that follow, since they reveal state that
+    // it left in memory.
     wasSent = (wasSent && trial.requests.length === 0) || sentIn(each).some((f) => operations.has(f));
     if (!wasSent) continue;
     hasSentSinceStart = true;
@@ -83,16 +90,25 @@ export async function showsTheSame(
 
 const waitsIn = ({ waits = [] }: Observation): string[] => waits.map(({ kind }) => kind);
 
-/** Whether any kind of asynchronous wait occurs more often than logged. Fewer waits cannot create a new race, so are fine. */
+/**
+ * Whether any kind of asynchronous wait occurs more often than logged. Fewer waits cannot create a new race,
+ * so are fine.
+ */
 function waitsMore(seen: Observation, { waits }: LoggedTrial): boolean {
   const before = countEach(waits);
   return [...countEach(waitsIn(seen))].some(([kind, count]) => count > (before.get(kind) ?? 0));
 }
 
-/** Repeats of a background call are counted only up to this limit, because the number of polls and heartbeats varies. */
+/**
+ * Repeats of a background call are counted only up to this limit, because the number of polls and heartbeats
+ * varies.
+ */
 const LATE_REPEATS_MAX = 2;
 
-/** Hashes the observed responses, calls and effects. Ids, times and order are left out, since they depend on earlier requests. */
+/**
+ * Hashes the observed responses, calls and effects. Ids, times and order are left out, since they depend on
+ * earlier requests.
+ */
 function shownBy({ requests, settleMs }: Trial, seen: Observation, all: readonly LiveCall[]): string {
   const { answers, reads, calls, effects, crash } = seen;
   const kindsOf = (some: readonly LiveCall[]): string[] =>

@@ -1,4 +1,7 @@
-/** Records which code a service's first start runs, so that editing other code does not force that start to be repeated. */
+/**
+ * Records which code a service's first start runs, so that editing other code does not force that start to be
+ * repeated.
+ */
 import { CodeUse } from "./code-use.ts";
 import { withCodeWatch } from "./code-watch.ts";
 import { areModulesOf, createChangeTest } from "./function-ids.ts";

@@ -1,6 +1,7 @@
 /**
- * The survey (the fault-free pass that lists request pairs) for `--changed`. It records the code that each operation runs. After
- * function bodies are edited, it replays only the affected operations, and keeps the stored pairs if the results match.
+ * The survey (the fault-free pass that lists request pairs) for `--changed`. It records the code that each
+ * operation runs. After function bodies are edited, it replays only the affected operations, and keeps the
+ * stored pairs if the results match.
  */
 import type { TrialCatalog } from "../../trials/trial-catalog.ts";
 import type { CatalogOptions } from "../../trials/catalog.ts";
@@ -38,7 +39,8 @@ const givenIn = ({ sources, readyMs }: CatalogOptions): string =>
   JSON.stringify([readyMs, sources.map(({ operations, styleCount }) => [operations, styleCount])]);
 
 async function withCode(run: RunSurvey, surveyor: Surveyor): Promise<[Catalogs, SurveyCode]> {
-  // The recorded requests that prepare a test's state. They do not count as shared setup, since only some pairs need them.
+  // The recorded requests that prepare a test's state. They do not count as shared setup, since only some
+  // pairs need them.
   let replayed: readonly string[] = [];
   const begin = () => {
     const use = new CodeUse(({ client, f }) => client === "setup" && !replayed.includes(f));
@@ -65,7 +67,10 @@ async function withCode(run: RunSurvey, surveyor: Surveyor): Promise<[Catalogs, 
   return [found, { shared: watch.shared(), unassigned: [...ran, ...ranOnce], byOperation }];
 }
 
-/** Lists the request pairs while tracking which code runs. @param ofFirstStart ids of the code that the service's first start ran */
+/**
+ * Lists the request pairs while tracking which code runs. @param ofFirstStart ids of the code that the
+ * service's first start ran
+ */
 export async function trackSurvey(
   run: RunSurvey,
   surveyor: Surveyor,
@@ -80,7 +85,10 @@ export async function trackSurvey(
   return { found, tracked: { log, given, code: { ...code, shared: union(code.shared, ofFirstStart) } } };
 }
 
-/** Checks whether the stored request pairs are still valid after source edits. Returns undefined if they must be listed again. */
+/**
+ * Checks whether the stored request pairs are still valid after source edits. Returns undefined if they must
+ * be listed again.
+ */
 export async function renewSurvey(
   run: RunSurvey,
   { found, tracked }: TrackedSurvey,
@@ -100,7 +108,8 @@ export async function renewSurvey(
     return [];
   });
   if (!isSame) return undefined;
-  // This replay is partial, so it cannot attribute much of the code. Keep the earlier attribution to operations for that code.
+  // This replay is partial, so it cannot attribute much of the code. Keep the earlier attribution to
+  // operations for that code.
   const known = new Set([...byOperation.values()].flat());
   const code: SurveyCode = {
     shared: union(shared, now.shared),

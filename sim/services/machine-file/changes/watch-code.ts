@@ -25,7 +25,9 @@ function knownOf(file: string, module: Instrumented): Known {
 }
 
 export interface UseWatch extends CodeWatch {
-  /** Returns the current ids in `CodeUse.shared`, plus whole-file ids for modules that were also read as data. */
+  /**
+   * Returns the current ids in `CodeUse.shared`, plus whole-file ids for modules that were also read as data.
+   */
   shared(): string[];
 }
 
@@ -43,12 +45,14 @@ export function watchCode(use: CodeUse): UseWatch {
       if (instance === null || instance.machine.id === CLIENTS) use.shared.add(known.whole);
       use.evaluated({ functions: known.functions, counts, isOver: () => instance?.isOver === true });
     },
-    // Called when a function's source is read. It may then run unobserved, as in a database, so every request depends on it.
+    // Called when a function's source is read. It may then run unobserved, as in a database, so every request
+    // depends on it.
     quoted(text) {
       if (quotes.has(text)) return;
       quotes.add(text);
       const counters = [...text.matchAll(/\.counts\[(\d+)\]\+\+/g)].map(([, at]) => Number(at));
-      // Find the modules that contain this source. If none does, as when an ES module was transformed again, use them all.
+      // Find the modules that contain this source. If none does, as when an ES module was transformed again,
+      // use them all.
       const exact = counters.length === 0 ? [] : [...modules].filter(([{ code }]) => code.includes(text));
       for (const [, { functions }] of exact.length > 0 ? exact : modules)
         for (const id of counters.flatMap((at) => functions.get(at) ?? [])) use.shared.add(id);

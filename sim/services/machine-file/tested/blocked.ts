@@ -65,7 +65,8 @@ export function blockedIn(requests: Requests): Blocked | null {
   if (having("read", "sign-in").some(({ hasSucceeded }) => hasSucceeded)) return null;
   const isHealthy = ofClients.some(({ hasSucceeded }) => hasSucceeded);
   const title = isHealthy ? "Only health checks succeeded" : "No request succeeded";
-  // If health checks pass, only authorization and GraphQL errors count: a working service may return 404 for every random id.
+  // If health checks pass, only authorization and GraphQL errors count: a working service may return 404 for
+  // every random id.
   const refused = isHealthy
     ? having("read", "sign-in").filter((each) => each.isGraphql || isUnauthorized(each))
     : ofClients.filter(({ call }) => call.answer !== null);

@@ -1,4 +1,7 @@
-/** The kinds of bugs that the simulator can look for in services. Reports list which kinds were checked and which were not. */
+/**
+ * The kinds of bugs that the simulator can look for in services. Reports list which kinds were checked and
+ * which were not.
+ */
 import { isolationLevels } from "../../../engine/check/transactions/isolation-levels.ts";
 import { ALL_OR_NONE, NO_DUPLICATE_EFFECTS, NO_RACES, SCALES_OUT } from "../../../campaign/trials/trials.ts";
 
@@ -21,7 +24,10 @@ interface BugKind {
   readonly requires: string;
 }
 
-/** A check name that counts as run if `operations-end` verified one of the user's operations after the faults ended. */
+/**
+ * A check name that counts as run if `operations-end` verified one of the user's operations after the faults
+ * ended.
+ */
 export const AUDIT = "audit";
 
 export const BUG_KINDS: readonly BugKind[] = [

@@ -19,7 +19,10 @@ export interface OperationTry {
 interface Known {
   /** Maps each generated operation's name to the label that reports show. */
   readonly labels: ReadonlyMap<string, string> | undefined;
-  /** Lists which generated operations are writes. Other operations are classified by the requests that they send. */
+  /**
+   * Lists which generated operations are writes. Other operations are classified by the requests that they
+   * send.
+   */
   readonly inventory: Inventory | undefined;
   readonly hide: (text: string) => string;
 }
@@ -38,10 +41,14 @@ export function countAttempts(
   const unlisted = attempts.filter(({ name }) => inventory === undefined || labels?.has(name) !== true);
   const accepted = namesOf(attempts.filter(({ hasWorked }) => hasWorked));
   const worked = new Set(accepted.map(labelOf).filter((label) => !withoutEffect.includes(label)));
-  // Count the sign-in requests as working, since generated operations are sent only after the sign-in has succeeded.
+  // Count the sign-in requests as working, since generated operations are sent only after the sign-in has
+  // succeeded.
   if (accepted.some((name) => labels?.has(name))) for (const label of sentAtSignIn) worked.add(label);
   const byLabel = groupBy(planned, labelOf);
-  /** Returns the name to count a route under: its operation's name if it has only one and has an effect, and otherwise its label. */
+  /**
+   * Returns the name to count a route under: its operation's name if it has only one and has an effect, and
+   * otherwise its label.
+   */
   function nameOf(label: string): string {
     const [only = label, other] = byLabel.get(label) ?? [];
     return other === undefined && !withoutEffect.includes(label) ? only : label;

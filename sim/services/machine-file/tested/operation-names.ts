@@ -1,4 +1,7 @@
-/** Finds invariants that refer to an operation name that does not exist. They match nothing, so they can never fail. */
+/**
+ * Finds invariants that refer to an operation name that does not exist. They match nothing, so they can never
+ * fail.
+ */
 import type { Violation } from "../../../engine/contract/invariant.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { alternatives, editDistance } from "../../../engine/text/suggest.ts";
@@ -29,7 +32,10 @@ export function unknownOperations(file: string, operations: readonly string[]): 
   return [{ invariant: "unknown-operation", key: null, summary: texts.join(" "), operations: [], notes }];
 }
 
-/** Suggests similar names. Shared words rank above edit distance, since generated names are long, like `post-coupons-id-redeem`. */
+/**
+ * Suggests similar names. Shared words rank above edit distance, since generated names are long, like
+ * `post-coupons-id-redeem`.
+ */
 function nearNames(name: string, operations: readonly string[]): string {
   const wordsOf = (text: string): string[] => text.toLowerCase().match(/[a-z]{3,}/g) ?? [];
   const words = wordsOf(name.replaceAll(/(?<=[a-z])(?=[A-Z])/g, " "));
@@ -76,7 +82,10 @@ function ownerOf(use: Node, name: string, functions: readonly { node: Node }[] =
     );
 }
 
-/** Finds the strings that the code compares with an operation's name field `f`, even via constants or helper arguments. */
+/**
+ * Finds the strings that the code compares with an operation's name field `f`, even via constants or helper
+ * arguments.
+ */
 function comparedNames(sources: readonly OwnSource[]): Compared[] {
   const nodes = sources.flatMap(nodesOf);
   const functions = groupBy(
@@ -110,8 +119,8 @@ function comparedNames(sources: readonly OwnSource[]): Compared[] {
       return parameter.properties.some(
         (each) => "key" in each && isNamed(each.key, "f") && isNamed(each.value, node.name),
       );
-    // A parameter named `f` is usually a file, not an operation name. Any other `f` is assumed to be destructured from an
-    // operation.
+    // A parameter named `f` is usually a file, not an operation name. Any other `f` is assumed to be
+    // destructured from an operation.
     if (parameter !== undefined) return false;
     const value = constantOf(node.name)?.node;
     return node.name === "f" || (value?.type === "MemberExpression" && isField(value, source));

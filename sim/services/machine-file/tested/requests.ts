@@ -1,4 +1,7 @@
-/** Classifies a client request by purpose and success. It reads the network traffic, so it works with any client library. */
+/**
+ * Classifies a client request by purpose and success. It reads the network traffic, so it works with any
+ * client library.
+ */
 import { isErrorBody } from "../../calls/error-body.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
 import { graphqlAccess, graphqlStatus, isPostedRead, WRITING_GET } from "../../calls/procedure-calls.ts";
@@ -30,7 +33,10 @@ export function clientRequestOf(call: LiveCall): ClientRequest {
 
 const hasPassword = (body: string): boolean => /"password":|(?:^|&)password=/.test(body);
 
-/** Whether a POST is classified only by its path. Those with a password are excluded, so sign-ups cannot mask failing writes. */
+/**
+ * Whether a POST is classified only by its path. Those with a password are excluded, so sign-ups cannot mask
+ * failing writes.
+ */
 export const isJudgedByPath = ({ call: { request }, isGraphql }: ClientRequest): boolean =>
   request.kind.startsWith("POST ") && !isGraphql && !hasPassword(request.body ?? "");
 
@@ -45,7 +51,10 @@ function purposeOf({ request: { protocol, kind, body = "", access } }: LiveCall)
   return isPostedRead(kind, body) ? "read" : "write";
 }
 
-/** A sign-up counts as a write only if the service has no other writes. Otherwise its success would hide that they all fail. */
+/**
+ * A sign-up counts as a write only if the service has no other writes. Otherwise its success would hide that
+ * they all fail.
+ */
 export const isSignUp = ({ purpose, call }: ClientRequest): boolean =>
   purpose === "sign-in" && isSignUpKind(call.request.kind);
 
@@ -59,7 +68,10 @@ export function graphqlOf({ request: { body } }: LiveCall): Purpose | undefined 
   return access === "write" && /"password":|\bpassword: *"/.test(body ?? "") ? "sign-in" : access;
 }
 
-/** Whether the service accepted the call. A successful response counts even if it was lost, since the work was done. */
+/**
+ * Whether the service accepted the call. A successful response counts even if it was lost, since the work was
+ * done.
+ */
 export function isAccepted(call: LiveCall): boolean {
   const { answer, receivedAt, request } = call;
   if (answer === null) return request.access === undefined && receivedAt !== null;

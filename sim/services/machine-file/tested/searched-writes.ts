@@ -5,7 +5,8 @@ import type { SurveyedRequests, TrialCatalog } from "../../trials/trial-catalog.
 import type { Inventory } from "./writes.ts";
 
 /**
- * Merges in the writes seen in the fault-free run, so that writes which cannot be searched still count in the total.
+ * Merges in the writes seen in the fault-free run, so that writes which cannot be searched still count in the
+ * total.
  *
  * @param labels the label of each generated operation, by name
  */
@@ -24,7 +25,8 @@ export function withInventory(
     ...surveyed.worked,
     ...[...labels].flatMap(([f, label]) => (working.includes(label) ? f : [])),
   ];
-  // Keep a route if the fault-free run or the probing saw it change data. Only probing rolls back, and so sees one-time effects.
+  // Keep a route if the fault-free run or the probing saw it change data. Only probing rolls back, and so
+  // sees one-time effects.
   const routes = names
     .map((f) => labels.get(f) ?? f)
     .filter((label) => !withoutEffect.includes(label) || surveyed.effective?.includes(label) === true);
@@ -35,7 +37,10 @@ export function withInventory(
   };
 }
 
-/** Returns an error message if fewer than `expected` writes can be tested, unless time ran out while they were being listed. */
+/**
+ * Returns an error message if fewer than `expected` writes can be tested, unless time ran out while they were
+ * being listed.
+ */
 export function searchShortfallOf(
   { requests, skipped = [], isCut }: Pick<TrialCatalog, "requests" | "skipped" | "isCut">,
   expected: number,

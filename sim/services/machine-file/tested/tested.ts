@@ -22,7 +22,10 @@ import { HANDSHAKE } from "../../workloads/sockets/methods.ts";
 export interface Intent {
   /** The names of all operations, including those that clients never choose. */
   readonly declared: readonly string[];
-  /** The operations that count toward coverage. Null if request kinds are counted instead, as when one operation runs a test file. */
+  /**
+   * The operations that count toward coverage. Null if request kinds are counted instead, as when one
+   * operation runs a test file.
+   */
   readonly operations: readonly string[] | null;
   /** The known routes of the generated workload, by variant name. */
   readonly inventories?: ReadonlyMap<string, Inventory | undefined>;
@@ -52,7 +55,8 @@ export function testedIn(seen: Seen, intent: Intent): Pick<RunRecord, "tested" |
   const calls = seen.calls.filter(
     (call) => call.request.isHousekeeping !== true && call.end?.fate !== "refused",
   );
-  // A 200 or a redirect can still be a failure. Recorded workloads mark a response as `unexpected` in that case.
+  // A 200 or a redirect can still be a failure. Recorded workloads mark a response as `unexpected` in that
+  // case.
   const unexpected = new Set(
     history.flatMap(({ id, output }) =>
       "unexpected" in Object(output) && seen.labels !== undefined ? id : [],
@@ -128,7 +132,9 @@ export function testedIn(seen: Seen, intent: Intent): Pick<RunRecord, "tested" |
   };
 }
 
-/** Marks the last request of each known write operation as a write, even if it looks like a login or a search. */
+/**
+ * Marks the last request of each known write operation as a write, even if it looks like a login or a search.
+ */
 function withKnownWrites(
   requests: readonly ClientRequest[],
   { record, labels }: Seen,
@@ -154,7 +160,10 @@ function attemptsByKind(requests: readonly ClientRequest[], hide: Requests["hide
   }));
 }
 
-/** An operation may return without checking the HTTP status, so it counts as working only if its main request also succeeded. */
+/**
+ * An operation may return without checking the HTTP status, so it counts as working only if its main request
+ * also succeeded.
+ */
 function attemptsByOperation(
   history: readonly Operation[],
   requests: readonly ClientRequest[],

@@ -1,11 +1,17 @@
-/** Enforces the `workingWrites` minimum. Writes that once worked may stop working, for example in a checkout that lacks a file. */
+/**
+ * Enforces the `workingWrites` minimum. Writes that once worked may stop working, for example in a checkout
+ * that lacks a file.
+ */
 import { counted, shortList } from "../../../engine/check/wording.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import type { Writes } from "./writes.ts";
 
 const ANSWER_LENGTH_MAX = 400;
 
-/** Lists the failing writes with the service's responses: one for each rejected body, and one example for each other cause. */
+/**
+ * Lists the failing writes with the service's responses: one for each rejected body, and one example for each
+ * other cause.
+ */
 const failedWrites = ({ causes }: Writes): string =>
   causes
     .map(({ cause, summary, operations }) => {

@@ -1,4 +1,7 @@
-/** Counts a service's working writes (excluding sign-ins), and explains the failing ones. Used by `init`, `record` and reports. */
+/**
+ * Counts a service's working writes (excluding sign-ins), and explains the failing ones. Used by `init`,
+ * `record` and reports.
+ */
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import type { Outcome } from "../../workloads/generated-workload.ts";
 import { isSignUpKind, isWriteKind } from "../../workloads/request-names.ts";
@@ -42,11 +45,15 @@ function causeOf({ refusal, isExcluded, isWithoutEffect, hasNoRequest }: Outcome
 const isSent = ({ isExcluded, hasNoRequest }: Outcome): boolean =>
   isExcluded !== true && hasNoRequest !== true;
 
-/** Returns the first outcome of each writing route. Workloads list the requests that they send before those that they skip. */
+/**
+ * Returns the first outcome of each writing route. Workloads list the requests that they send before those
+ * that they skip.
+ */
 function writesAmong(outcomes: readonly Outcome[]): Outcome[] {
   const isWrite = (each: Outcome): boolean => each.isWrite ?? isWriteKind(each.label);
   const usual = outcomes.filter(isWrite);
-  // If all other writes are excluded, count the sign-up as a write: it hides no failure, and leaves something to test.
+  // If all other writes are excluded, count the sign-up as a write: it hides no failure, and leaves something
+  // to test.
   const isLeftOut = usual.length > 0 && usual.every(({ isExcluded }) => isExcluded === true);
   const writes = outcomes.filter((each) => isWrite(each) || (isLeftOut && isSignUpKind(each.label)));
   return [...groupBy(writes, ({ label }) => label).values()].map(([first]) => first);
@@ -57,7 +64,10 @@ export interface Inventory {
   readonly writes: readonly string[];
   /** The reads and writes that succeeded in the fault-free run. */
   readonly working?: readonly string[];
-  /** Working writes that are sent as part of the sign-in, and so are not separate operations in runs with random faults. */
+  /**
+   * Working writes that are sent as part of the sign-in, and so are not separate operations in runs with
+   * random faults.
+   */
   readonly sentAtSignIn?: readonly string[];
   /** The reads and writes that are never sent. */
   readonly unsent: readonly string[];
@@ -99,6 +109,9 @@ export function writesOf(outcomes: readonly Outcome[]): Writes {
   };
 }
 
-/** Like `writesOf`, but skips routes for which no request could be built, since they do not show whether the service works. */
+/**
+ * Like `writesOf`, but skips routes for which no request could be built, since they do not show whether the
+ * service works.
+ */
 export const triedWritesOf = (outcomes: readonly Outcome[]): Writes =>
   writesOf(outcomes.filter(({ hasNoRequest }) => hasNoRequest !== true));

@@ -1,4 +1,7 @@
-/** `process.dlopen` for a simulated program. Each real addon loads once, and one that does I/O fails at its first call. */
+/**
+ * `process.dlopen` for a simulated program. Each real addon loads once, and one that does I/O fails at its
+ * first call.
+ */
 import { spawnSync } from "node:child_process";
 import { readFileSync, writeSync } from "node:fs";
 import { resolve } from "node:path/posix";
@@ -15,13 +18,19 @@ import { noteInput } from "../files/inputs.ts";
 import { addonForHost } from "../host/binaries.ts";
 import { hostPath } from "../host/paths.ts";
 
-/** A native addon that imports any of these C functions does real I/O, as databases, network clients and file watchers do. */
+/**
+ * A native addon that imports any of these C functions does real I/O, as databases, network clients and file
+ * watchers do.
+ */
 const INPUT_OUTPUT =
   `fsync fdatasync getaddrinfo setsockopt inotify_add_watch FSEventStreamCreate forkpty execvp posix_spawn
   uv_poll_start uv_timer_start uv_tcp_init uv_udp_init uv_spawn`.split(/\s+/);
 const RANDOMNESS = ["getrandom", "getentropy", "arc4random_buf", "RAND_bytes", "uv_random", "/dev/urandom"];
 
-/** The first I/O function and the first source of randomness among the C functions that an addon imports, if any. */
+/**
+ * The first I/O function and the first source of randomness among the C functions that an addon imports, if
+ * any.
+ */
 interface AddonImports {
   readonly inputOutput: string | undefined;
   readonly randomness: string | undefined;
@@ -38,7 +47,10 @@ const addons = new Map<string, Addon>();
 /** For each addon file, the signal that killed its test load, or undefined if it loaded safely. */
 const crashes = new Map<string, string | undefined>();
 
-/** Test-loads an addon in a child process and returns the fatal signal, if any. A crash in this process would end it silently. */
+/**
+ * Test-loads an addon in a child process and returns the fatal signal, if any. A crash in this process would
+ * end it silently.
+ */
 function crashOf(file: string): string | undefined {
   const script = `try { process.dlopen({ exports: {} }, process.argv[1]); }
     finally { require("fs").writeSync(1, "survived"); process.exit(); }`;
@@ -60,7 +72,10 @@ function load(file: string, flags: readonly number[]): Addon {
   return addon;
 }
 
-/** Returns the addon's notable C imports, and prints a warning to the real stderr if it can draw real randomness. */
+/**
+ * Returns the addon's notable C imports, and prints a warning to the real stderr if it can draw real
+ * randomness.
+ */
 function inspect(file: string, name: string): AddonImports {
   const imports = importsOf(file);
   if (imports.randomness !== undefined && imports.inputOutput === undefined) {
@@ -106,8 +121,9 @@ export function createDlopen(instance: ProgramInstance) {
 }
 
 /**
- * Detects I/O and randomness in an addon from the system functions that it imports. Their names are C strings in both ELF and
- * Mach-O files. This is not a sandbox: it misses raw system calls, and calls made by the addon's own libraries.
+ * Detects I/O and randomness in an addon from the system functions that it imports. Their names are C strings
+ * in both ELF and Mach-O files. This is not a sandbox: it misses raw system calls, and calls made by the
+ * addon's own libraries.
  */
 function importsOf(file: string): AddonImports {
   const bytes = readFileSync(hostPath(file));

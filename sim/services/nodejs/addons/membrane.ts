@@ -1,6 +1,6 @@
 /**
- * Copies an addon's exports for one program. Every copied function, class and method calls the addon through an interceptor
- * (`Gate`).
+ * Copies an addon's exports for one program. Every copied function, class and method calls the addon through
+ * an interceptor (`Gate`).
  */
 import { likeOriginal } from "../like-original.ts";
 import type { Native } from "./native-call.ts";

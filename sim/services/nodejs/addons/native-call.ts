@@ -1,4 +1,7 @@
-/** Calls a native addon. Virtual time stops while the addon's threads work, and the result arrives in the next event loop turn. */
+/**
+ * Calls a native addon. Virtual time stops while the addon's threads work, and the result arrives in the next
+ * event loop turn.
+ */
 import { createHook } from "node:async_hooks";
 import { isPromise } from "node:util/types";
 import { nextTurn, type ProgramInstance } from "../program-instance.ts";
@@ -8,7 +11,10 @@ import { realWork } from "../work/real-work.ts";
 
 export type Native = (...args: unknown[]) => unknown;
 
-/** The real-time limit for an addon call. An addon that takes longer is assumed to be waiting for something external. */
+/**
+ * The real-time limit for an addon call. An addon that takes longer is assumed to be waiting for something
+ * external.
+ */
 const WORK_S_MAX = 60;
 
 const [setTimeoutNow, clearTimeoutNow] = [setTimeout, clearTimeout];
@@ -37,7 +43,9 @@ function callWithCallback(
   at: number,
 ): unknown {
   const callback = args[at] as Native;
-  /** Postpones a call of the program's callback. Set only while the addon's asynchronous result is pending. */
+  /**
+   * Postpones a call of the program's callback. Set only while the addon's asynchronous result is pending.
+   */
   let defer: ((notify: () => void) => void) | null = null;
   let wasCalled = false;
   function onResult(this: unknown, ...results: unknown[]): unknown {

@@ -1,4 +1,7 @@
-/** Next.js compiles `next.config.ts` at each start, with an addon that cannot run here. The simulator's loader does it instead. */
+/**
+ * Next.js compiles `next.config.ts` at each start, with an addon that cannot run here. The simulator's loader
+ * does it instead.
+ */
 
 interface Module {
   readonly exports: unknown;
@@ -9,7 +12,10 @@ interface Module {
 export const isNextConfigCompiler = (file: string): boolean =>
   file.endsWith("/next/dist/build/next-config-ts/transpile-config.js");
 
-/** Replaces Next.js's config compiler. Like Next.js, it always loads the config as CommonJS, so `__dirname` is defined. */
+/**
+ * Replaces Next.js's config compiler. Like Next.js, it always loads the config as CommonJS, so `__dirname` is
+ * defined.
+ */
 export function nextConfigCompiler(parent: Module, Class: new (file: string) => Module): object {
   return {
     async transpileConfig({ nextConfigPath: file }: { readonly nextConfigPath: string }): Promise<unknown> {

@@ -1,10 +1,16 @@
-/** Memoizes password-hashing addons. A memoized result is delivered with the same timing as one that the addon has computed. */
+/**
+ * Memoizes password-hashing addons. A memoized result is delivered with the same timing as one that the addon
+ * has computed.
+ */
 import { isPromise } from "node:util/types";
 import { areHashesWatched, noteHash } from "../work/hash-watch.ts";
 import { memo, memoKey, type MemoValue } from "../work/memo.ts";
 import type { Native } from "./native-call.ts";
 
-/** The deterministic functions of each package. The hash functions of `@node-rs` are omitted because they generate their own salt. */
+/**
+ * The deterministic functions of each package. The hash functions of `@node-rs` are omitted because they
+ * generate their own salt.
+ */
 const PURE: readonly (readonly [file: RegExp, members: readonly string[]])[] = [
   [/^bcrypt\//, ["encrypt", "encrypt_sync", "compare", "compare_sync"]],
   [/^argon2\//, ["hash"]],
@@ -41,7 +47,8 @@ export function withMemo(
     function keep(value: unknown): void {
       if (!isValue(value)) return;
       memo.set(key as string, value);
-      // Also memoize the matching `compare`, because a login usually follows a sign-up and would compute the same hash.
+      // Also memoize the matching `compare`, because a login usually follows a sign-up and would compute the
+      // same hash.
       const [password] = inputs;
       if (member.startsWith("encrypt") && typeof password === "string" && BCRYPT_HASH.test(String(value)))
         memo.set(keyOf(member.replace("encrypt", "compare"), password, value) as string, true);
@@ -50,7 +57,10 @@ export function withMemo(
   };
 }
 
-/** Calls an addon function and reports its result, whether that arrives by callback, by promise or synchronously. */
+/**
+ * Calls an addon function and reports its result, whether that arrives by callback, by promise or
+ * synchronously.
+ */
 function callAndObserve(
   call: Native,
   args: readonly unknown[],

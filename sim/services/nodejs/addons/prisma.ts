@@ -1,6 +1,7 @@
 /**
- * Prisma 5 and 6 use a native query engine, which opens real connections. They also ship a WebAssembly build that sends SQL
- * through a driver adapter. This module makes every `PrismaClient` use that build and an adapter.
+ * Prisma 5 and 6 use a native query engine, which opens real connections. They also ship a WebAssembly build
+ * that sends SQL through a driver adapter. This module makes every `PrismaClient` use that build and an
+ * adapter.
  */
 import { dirname, join, resolve } from "node:path/posix";
 import { parse } from "dotenv";
@@ -49,7 +50,10 @@ interface PgAdapter {
   connect?: () => Promise<{ readonly client: Pool }>;
 }
 
-/** The default pool size. The native engine uses `2 * cpus + 1`, which varies by host, so this assumes four CPUs. */
+/**
+ * The default pool size. The native engine uses `2 * cpus + 1`, which varies by host, so this assumes four
+ * CPUs.
+ */
 const CONNECTIONS = 9;
 const POOL_TIMEOUT_S = 10;
 
@@ -70,7 +74,8 @@ function createPg(require: Require, file: string, url: URL): object {
     allowExitOnIdle: true,
   };
   const options = { schema: url.searchParams.get("schema") ?? undefined };
-  // Ignore pool errors to match the native engine, where a broken connection fails its query but never ends the process.
+  // Ignore pool errors to match the native engine, where a broken connection fails its query but never ends
+  // the process.
   const quiet = (pool: Pool): Pool =>
     pool.on("error", () => {}).on("connect", (client) => client.on("error", () => {}));
   if (PrismaPg.prototype.connect === undefined) {
@@ -120,7 +125,10 @@ export function isOfVersion(folder: string, version: string): boolean {
   return own?.split(".", 2).join() === version.split(".", 2).join();
 }
 
-/** Returns the npm packages that a Prisma version needs in order to be simulated, or undefined if it is unsupported. */
+/**
+ * Returns the npm packages that a Prisma version needs in order to be simulated, or undefined if it is
+ * unsupported.
+ */
 export function packagesForPrisma(
   provider: string,
   version: string,
@@ -182,7 +190,9 @@ function compiledEngine(stem: string): object {
 
 export const isPrismaRuntime = (file: string): boolean => file.endsWith("/runtime/library.js");
 
-/** @param file the path of the module that `exports` came from, in `@prisma/client` or in a generated client */
+/**
+ * @param file the path of the module that `exports` came from, in `@prisma/client` or in a generated client
+ */
 export function withoutNativeEngine(exports: object, file: string, require: Require): object {
   const { getPrismaClient } = exports as { getPrismaClient?: (config: object) => Client };
   if (getPrismaClient === undefined) return exports;
@@ -190,9 +200,13 @@ export function withoutNativeEngine(exports: object, file: string, require: Requ
   function clientOf(config: Config): Client {
     const { activeProvider: provider, clientVersion: version, generator } = config;
     const instance = runningInstance() as ProgramInstance;
-    // Also search from the project's folders, because pnpm hides the project's dependencies from other packages.
+    // Also search from the project's folders, because pnpm hides the project's dependencies from other
+    // packages.
     const places = [dirname(file), config.dirname ?? [], instance.folder, instance.homes].flat();
-    /** Finds a package whose version matches the client's, because the adapter interface differs between versions. */
+    /**
+     * Finds a package whose version matches the client's, because the adapter interface differs between
+     * versions.
+     */
     const find = (name: string): string | undefined =>
       places
         .flatMap((from) => packageFolders(from).map((each) => join(each, name)))

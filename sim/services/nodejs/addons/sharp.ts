@@ -1,4 +1,7 @@
-/** Makes sharp use the simulated disk. Its libvips library would open real files by path, so it is given buffers instead. */
+/**
+ * Makes sharp use the simulated disk. Its libvips library would open real files by path, so it is given
+ * buffers instead.
+ */
 import { extname } from "node:path/posix";
 import { isLikeMachine } from "../host/binaries.ts";
 import { fsOf, type ProgramInstance } from "../program-instance.ts";
@@ -32,7 +35,10 @@ export const isSharp = (exports: object): boolean => "libvipsVersion" in exports
 export function useMachineFiles(instance: ProgramInstance, sharp: object): void {
   const files = fsOf(instance);
 
-  /** Replaces each input file path with the file's contents. Recurses because inputs can be nested, as in `composite`. */
+  /**
+   * Replaces each input file path with the file's contents. Recurses because inputs can be nested, as in
+   * `composite`.
+   */
   function withBytes(value: unknown): unknown {
     if (Array.isArray(value)) return value.map(withBytes);
     if ((value as object | null)?.constructor !== Object) return value;
@@ -80,8 +86,8 @@ export function useMachineFiles(instance: ProgramInstance, sharp: object): void 
     metadata: reading(metadata),
     stats: reading(stats),
     pipeline: writing(reading(pipeline)),
-    // On Linux x86-64, sharp rejects its addon unless this returns true, but addons built for other platforms always return
-    // false.
+    // On Linux x86-64, sharp rejects its addon unless this returns true, but addons built for other platforms
+    // always return false.
     ...(!isLikeMachine() && { _isUsingX64V2: () => true }),
   });
 }

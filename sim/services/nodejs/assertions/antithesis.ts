@@ -1,6 +1,6 @@
 /**
- * Reads the JSON lines that programs write to `$ANTITHESIS_OUTPUT_DIR/sdk.jsonl`, in the format of Antithesis's fallback SDK:
- * https://antithesis.com/docs/reference/sdk/fallback/assert/
+ * Reads the JSON lines that programs write to `$ANTITHESIS_OUTPUT_DIR/sdk.jsonl`, in the format of
+ * Antithesis's fallback SDK: https://antithesis.com/docs/reference/sdk/fallback/assert/
  */
 import { StringDecoder } from "node:string_decoder";
 import { z } from "zod";
@@ -36,7 +36,8 @@ export function createCapture(reporter: ReportSink): (bytes: Uint8Array) => void
     const lines = decoder.write(Buffer.from(bytes)).split("\n");
     lines[0] = rest + lines[0];
     rest = lines.pop() ?? "";
-    // Accept complete JSON without a trailing newline. Otherwise a failed assertion on the last line would be missed.
+    // Accept complete JSON without a trailing newline. Otherwise a failed assertion on the last line would be
+    // missed.
     if (rest.endsWith("}") && tryJson(rest) !== undefined) {
       lines.push(rest);
       rest = "";

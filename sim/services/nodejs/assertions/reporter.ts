@@ -1,4 +1,7 @@
-/** Records the results of a process's `cache-sim/assert` calls in its machine's journal, without affecting the simulation. */
+/**
+ * Records the results of a process's `cache-sim/assert` calls in its machine's journal, without affecting the
+ * simulation.
+ */
 import { inspect, types } from "node:util";
 import type { Assertion, AssertionKind, Callee } from "../../../engine/contract/program-reports.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
@@ -42,7 +45,10 @@ export class Reporter implements ReportSink {
     }
   }
 
-  /** Records an assertion's result. Repeats of the same result are ignored, so an assertion in a hot loop stays cheap. */
+  /**
+   * Records an assertion's result. Repeats of the same result are ignored, so an assertion in a hot loop
+   * stays cheap.
+   */
   report(
     kind: AssertionKind,
     message: string,
@@ -64,7 +70,10 @@ export class Reporter implements ReportSink {
     } satisfies Assertion);
   }
 
-  /** Reports API misuse as a failed assertion. An exception might be caught, and would make the program differ from production. */
+  /**
+   * Reports API misuse as a failed assertion. An exception might be caught, and would make the program differ
+   * from production.
+   */
   private misuse(problem: string, callee: Callee): void {
     this.report("always", problem, "failed", undefined, () => this.placeOf(callee));
   }
@@ -86,7 +95,10 @@ export function statusOf(kind: AssertionKind, condition: boolean): Assertion["st
   return kind === "always" ? "failed" : "declared";
 }
 
-/** Formats details as JSON where possible, because `inspect` prints stack traces, which differ between checkouts. */
+/**
+ * Formats details as JSON where possible, because `inspect` prints stack traces, which differ between
+ * checkouts.
+ */
 function describe(details: unknown): string {
   const json = tryOr(() => JSON.stringify(details, toJson), undefined);
   return shortened(json ?? inspect(details, { breakLength: Infinity, compact: true }), DETAILS_LENGTH_MAX);

@@ -42,7 +42,9 @@ export class UdpHandle extends Holder implements Receiver {
     this.hold = new Hold(instance, "UDPWRAP");
   }
 
-  /** @param given the port. If the program gave no port, Node may pass another value, such as the callback. */
+  /**
+   * @param given the port. If the program gave no port, Node may pass another value, such as the callback.
+   */
   bind(address: string, given: unknown, flags = 0): number {
     const port = typeof given === "function" ? 0 : Number(given);
     this.isSharing = (flags & REUSE_ADDRESS) !== 0;

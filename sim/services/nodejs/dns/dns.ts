@@ -1,4 +1,6 @@
-/** `node:dns` for a simulated program. It resolves machine names, and lookups take virtual time and can fail. */
+/**
+ * `node:dns` for a simulated program. It resolves machine names, and lookups take virtual time and can fail.
+ */
 import dns from "node:dns";
 import { isIP } from "node:net";
 import { promisify } from "node:util";
@@ -57,7 +59,8 @@ export const dnsReplacements: readonly Replacement[] = [
     return Object.assign((...args: unknown[]): void => {
       const instance = runningInstance();
       if (instance === null) Reflect.apply(original, dns, args);
-      // A program may have patched `dns.lookup`, and Node's internal code must then call the patched function.
+      // A program may have patched `dns.lookup`, and Node's internal code must then call the patched
+      // function.
       else (modules.get(instance)?.lookup ?? ownLookupOf(instance))(...args);
     }, original);
   }),

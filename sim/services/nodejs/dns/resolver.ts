@@ -1,6 +1,6 @@
 /**
- * Simulates the name server behind `dns.Resolver` and the `dns.resolve*` functions. It knows the addresses of machines, and has
- * no other record types.
+ * Simulates the name server behind `dns.Resolver` and the `dns.resolve*` functions. It knows the addresses of
+ * machines, and has no other record types.
  */
 import dns from "node:dns";
 import { isIP } from "node:net";
@@ -10,7 +10,10 @@ import { LOOPBACK } from "../net/addresses.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 import { osConstants } from "../host/constants.ts";
 
-/** Looks up a host name in the simulated network, and keeps the program from exiting until the callback has run. */
+/**
+ * Looks up a host name in the simulated network, and keeps the program from exiting until the callback has
+ * run.
+ */
 export function lookUpHost(
   instance: ProgramInstance,
   host: string,
@@ -107,7 +110,10 @@ class Channel {
   }
 }
 
-/** A resolver's original native handle. It sends no queries, and is kept only to validate `setLocalAddress` arguments. */
+/**
+ * A resolver's original native handle. It sends no queries, and is kept only to validate `setLocalAddress`
+ * arguments.
+ */
 interface NativeChannel {
   setLocalAddress(...addresses: readonly unknown[]): void;
 }

@@ -1,4 +1,7 @@
-/** Parses the arguments of `node:fs` functions. Invalid arguments are passed to Node, so that it throws its own errors. */
+/**
+ * Parses the arguments of `node:fs` functions. Invalid arguments are passed to Node, so that it throws its
+ * own errors.
+ */
 import fs from "node:fs";
 import { inspect } from "node:util";
 import { pathOfUrl } from "../host/paths.ts";

@@ -178,7 +178,10 @@ export async function fsyncLater(instance: ProgramInstance, files: OpenFiles, fd
   instance.machine.hooks.reaches?.(`${entry.kind} sync`);
 }
 
-/** Parses the offset, length and position of `read` and `write`, given as an options object or as separate arguments. */
+/**
+ * Parses the offset, length and position of `read` and `write`, given as an options object or as separate
+ * arguments.
+ */
 function partOf(bytes: Uint8Array, given: readonly unknown[]): [part: Uint8Array, position: number | null] {
   const [first, length, at] = given;
   const range: Range =

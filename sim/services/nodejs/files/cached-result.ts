@@ -1,4 +1,7 @@
-/** Stores results of simulation runs on disk. A stored result is valid until a file that its thread had read changes. */
+/**
+ * Stores results of simulation runs on disk. A stored result is valid until a file that its thread had read
+ * changes.
+ */
 import { randomUUID } from "node:crypto";
 import { type EntryKey, readEntry, writeEntry } from "../../../engine/files/disk-cache.ts";
 import { watchForFullDisk } from "../../../engine/files/full-disk.ts";
@@ -20,7 +23,10 @@ import {
 interface Entry {
   readonly id: string;
   readonly inputs: Inputs;
-  /** The files and secrets that the computation saw, so that reports redact the same secrets when the result is reused. */
+  /**
+   * The files and secrets that the computation saw, so that reports redact the same secrets when the result
+   * is reused.
+   */
   readonly readFiles: ReadonlySet<string>;
   readonly givenSecrets: ReadonlySet<string>;
   readonly secrets: ReadonlySet<string>;
@@ -28,9 +34,15 @@ interface Entry {
 }
 
 export interface ResultOptions<T> {
-  /** Live objects that a stored result may refer to but that are not stored. Every call must pass them in the same order. */
+  /**
+   * Live objects that a stored result may refer to but that are not stored. Every call must pass them in the
+   * same order.
+   */
   readonly shared?: readonly object[] | undefined;
-  /** False if the computation runs no program, so that the result depends only on the key and the files it reads. */
+  /**
+   * False if the computation runs no program, so that the result depends only on the key and the files it
+   * reads.
+   */
   readonly readsFiles?: boolean;
   /** Recomputes the result even if one is stored, for callers that need to observe the computation. */
   readonly isRenewed?: boolean;
@@ -45,7 +57,10 @@ export interface ResultOptions<T> {
 /** The keys of the stored results that this thread has written or reused, by their ids. */
 export const usedEntries = new Map<string, EntryKey>();
 
-/** The ids of stored results that another thread has just validated or written. They are reused even if a file has changed since. */
+/**
+ * The ids of stored results that another thread has just validated or written. They are reused even if a file
+ * has changed since.
+ */
 export const trustedEntries = new Set<string>();
 
 /** Environment variables that can affect a result, for example through the default locale. */
@@ -62,8 +77,9 @@ export function hasCachedResult(key: EntryKey): boolean {
 }
 
 /**
- * Returns the stored result for `key`, or computes and stores it. Errors and results that contain functions or class instances
- * are not stored. If `compute` turns an error into a result, it must call `noteUnknownInput`.
+ * Returns the stored result for `key`, or computes and stores it. Errors and results that contain functions
+ * or class instances are not stored. If `compute` turns an error into a result, it must call
+ * `noteUnknownInput`.
  * @throws FullDiskError if the disk was full
  */
 export async function cachedResult<T>(
@@ -109,7 +125,10 @@ export async function cachedResult<T>(
   return result;
 }
 
-/** Runs `edit`, which changes a file in a way that affects no run, and keeps this thread's stored results valid for the new text. */
+/**
+ * Runs `edit`, which changes a file in a way that affects no run, and keeps this thread's stored results
+ * valid for the new text.
+ */
 export function keepResultsAcross(path: string, edit: () => void): void {
   lookAgain();
   const stored = [...usedEntries.values()].map((key) => [key, readEntry(key) as Entry | undefined] as const);

@@ -1,6 +1,6 @@
 /**
- * Validates `fs` arguments by calling Node's real functions, so that the errors match Node's. The calls use a path or file
- * descriptor that cannot exist, so they have no side effects.
+ * Validates `fs` arguments by calling Node's real functions, so that the errors match Node's. The calls use a
+ * path or file descriptor that cannot exist, so they have no side effects.
  */
 import fs from "node:fs";
 import { pathOfUrl } from "../host/paths.ts";
@@ -42,7 +42,10 @@ const isFlushOption = (value: unknown): boolean =>
   typeof (Object(value) as { flush?: unknown }).flush === "boolean" &&
   Object.keys(value as object).length === 1;
 
-/** Recognizes common, valid argument lists of `fs` functions, for which the slow validation by Node can be skipped. */
+/**
+ * Recognizes common, valid argument lists of `fs` functions, for which the slow validation by Node can be
+ * skipped.
+ */
 function isUsual(name: string, [place, first, ...rest]: readonly unknown[]): boolean {
   if (!isPlace(name, place)) return false;
   const isText = first === undefined || first === "utf8" || first === "utf-8";

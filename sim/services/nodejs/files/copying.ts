@@ -1,4 +1,7 @@
-/** Implements `fs.cp`, which copies files and folders recursively. Its `filter` option may return a boolean or a promise. */
+/**
+ * Implements `fs.cp`, which copies files and folders recursively. Its `filter` option may return a boolean or
+ * a promise.
+ */
 import { dirname, join, resolve, sep } from "node:path/posix";
 import { isPromise } from "node:util/types";
 import { Folder } from "../../../engine/world/disks/file-tree.ts";
@@ -38,7 +41,10 @@ export function createCopying(
   walk: TreeWalk,
   names: Pick<ReturnType<typeof createNameFunctions>, "copyFile" | "mkdir" | "unlink">,
 ) {
-  /** Copies a file or folder. Yields each result of the `filter` option, which the caller awaits if needed and passes back. */
+  /**
+   * Copies a file or folder. Yields each result of the `filter` option, which the caller awaits if needed and
+   * passes back.
+   */
   function* copy(source: string, target: string, options: CopyOptions): Generator<unknown, void, boolean> {
     const { recursive = false, force = true, filter, mode } = options;
     if (filter !== undefined && !(yield filter(source, target))) return;

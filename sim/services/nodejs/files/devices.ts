@@ -1,4 +1,7 @@
-/** Simulates the `/dev` devices that programs use as files. The host's devices are never read, because some are endless. */
+/**
+ * Simulates the `/dev` devices that programs use as files. The host's devices are never read, because some
+ * are endless.
+ */
 import { type Attributes, StoredFile } from "../../../engine/world/disks/stored-file.ts";
 import { fsConstants } from "../host/constants.ts";
 

@@ -116,7 +116,10 @@ const FILE_SYSTEM = {
 };
 const FILE_SYSTEM_CLASS = Object.getPrototypeOf(fs.statfsSync("/")) as object;
 
-/** The stat functions for which `throwIfNoEntry: false` also suppresses ENOTDIR. This varies between Node versions. */
+/**
+ * The stat functions for which `throwIfNoEntry: false` also suppresses ENOTDIR. This varies between Node
+ * versions.
+ */
 const QUIET_BELOW_FILES: ReadonlySet<string> = new Set(
   (["stat", "lstat"] as const).filter((name) => {
     const path = `${process.execPath}/nowhere`;

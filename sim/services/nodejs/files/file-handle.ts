@@ -101,14 +101,19 @@ export class FileHandle extends EventEmitter {
     return this.close();
   }
 
-  /** Returns stream options that make the stream close this handle when it ends, not just the file descriptor. */
+  /**
+   * Returns stream options that make the stream close this handle when it ends, not just the file descriptor.
+   */
   forStream(): object {
     const close = (_fd: number, callback: (error?: unknown) => void): void =>
       void this.close().then(callback, callback);
     return { fd: this.fd, fs: { ...this.parts.callbacks, close } };
   }
 
-  /** Registers a stream to be ended when the handle closes. Otherwise it could use the descriptor after another file has taken it. */
+  /**
+   * Registers a stream to be ended when the handle closes. Otherwise it could use the descriptor after
+   * another file has taken it.
+   */
   adopt(stream: Readable | Writable): void {
     this.streams.add(stream);
   }

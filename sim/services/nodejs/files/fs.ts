@@ -1,7 +1,7 @@
 /**
- * The simulated `node:fs` of one program instance. It shows the project's files, which are the same in each run, plus the files
- * written to the simulated disk. Node does file I/O in a thread pool. Here it happens immediately, and the callback runs in the
- * next event loop turn.
+ * The simulated `node:fs` of one program instance. It shows the project's files, which are the same in each
+ * run, plus the files written to the simulated disk. Node does file I/O in a thread pool. Here it happens
+ * immediately, and the callback runs in the next event loop turn.
  */
 import fs from "node:fs";
 import { resolve } from "node:path/posix";
@@ -39,7 +39,9 @@ type AsyncOperation = (args: readonly unknown[], callback: Callback) => void;
 /** The functions whose callback receives the buffer as well as the byte count. */
 const WITH_BYTES: ReadonlySet<string> = new Set(["read", "readv", "write", "writev"]);
 
-/** The write operations at which a fault can be injected, each with the system call and error code to report. */
+/**
+ * The write operations at which a fault can be injected, each with the system call and error code to report.
+ */
 const FAULTY_WRITES: Readonly<Record<string, readonly [string, FileProblem]>> = {
   open: ["open", "ENOSPC"],
   writeFile: ["open", "ENOSPC"],
@@ -188,7 +190,10 @@ function createAsyncOperations(
   instance: ProgramInstance,
   { now, files, bytes, copying, isCutOff }: SyncOperations,
 ): Record<string, AsyncOperation> {
-  /** Makes a synchronous file operation asynchronous. To test races, a write can be paused before it runs, and a read after. */
+  /**
+   * Makes a synchronous file operation asynchronous. To test races, a write can be paused before it runs, and
+   * a read after.
+   */
   const inTurn =
     (name: string, work = now[name] as Work): AsyncOperation =>
     (args, callback) => {
@@ -212,7 +217,8 @@ function createAsyncOperations(
 
   /** Asynchronous fsync. The callback runs in a separate simulator event, when the disk has finished. */
   const sync: AsyncOperation = ([fd], callback) => {
-    // If another thread is blocked waiting for this one, as a logger is while its worker closes a file, do not wait for the disk.
+    // If another thread is blocked waiting for this one, as a logger is while its worker closes a file, do
+    // not wait for the disk.
     if (isProcessBlocked(instance)) {
       inTurn("fsync")([fd], callback);
       return;
@@ -301,7 +307,10 @@ const asPromise = ([name, operation]: readonly [string, AsyncOperation]): [strin
 
 const CHANGING = /^(?:write|append|rename|link|unlink|rm|mk|copy|f?truncate)/;
 
-/** Classifies a call as a read or a write. Returns null if other requests cannot observe it, as with terminal output. */
+/**
+ * Classifies a call as a read or a write. Returns null if other requests cannot observe it, as with terminal
+ * output.
+ */
 function waitKindOf(name: string, [file, flags]: readonly unknown[]): WaitKind | null {
   if (name === "close" || name === "fsync" || (typeof file === "number" && file <= 2)) return null;
   const creates =
@@ -315,8 +324,8 @@ function waitKindOf(name: string, [file, flags]: readonly unknown[]): WaitKind |
 type StreamClass = new (path: unknown, options?: unknown) => object;
 
 /**
- * Subclasses one of Node's stream classes so that it uses the simulated `fs`. The subclass is a plain function, because old
- * packages call these constructors without `new`.
+ * Subclasses one of Node's stream classes so that it uses the simulated `fs`. The subclass is a plain
+ * function, because old packages call these constructors without `new`.
  */
 function streamOf(Stream: StreamClass, own: () => object): StreamClass {
   function OwnStream(this: object, path: unknown, options?: unknown): object | undefined {
@@ -406,7 +415,10 @@ const HINTS: Readonly<Record<string, string>> = {
 /** Instances of these classes only hold data, so programs get the real ones. */
 const PLAIN_DATA: ReadonlySet<string> = new Set(["Dirent", "Stats"]);
 
-/** Replaces the module's functions with stubs that report them as not simulated. Classes can still be inspected. */
+/**
+ * Replaces the module's functions with stubs that report them as not simulated. Classes can still be
+ * inspected.
+ */
 function refusals(name: string, module: object): Record<string, unknown> {
   const functions = Object.entries(module).filter(
     ([property, value]) => typeof value === "function" && !PLAIN_DATA.has(property),

@@ -1,4 +1,7 @@
-/** Implements the machine file option `files`, which overrides the initial contents of some files on a simulated machine. */
+/**
+ * Implements the machine file option `files`, which overrides the initial contents of some files on a
+ * simulated machine.
+ */
 import { basename, dirname } from "node:path/posix";
 import { Folder, GONE } from "../../../engine/world/disks/file-tree.ts";
 import type { ProgramInstance } from "../program-instance.ts";
@@ -6,10 +9,15 @@ import { statInput } from "./inputs.ts";
 import { PROJECT_AGE_MS, ProjectFile } from "./project-files.ts";
 import { createTreeWalk, entryOf } from "./tree-walk.ts";
 
-/** Maps a path on the simulated machine to the host file with its contents, or to null to hide the file. All paths are absolute. */
+/**
+ * Maps a path on the simulated machine to the host file with its contents, or to null to hide the file. All
+ * paths are absolute.
+ */
 export type GivenFiles = ReadonlyMap<string, string | null>;
 
-/** Puts the files on the machine's disk, except at paths that the machine wrote or removed before a restart. */
+/**
+ * Puts the files on the machine's disk, except at paths that the machine wrote or removed before a restart.
+ */
 export function placeGivenFiles(instance: ProgramInstance, files: GivenFiles): void {
   const { tree, find } = createTreeWalk(instance);
   const madeMs = instance.machine.timers.startMs - PROJECT_AGE_MS;

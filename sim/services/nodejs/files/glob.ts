@@ -1,4 +1,7 @@
-/** Implements `fs.glob` and its variants by running Node's own JavaScript source for them on the simulated `fs`. */
+/**
+ * Implements `fs.glob` and its variants by running Node's own JavaScript source for them on the simulated
+ * `fs`.
+ */
 import fs from "node:fs";
 import path from "node:path/posix";
 import assert from "node:assert";
@@ -19,7 +22,10 @@ const unknownPart = (name: string): never => {
   throw new UnsimulatedError(`fs.glob of Node ${process.version}, which needs ${name},`, "use fs.readdir");
 };
 
-/** Resolves one of Node's internal names for JavaScript built-ins, such as `SafeMap`, `ArrayFrom` or `ArrayPrototypeMap`. */
+/**
+ * Resolves one of Node's internal names for JavaScript built-ins, such as `SafeMap`, `ArrayFrom` or
+ * `ArrayPrototypeMap`.
+ */
 function primordial(name: string): unknown {
   const [, owner = "", isMethod, member = ""] =
     /^(?:Safe)?(RegExp|[A-Z][a-z]+)(Prototype)?(\w*)$/.exec(name) ?? [];
@@ -77,7 +83,10 @@ const INTERNALS: Readonly<Record<string, object>> = {
   },
 };
 
-/** `Math.random` is a constant here, because minimatch uses it only for escape markers that never appear in a result. */
+/**
+ * `Math.random` is a constant here, because minimatch uses it only for escape markers that never appear in a
+ * result.
+ */
 const GLOBALS = {
   primordials: new Proxy({}, { get: (_, name: string) => primordial(name) }),
   process: { platform: "linux", env: {} },

@@ -1,6 +1,6 @@
 /**
- * Reads host files and records what was found. Runs and workloads must read all project files through this module, or
- * `cached-result.ts` would miss changes to them.
+ * Reads host files and records what was found. Runs and workloads must read all project files through this
+ * module, or `cached-result.ts` would miss changes to them.
  *
  * The record covers the whole thread, because modules and their paths are looked up only once per thread.
  */
@@ -13,7 +13,10 @@ import { memoized } from "../../../engine/kernel/collections.ts";
 import { hostPath, realPath } from "../host/paths.ts";
 import { isSpelledExactly } from "../host/spelling.ts";
 
-/** Maps each file system access, written as "KIND PATH" such as "stat /app/a.js", to a fingerprint of its result. */
+/**
+ * Maps each file system access, written as "KIND PATH" such as "stat /app/a.js", to a fingerprint of its
+ * result.
+ */
 export type Inputs = ReadonlyMap<string, string>;
 
 /** The project's own files that programs have read or loaded in this thread. They may hold secrets. */
@@ -109,8 +112,9 @@ export function noteInput(path: string): void {
 }
 
 /**
- * Marks the results computed from now on as unfit for reuse by other processes. Call it after untracked file reads, such as those
- * of a real child process, or after an error that may be a temporary problem of the host.
+ * Marks the results computed from now on as unfit for reuse by other processes. Call it after untracked file
+ * reads, such as those of a real child process, or after an error that may be a temporary problem of the
+ * host.
  */
 export function noteUnknownInput(): void {
   note(UNKNOWN, fingerprintOf(UNKNOWN));
@@ -133,7 +137,10 @@ function fingerprintOf(input: string): string {
 
 export const inputsSoFar = (): Inputs => seen;
 
-/** Runs `work` and also returns the files that it read. `work` must not rely on files that the thread read earlier. */
+/**
+ * Runs `work` and also returns the files that it read. `work` must not rely on files that the thread read
+ * earlier.
+ */
 export async function withOwnInputs<T>(work: () => Promise<T>): Promise<readonly [T, Inputs]> {
   const notes = new Map<string, string>();
   watchers.add(notes);
@@ -152,7 +159,10 @@ export function areUnchanged(inputs: Inputs): boolean {
   return true;
 }
 
-/** Returns the paths of the recorded files that have changed. An entry from `noteUnknownInput` has an empty path. */
+/**
+ * Returns the paths of the recorded files that have changed. An entry from `noteUnknownInput` has an empty
+ * path.
+ */
 export const changedPaths = (inputs: Inputs): string[] =>
   [...inputs].flatMap(([input, fingerprint]) =>
     currentFingerprint(input) === fingerprint ? [] : pathOf(input),
@@ -166,7 +176,10 @@ export const asNow = (inputs: Inputs): Inputs =>
 export const withoutContentsOf = (files: ReadonlySet<string>, inputs: Inputs): Inputs =>
   new Map([...inputs].filter(([input]) => input.startsWith("real ") || !files.has(pathOf(input))));
 
-/** Forgets the memoized file fingerprints, so that files are read again. Call this before loading another system under test. */
+/**
+ * Forgets the memoized file fingerprints, so that files are read again. Call this before loading another
+ * system under test.
+ */
 export function lookAgain(): void {
   recent.clear();
 }

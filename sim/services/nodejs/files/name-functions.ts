@@ -28,14 +28,20 @@ function change(instance: ProgramInstance, ...renamings: readonly Renaming[]): v
   for (const { folder } of renamings) folder.attributes.modifiedMs = nowMs(instance);
 }
 
-/** Removes a name. A folder that overlays a host folder (`isOpen`) needs a tombstone, or the host's file would show through. */
+/**
+ * Removes a name. A folder that overlays a host folder (`isOpen`) needs a tombstone, or the host's file would
+ * show through.
+ */
 const without = ({ folder, name }: Place): Renaming => ({
   folder,
   name,
   entry: folder.isOpen ? GONE : null,
 });
 
-/** Copies the host's entries into a folder that is being renamed, because they can be looked up only under its old path. */
+/**
+ * Copies the host's entries into a folder that is being renamed, because they can be looked up only under its
+ * old path.
+ */
 function detached(walk: TreeWalk, entry: Entry, path: string): Entry {
   if (!(entry instanceof Folder) || !entry.isOpen) return entry;
   const copy = new Folder(false, entry.attributes);
@@ -122,7 +128,8 @@ export function createNameFunctions(instance: ProgramInstance, walk: TreeWalk) {
     if (old !== null && (mode & fsConstants.COPYFILE_EXCL) !== 0) return "EEXIST";
     if (old === entry || old instanceof Device || instance.isOver) return undefined;
     const permissions = modeOf(entry.attributes.mode, 0);
-    // An existing file is overwritten in place, so a crash may leave a partial copy and none of the old contents.
+    // An existing file is overwritten in place, so a crash may leave a partial copy and none of the old
+    // contents.
     const copy = old ?? new StoredFile(tree.attributes(permissions, nowMs(instance)));
     if (old === null) change(instance, { ...to, entry: copy });
     copy.truncate(0, tree.nowUs);

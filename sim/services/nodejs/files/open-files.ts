@@ -142,7 +142,9 @@ export function createOpenFiles(instance: ProgramInstance, { tree, find }: TreeW
   };
 }
 
-/** Like Linux with `relatime`, updates the access time only on the first read after a change, or once a day. */
+/**
+ * Like Linux with `relatime`, updates the access time only on the first read after a change, or once a day.
+ */
 function noteReading(attributes: Attributes, nowMs: number): void {
   const { accessedMs, modifiedMs } = attributes;
   if (accessedMs <= modifiedMs || nowMs - accessedMs >= DAY_MS) attributes.accessedMs = nowMs;

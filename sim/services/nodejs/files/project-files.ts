@@ -1,6 +1,6 @@
 /**
- * The initial files of a simulated machine: the host's files, which are the same in each run. Unrelated files in the host's
- * temporary folder are hidden.
+ * The initial files of a simulated machine: the host's files, which are the same in each run. Unrelated files
+ * in the host's temporary folder are hidden.
  */
 import { existsSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -24,8 +24,8 @@ import { hostPath, isWindows, realPath, simulatedPath } from "../host/paths.ts";
 export const PROJECT_AGE_MS = 365 * 86_400_000;
 
 /**
- * Loading a file hashes all of it, which takes half a second for the Node.js executable. So the first few small reads of a large
- * file, such as reads of its header, fetch only the requested bytes.
+ * Loading a file hashes all of it, which takes half a second for the Node.js executable. So the first few
+ * small reads of a large file, such as reads of its header, fetch only the requested bytes.
  */
 const PARTIAL_READS = { fileBytesMin: 1_048_576, bytesMax: 131_072, countMax: 16 };
 
@@ -123,7 +123,10 @@ export interface ProjectFiles {
 
 const linkTargets = new Map<string, readonly string[]>();
 
-/** The real paths of the `node_modules` folders in and above `folder`. If one is a symlink, its modules see their real paths. */
+/**
+ * The real paths of the `node_modules` folders in and above `folder`. If one is a symlink, its modules see
+ * their real paths.
+ */
 const packagesOf = (folder: string): readonly string[] =>
   memoized(linkTargets, folder, () => {
     const own = join(folder, "node_modules");
@@ -133,7 +136,9 @@ const packagesOf = (folder: string): readonly string[] =>
 
 let temporaryFolders: readonly string[] | undefined;
 
-/** Returns the host's temporary folders and their symlink targets. On macOS, `/tmp` links to `/private/tmp`. */
+/**
+ * Returns the host's temporary folders and their symlink targets. On macOS, `/tmp` links to `/private/tmp`.
+ */
 function findTemporaryFolders(): readonly string[] {
   const named = [simulatedPath(tmpdir()), "/tmp"];
   return [...new Set([...named, ...named.filter((each) => existsSync(hostPath(each))).map(realPath)])];
@@ -146,7 +151,8 @@ export function createProjectFiles(homes: readonly string[]): ProjectFiles {
   const isSeen = (path: string): boolean =>
     hidden.every((temporary) => {
       const inside = partsBelow(temporary, path);
-      // Hide the contents of the host's temporary folder, except for subfolders that hold the program or its packages.
+      // Hide the contents of the host's temporary folder, except for subfolders that hold the program or its
+      // packages.
       return inside.length === 0 || folders.some((folder) => partsBelow(temporary, folder)[0] === inside[0]);
     });
   const listed = new Map<string, readonly string[]>();

@@ -1,4 +1,7 @@
-/** Resolves paths to files and folders. The simulated disk is an overlay: where it has no entry, the project's files show through. */
+/**
+ * Resolves paths to files and folders. The simulated disk is an overlay: where it has no entry, the project's
+ * files show through.
+ */
 import { isAbsolute, join, resolve, sep } from "node:path/posix";
 import { type Entry, type FileTree, Folder, GONE } from "../../../engine/world/disks/file-tree.ts";
 import { CAPTURE_FILE, OUTPUT_VARIABLE } from "../assertions/antithesis.ts";
@@ -50,7 +53,10 @@ export function createTreeWalk(instance: ProgramInstance): TreeWalk {
   const output = instance.env[OUTPUT_VARIABLE] ?? "";
   const capturePath = output === "" ? "" : resolve(instance.folder, output, CAPTURE_FILE);
 
-  /** Looks up a name in a folder. A project file is added to the simulated disk on first lookup, so that it can be modified there. */
+  /**
+   * Looks up a name in a folder. A project file is added to the simulated disk on first lookup, so that it
+   * can be modified there.
+   */
   function entryIn(folder: Folder, name: string, path: string): Entry | null {
     const entry = folder.entries.get(name);
     if (entry !== undefined) return entry === GONE ? null : entry;
@@ -59,7 +65,10 @@ export function createTreeWalk(instance: ProgramInstance): TreeWalk {
     return own;
   }
 
-  /** The assertion capture file, the machine's configured folders, and all their parent folders exist from the start. */
+  /**
+   * The assertion capture file, the machine's configured folders, and all their parent folders exist from the
+   * start.
+   */
   function givenEntryAt(path: string): Entry | null {
     if (path === capturePath) return new CaptureFile(tree.attributes(DEVICE_MODE, madeMs));
     const isGiven =

@@ -1,4 +1,7 @@
-/** `fs.watchFile` and `fs.unwatchFile`, which poll on the simulated clock. Polls are skipped while the file cannot have changed. */
+/**
+ * `fs.watchFile` and `fs.unwatchFile`, which poll on the simulated clock. Polls are skipped while the file
+ * cannot have changed.
+ */
 import { AsyncResource } from "node:async_hooks";
 import { EventEmitter } from "node:events";
 import fs from "node:fs";
@@ -46,7 +49,10 @@ class Sleepers {
 
 interface Polled {
   readonly find: () => Entry | null;
-  /** The registry in which an idle watcher waits for a change. Null if the watcher must poll at every interval. */
+  /**
+   * The registry in which an idle watcher waits for a change. Null if the watcher must poll at every
+   * interval.
+   */
   readonly sleepers: Sleepers | null;
 }
 

@@ -1,4 +1,7 @@
-/** `fs.watch` and `fs.promises.watch`. As with inotify, a watcher follows the file or folder itself, not its path. */
+/**
+ * `fs.watch` and `fs.promises.watch`. As with inotify, a watcher follows the file or folder itself, not its
+ * path.
+ */
 import { AsyncResource } from "node:async_hooks";
 import { EventEmitter, on } from "node:events";
 import { basename, join } from "node:path/posix";
@@ -25,7 +28,10 @@ class FSWatcher extends EventEmitter {
     super();
     const { persistent = true, recursive = false, encoding, signal } = options;
     const context = new AsyncResource("FSEVENTWRAP");
-    /** The file name of the last undelivered change event. Like inotify, we merge identical consecutive events. */
+    /**
+     * The file name of the last undelivered change event. Like inotify, we merge identical consecutive
+     * events.
+     */
     let unread: string | null = null;
     const notify = (type: EventType, name: string): void => {
       if (type === "change" && unread === name) return;
@@ -95,8 +101,8 @@ function observerOf(
         if (above !== null) notify("rename", join(above, name));
         if (folder.entries.get(name) !== watched) continue;
         if (!renamings.some(({ entry }) => entry === watched)) {
-          // The watched entry was deleted. inotify reports the link count change (files only), the inode's deletion and the
-          // watch's removal.
+          // The watched entry was deleted. inotify reports the link count change (files only), the inode's
+          // deletion and the watch's removal.
           if (watched.kind === "file") notify("change", ownName);
           notify("rename", ownName);
         }

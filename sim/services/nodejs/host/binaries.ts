@@ -1,4 +1,7 @@
-/** Simulated machines report Linux x86-64, so packages request native addons for that platform. This module finds the host's build. */
+/**
+ * Simulated machines report Linux x86-64, so packages request native addons for that platform. This module
+ * finds the host's build.
+ */
 import { basename, dirname, join } from "node:path/posix";
 import { inputExists, listInput } from "../files/inputs.ts";
 
@@ -12,7 +15,10 @@ const TARGET = /linux(?:musl)?([-_])(?:(?:glibc|musl)-)?x64(?:-(?:gnu|glibc|musl
 export const isLikeMachine = ({ platform, arch }: Computer = process): boolean =>
   platform === MACHINE.platform && arch === MACHINE.arch;
 
-/** Returns the possible host equivalents of a Linux x86-64 specifier or path. Empty if the name needs no change. */
+/**
+ * Returns the possible host equivalents of a Linux x86-64 specifier or path. Empty if the name needs no
+ * change.
+ */
 export function namesForHost(name: string, { platform, arch }: Computer = process): readonly string[] {
   if (isLikeMachine({ platform, arch })) return [];
   const start = Math.max(name.lastIndexOf("/node_modules/"), 0);
@@ -25,7 +31,10 @@ export function namesForHost(name: string, { platform, arch }: Computer = proces
   );
 }
 
-/** Finds the host's addon in a package that bundles all platforms. The file name may differ too, as in `bcrypt.glibc.node`. */
+/**
+ * Finds the host's addon in a package that bundles all platforms. The file name may differ too, as in
+ * `bcrypt.glibc.node`.
+ */
 export function addonForHost(file: string, computer: Computer = process): string {
   const same = namesForHost(file, computer).find((each) => inputExists(each));
   if (same !== undefined) return same;

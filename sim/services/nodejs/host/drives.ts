@@ -1,7 +1,7 @@
 /**
- * Converts between Windows paths and simulated Linux paths. If the working folder is on C:, `C:\shop\app.js` becomes
- * `/shop/app.js`. Windows accepts that form too, so it can be passed to Node's functions. Other drives become `/D:/shop` and
- * `/UNC:/server/share`.
+ * Converts between Windows paths and simulated Linux paths. If the working folder is on C:, `C:\shop\app.js`
+ * becomes `/shop/app.js`. Windows accepts that form too, so it can be passed to Node's functions. Other
+ * drives become `/D:/shop` and `/UNC:/server/share`.
  */
 const ROOT = /^(?:[a-z]:|\/\/[^/]+\/[^/]+)(?=\/|$)/i;
 const OTHER_ROOT = /^\/(?:([A-Z]:)|UNC:(\/[^/]+\/[^/]+))(?=\/|$)/;

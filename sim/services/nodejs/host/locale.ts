@@ -29,7 +29,10 @@ const replaceLocale = (owner: object, name: string, at = 0): Replacement =>
 const CLASSES =
   "Collator DisplayNames DurationFormat ListFormat NumberFormat PluralRules RelativeTimeFormat Segmenter";
 
-/** Whether the host's default locale is English. Reads environment variables, because calling `Intl` would load its data. */
+/**
+ * Whether the host's default locale is English. Reads environment variables, because calling `Intl` would
+ * load its data.
+ */
 function isSureToBeEnglish(): boolean {
   const { LC_ALL, LC_MESSAGES, LANG } = process.env;
   const name = LC_ALL ?? LC_MESSAGES ?? LANG ?? "C";

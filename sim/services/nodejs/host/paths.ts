@@ -1,7 +1,7 @@
 /**
- * Converts between host paths and simulated paths, which are always Linux-style. All of `sim/services` uses simulated paths. Code
- * that only sees programs' paths uses `node:path/posix`. Code that gets paths from the user or from Node uses the same-named
- * functions here, which convert their arguments on Windows.
+ * Converts between host paths and simulated paths, which are always Linux-style. All of `sim/services` uses
+ * simulated paths. Code that only sees programs' paths uses `node:path/posix`. Code that gets paths from the
+ * user or from Node uses the same-named functions here, which convert their arguments on Windows.
  */
 import { realpathSync } from "node:fs";
 import posix from "node:path/posix";
@@ -16,7 +16,9 @@ const hostFolder = process.cwd.bind(process);
 
 export const simulatedPath = (path: string): string => (isWindows ? fromWindows(path, hostFolder()) : path);
 
-/** Returns the simulator's real working folder, even while `process.cwd` is replaced for a simulated program. */
+/**
+ * Returns the simulator's real working folder, even while `process.cwd` is replaced for a simulated program.
+ */
 export const commandFolder = (): string => simulatedPath(hostFolder());
 
 /** Converts a simulated path, or a result of `portablePath`, into a path that the host can open. */
@@ -42,7 +44,8 @@ export const isInside = (folder: string, path: string): boolean =>
 export function realPath(path: string): string {
   const real = simulatedPath(realpathSync.native(hostPath(path)));
   if (!isWindows) return real;
-  // Keep the working folder's path as typed. Its real path on Windows may differ in case, short names or drive letter.
+  // Keep the working folder's path as typed. Its real path on Windows may differ in case, short names or
+  // drive letter.
   const home = simulatedPath(realpathSync.native(hostFolder()));
   return isInside(home, real) ? posix.join(commandFolder(), posix.relative(home, real)) : real;
 }
@@ -60,14 +63,18 @@ export const isOfSimulator = (file: string): boolean =>
 
 const BUNDLE = "/@cache-sim";
 const BUNDLE_URL = packageFile("dist/bundle").href;
-/** Matches the start of a path, but not the middle, as in `node_modules/@app/db`. A colour code or a JSON escape may precede it. */
+/**
+ * Matches the start of a path, but not the middle, as in `node_modules/@app/db`. A colour code or a JSON
+ * escape may precede it.
+ */
 const PATH_START = String.raw`(?<![\w.~-](?<!\\[nrt]|\[[\d;]*m))`;
 const PORTABLE = new RegExp(String.raw`${PATH_START}(?:file://)?/@(?:cache-sim|app(?:-(\d+))?)/`, "g");
 
 /**
- * Returns a path for stack traces that is the same in every checkout. Programs send traces in responses, so their length affects
- * a run. `/@app` is the working folder, `/@app-2` is two levels above it, and `/@cache-sim` is the simulator's code. Programs can
- * open these paths, because some packages locate their caller from a stack frame.
+ * Returns a path for stack traces that is the same in every checkout. Programs send traces in responses, so
+ * their length affects a run. `/@app` is the working folder, `/@app-2` is two levels above it, and
+ * `/@cache-sim` is the simulator's code. Programs can open these paths, because some packages locate their
+ * caller from a stack frame.
  */
 export function portablePath(path: string): string {
   const bundle = simulatorFile("dist/bundle");
@@ -89,7 +96,9 @@ export function fromPortable(path: string): string {
   return posix.join(commandFolder(), "../".repeat(Number(up)), ".", rest);
 }
 
-/** Rewrites the `/@app` paths in a text as relative to the working folder, so that an editor can open them. */
+/**
+ * Rewrites the `/@app` paths in a text as relative to the working folder, so that an editor can open them.
+ */
 export const withoutPortablePaths = (text: string): string =>
   text.includes("/@")
     ? text.replace(PORTABLE, (found, up = "0") =>

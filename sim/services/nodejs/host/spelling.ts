@@ -1,4 +1,7 @@
-/** Checks that file names match in case, as Linux requires. Most Windows and macOS disks ignore case, even inside a container. */
+/**
+ * Checks that file names match in case, as Linux requires. Most Windows and macOS disks ignore case, even
+ * inside a container.
+ */
 import { existsSync, readdirSync } from "node:fs";
 import { basename, dirname } from "node:path/posix";
 import { commandFolder, hostPath, isInside } from "./paths.ts";
@@ -6,7 +9,10 @@ import { commandFolder, hostPath, isInside } from "./paths.ts";
 let mayIgnoreCase: boolean | undefined;
 const listings = new Map<string, ReadonlySet<string>>();
 
-/** Matches paths that no folder listing contains: another drive's root, `/@app`, and short names such as `RUNNER~1`. */
+/**
+ * Matches paths that no folder listing contains: another drive's root, `/@app`, and short names such as
+ * `RUNNER~1`.
+ */
 const UNLISTED = /^\/(?:[A-Z]:|UNC:(?:\/[^/]+){0,2}|@[^/]+)$|~\d(?:\.\w+)?$/;
 
 /** @param path an absolute path that exists on the host */

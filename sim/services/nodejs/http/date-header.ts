@@ -5,7 +5,10 @@ export function httpDateOf(instance: ProgramInstance): string {
   return new Date(Math.floor(instance.machine.timers.now().wallMs)).toUTCString();
 }
 
-/** Whether the headers include `Date`. They may be an object, an array of pairs, or a flat array of names and values. */
+/**
+ * Whether the headers include `Date`. They may be an object, an array of pairs, or a flat array of names and
+ * values.
+ */
 export function namesDate(headers: unknown): boolean {
   if (typeof headers !== "object" || headers === null) return false;
   const names = Array.isArray(headers)

@@ -1,6 +1,6 @@
 /**
- * Detects whether a program reads a given request header by name. Copying or logging all headers also reads it, so each request
- * gets an extra control header, and reads of the control header are subtracted.
+ * Detects whether a program reads a given request header by name. Copying or logging all headers also reads
+ * it, so each request gets an extra control header, and reads of the control header are subtracted.
  */
 import { IncomingMessage } from "node:http";
 import { replaceMethod } from "../replacement.ts";

@@ -1,4 +1,6 @@
-/** Makes the HTTP servers of simulated programs use the simulated clock for timeouts and the `Date` header. */
+/**
+ * Makes the HTTP servers of simulated programs use the simulated clock for timeouts and the `Date` header.
+ */
 import http from "node:http";
 import https from "node:https";
 import net from "node:net";
@@ -19,7 +21,10 @@ interface ServerInside {
 const BEGIN = "setupConnectionsTracking";
 const DATE_LINE = /\r\nDate: [^\r]*\r\n/;
 
-/** Installs the simulated request timeouts before the program's `listening` listeners run, since those may close the server. */
+/**
+ * Installs the simulated request timeouts before the program's `listening` listeners run, since those may
+ * close the server.
+ */
 export function limitWhenListening(instance: ProgramInstance, server: http.Server): void {
   const begin = server.listeners("listening").find(({ name }) => name === BEGIN);
   if (begin === undefined) return;

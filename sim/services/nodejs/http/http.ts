@@ -1,4 +1,7 @@
-/** `node:http` and `node:https` for a simulated program. They are Node's real modules, with a separate global agent per program. */
+/**
+ * `node:http` and `node:https` for a simulated program. They are Node's real modules, with a separate global
+ * agent per program.
+ */
 import http from "node:http";
 import https from "node:https";
 import { createRequire } from "node:module";

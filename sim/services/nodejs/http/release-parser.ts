@@ -12,8 +12,8 @@ interface Parser {
 const setImmediateNow = setImmediate;
 
 /**
- * Frees a connection's HTTP parser after its program has ended. The parser is a native object that references the server, so it
- * would keep the whole program in memory.
+ * Frees a connection's HTTP parser after its program has ended. The parser is a native object that references
+ * the server, so it would keep the whole program in memory.
  */
 export function releaseParser(socket: Socket): void {
   const owner = socket as Socket & { parser?: object | null };

@@ -1,6 +1,6 @@
 /**
- * Implements `headersTimeout` and `requestTimeout`. Node's HTTP server checks periodically for clients that send a request too
- * slowly, and this module moves that check to the simulated clock.
+ * Implements `headersTimeout` and `requestTimeout`. Node's HTTP server checks periodically for clients that
+ * send a request too slowly, and this module moves that check to the simulated clock.
  */
 import type http from "node:http";
 import type { Socket } from "node:net";

@@ -1,4 +1,7 @@
-/** Implements `respondWithFile` and `respondWithFD` on the simulated disk. Node's versions read the real disk from other threads. */
+/**
+ * Implements `respondWithFile` and `respondWithFD` on the simulated disk. Node's versions read the real disk
+ * from other threads.
+ */
 import type fs from "node:fs";
 import type { OutgoingHttpHeaders, ServerHttp2Stream } from "node:http2";
 import { codedError } from "../coded-error.ts";

@@ -1,4 +1,7 @@
-/** `node:http2` for a simulated program. It runs Node's real implementation (nghttp2) on simulated sockets and the simulated clock. */
+/**
+ * `node:http2` for a simulated program. It runs Node's real implementation (nghttp2) on simulated sockets and
+ * the simulated clock.
+ */
 import type http from "node:http";
 import type http2 from "node:http2";
 import { Duplex } from "node:stream";
@@ -16,7 +19,10 @@ const UNKNOWN_PROTOCOL_MS = 10_000;
 
 let loaded: typeof http2 | null = null;
 
-/** Loads `node:http2` and patches its native session class, found through a sample session. Real sessions are unaffected. */
+/**
+ * Loads `node:http2` and patches its native session class, found through a sample session. Real sessions are
+ * unaffected.
+ */
 function load(): typeof http2 {
   const real = process.getBuiltinModule("http2");
   const sample = real.performServerHandshake(
@@ -58,7 +64,10 @@ export function createHttp2(instance: ProgramInstance): typeof http2 {
   return changedModule(real, { connect, createSecureServer });
 }
 
-/** Node destroys the socket of a client without HTTP/2 after a real timeout. This moves that timeout to the simulated clock. */
+/**
+ * Node destroys the socket of a client without HTTP/2 after a real timeout. This moves that timeout to the
+ * simulated clock.
+ */
 function limitUnknownProtocols(
   instance: ProgramInstance,
   server: http2.Http2SecureServer,

@@ -1,6 +1,6 @@
 /**
- * Keeps a listener's error from unwinding into nghttp2, Node's HTTP/2 library. The error would stay pending there, and the
- * session's next calls, such as its writes, would fail.
+ * Keeps a listener's error from unwinding into nghttp2, Node's HTTP/2 library. The error would stay pending
+ * there, and the session's next calls, such as its writes, would fail.
  */
 let isNativeCaller = false;
 

@@ -22,7 +22,10 @@ export interface NativeSession {
   ongracefulclosecomplete: () => void;
 }
 
-/** Holds a callback that native code retains until the peer responds. Clearing it lets an ended program be garbage-collected. */
+/**
+ * Holds a callback that native code retains until the peer responds. Clearing it lets an ended program be
+ * garbage-collected.
+ */
 interface Box {
   callback: Acknowledged | null;
 }

@@ -1,9 +1,9 @@
 /**
  * Carries bytes between Node's native HTTP/2 session and its socket.
  *
- * On a real socket Node runs ticks and promise jobs after each frame. It skips them when JavaScript is on the stack, as it
- * always is here. A request and its cancellation in one packet would then give the server a stream that is already
- * destroyed. So the session reads one frame at a time, and the ticks run in between.
+ * On a real socket Node runs ticks and promise jobs after each frame. It skips them when JavaScript is on the
+ * stack, as it always is here. A request and its cancellation in one packet would then give the server a
+ * stream that is already destroyed. So the session reads one frame at a time, and the ticks run in between.
  */
 import type { Socket } from "node:net";
 import { JSStream, runTicks } from "../internals.ts";
@@ -62,7 +62,10 @@ export class Transport extends JSStream {
     return 0;
   }
 
-  /** Fails all pending writes. Otherwise Node would keep them, and everything that they reference, in memory forever. */
+  /**
+   * Fails all pending writes. Otherwise Node would keep them, and everything that they reference, in memory
+   * forever.
+   */
   cancelWrites(): void {
     for (const request of this.writes) this.finish(request, statusOf("ECANCELED"));
   }

@@ -1,7 +1,13 @@
-/** Records the original properties of the built-in objects that all programs share, so that patches can be detected. */
+/**
+ * Records the original properties of the built-in objects that all programs share, so that patches can be
+ * detected.
+ */
 import { SHARED, type Shared } from "./shared-objects.ts";
 
-/** One property of one shared built-in object. There is a single `Slot` object for each property, so they can be kept in sets. */
+/**
+ * One property of one shared built-in object. There is a single `Slot` object for each property, so they can
+ * be kept in sets.
+ */
 export interface Slot {
   readonly owner: Shared;
   readonly key: PropertyKey;
@@ -28,7 +34,10 @@ export function isOriginal({ original }: Slot, now: PropertyDescriptor | undefin
   return is(now.value, original.value) && now.get === original.get && now.set === original.set;
 }
 
-/** Whether the simulator or Node itself changes the property, as with `Date.prototype.constructor`. Such changes are not patches. */
+/**
+ * Whether the simulator or Node itself changes the property, as with `Date.prototype.constructor`. Such
+ * changes are not patches.
+ */
 const isOurs = ({ owner, key }: Slot): boolean =>
   typeof key === "symbol"
     ? owner === globalThis || key.description === "kCapture"
@@ -39,7 +48,10 @@ interface Snapshot {
   readonly keys: readonly PropertyKey[];
   /** The properties that an assignment can change. */
   readonly values: readonly Slot[];
-  /** Accessors and read-only properties. Programs can change them only with `defineProperty`, which is intercepted. */
+  /**
+   * Accessors and read-only properties. Programs can change them only with `defineProperty`, which is
+   * intercepted.
+   */
   readonly others: readonly Slot[];
 }
 
@@ -69,7 +81,10 @@ export class Baseline {
     return slot;
   }
 
-  /** Records the current properties as the originals. Skips unchanged objects, because comparing is cheaper than recording. */
+  /**
+   * Records the current properties as the originals. Skips unchanged objects, because comparing is cheaper
+   * than recording.
+   */
   record(): void {
     for (const [owner, slots] of this.slots) {
       const keys = ownKeys(owner);
@@ -86,7 +101,10 @@ export class Baseline {
     }
   }
 
-  /** Returns the properties that differ from the recorded originals. Skips the `known` ones, which may now be a program's getters. */
+  /**
+   * Returns the properties that differ from the recorded originals. Skips the `known` ones, which may now be
+   * a program's getters.
+   */
   changes(known: readonly Slot[]): Slot[] {
     const number = ++this.comparisonCount;
     for (const slot of known) slot.skippedIn = number;

@@ -1,10 +1,11 @@
 /**
- * Gives each program its own view of shared built-in objects. A program's patches are undone when another program runs, and
- * reapplied when it runs again.
+ * Gives each program its own view of shared built-in objects. A program's patches are undone when another
+ * program runs, and reapplied when it runs again.
  *
- * Comparing every property on each switch would cost more than the program's own work. A full comparison is made only around
- * module loading, where nearly all patching happens. Otherwise a property is compared only if the program has patched it before,
- * passed it to `defineProperty`, or assigns it by name in its code. Any other change is found later, and causes a warning.
+ * Comparing every property on each switch would cost more than the program's own work. A full comparison is
+ * made only around module loading, where nearly all patching happens. Otherwise a property is compared only
+ * if the program has patched it before, passed it to `defineProperty`, or assigns it by name in its code. Any
+ * other change is found later, and causes a warning.
  */
 import { memoized, pushTo } from "../../../engine/kernel/collections.ts";
 import type { ProgramInstance } from "../program-instance.ts";
@@ -34,9 +35,15 @@ export class Isolation {
   private current: View | null = null;
   /** Whether the current program has loaded a module since the last switch between programs. */
   private hasLoaded = false;
-  /** Whether more than one program has run since all shared properties were last compared with their originals. */
+  /**
+   * Whether more than one program has run since all shared properties were last compared with their
+   * originals.
+   */
   private isMixed = false;
-  /** Whether the recorded originals include all changes that were made outside the run, for example by a test script. */
+  /**
+   * Whether the recorded originals include all changes that were made outside the run, for example by a test
+   * script.
+   */
   private isRecorded = false;
 
   /**
@@ -92,8 +99,8 @@ export class Isolation {
   }
 
   /**
-   * Records the original properties. This waits until a program runs, because a script may pause and resume a run many times
-   * first.
+   * Records the original properties. This waits until a program runs, because a script may pause and resume a
+   * run many times first.
    */
   private record(): void {
     if (!this.isRecorded) this.baseline.record();
@@ -139,7 +146,10 @@ function undoPatches(view: View): void {
 
 const reported = new Set<string>();
 
-/** Prints each warning once per process. Warnings stay out of the trace, which must not depend on earlier runs. */
+/**
+ * Prints each warning once per process. Warnings stay out of the trace, which must not depend on earlier
+ * runs.
+ */
 function report(problem: string): void {
   if (!reported.has(problem)) process.stderr.write(`warning: ${problem}\n`);
   reported.add(problem);
@@ -148,7 +158,10 @@ function report(problem: string): void {
 const byName = new Map<string, Shared[]>();
 for (const [owner, name] of SHARED) if (owner !== globalThis) pushTo(byName, name, owner);
 
-/** Matches assignments such as `Array.prototype.x = ...`. A false match is harmless, since it only adds a property to compare. */
+/**
+ * Matches assignments such as `Array.prototype.x = ...`. A false match is harmless, since it only adds a
+ * property to compare.
+ */
 const ASSIGNMENT = /\b([A-Z]\w+(?:\.prototype)?)\.(\w+) ?(?:\?\?|\|\|)?=(?!=)/g;
 const assignments = new WeakMap<object, readonly (readonly [Shared, string])[]>();
 

@@ -1,4 +1,7 @@
-/** Resets Node's pools of HTTP parsers and buffer memory, so that a run cannot see what an earlier run left in them. */
+/**
+ * Resets Node's pools of HTTP parsers and buffer memory, so that a run cannot see what an earlier run left in
+ * them.
+ */
 import { createRequire } from "node:module";
 import { type Replacement, replaceMethod } from "../replacement.ts";
 

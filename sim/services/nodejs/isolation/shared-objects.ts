@@ -1,4 +1,7 @@
-/** Lists the process-wide objects that all simulated programs share: Node's classes, JavaScript built-ins and default settings. */
+/**
+ * Lists the process-wide objects that all simulated programs share: Node's classes, JavaScript built-ins and
+ * default settings.
+ */
 import assert from "node:assert";
 import asyncHooks from "node:async_hooks";
 import buffer from "node:buffer";
@@ -71,7 +74,10 @@ const property = (owner: object, name: string): Setting => ({
   set: (value) => void ((owner as Shared)[name] = value),
 });
 
-/** Process-wide defaults that are hidden behind accessors or functions, so comparing properties would miss changes to them. */
+/**
+ * Process-wide defaults that are hidden behind accessors or functions, so comparing properties would miss
+ * changes to them.
+ */
 export const SETTINGS: readonly Setting[] = [
   property(events, "defaultMaxListeners"),
   property(events, "captureRejections"),

@@ -15,7 +15,10 @@ export const ANY_6 = "::";
 export const LOOPBACK = "127.0.0.1";
 const LOOPBACK_6 = "::1";
 
-/** How a socket reports its IP address: as is, with IPv4 mapped to IPv6 (dual-stack servers), or not at all (Unix sockets). */
+/**
+ * How a socket reports its IP address: as is, with IPv4 mapped to IPv6 (dual-stack servers), or not at all
+ * (Unix sockets).
+ */
 export type EndKind = "plain" | "mapped" | "path";
 
 export function describeEnd(end: NamedEnd, { address, port }: SocketAddress, kind: EndKind): number {
@@ -30,7 +33,10 @@ export function isMapped(address: string): boolean {
   return address.toLowerCase().startsWith(MAPPED);
 }
 
-/** Normalizes the destination address of a connection. Returns null for IPv6 addresses that no simulated machine can have. */
+/**
+ * Normalizes the destination address of a connection. Returns null for IPv6 addresses that no simulated
+ * machine can have.
+ */
 export function targetOf(address: string): string | null {
   // Connecting to the wildcard address reaches the local machine.
   if (address === ANY) return LOOPBACK;

@@ -40,7 +40,10 @@ export function hostsForwardedTo(host: string, forwards: readonly Forward[]): st
   return [...new Set(asked)];
 }
 
-/** Implements the machine file options `forward` (redirect connections) and `expose` (listen on all addresses, not only loopback). */
+/**
+ * Implements the machine file options `forward` (redirect connections) and `expose` (listen on all addresses,
+ * not only loopback).
+ */
 export function createAddressing(forward: Forward = {}, expose = false): Addressing {
   const pairs = Object.entries(forward).map(([from, to]) => ({ from: hostPortOf(from), to: hostPortOf(to) }));
   return {

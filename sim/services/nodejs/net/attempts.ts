@@ -1,6 +1,6 @@
 /**
- * Connects to a host with several addresses by trying each in turn, moving on after a failure or timeout. This reimplements
- * Node's `autoSelectFamily`, whose timeout uses the real clock.
+ * Connects to a host with several addresses by trying each in turn, moving on after a failure or timeout.
+ * This reimplements Node's `autoSelectFamily`, whose timeout uses the real clock.
  */
 import dns, { type LookupAddress } from "node:dns";
 import net from "node:net";
@@ -29,7 +29,10 @@ interface Fallbacks {
 const TIMEOUT_MS_MIN = 10;
 const fallbacks = new WeakMap<net.Socket, Fallbacks>();
 
-/** @returns options that make Node connect to the first address only. The other addresses are saved for `tryAddresses`. */
+/**
+ * @returns options that make Node connect to the first address only. The other addresses are saved for
+ * `tryAddresses`.
+ */
 export function withAllAddresses(socket: net.Socket, options: ConnectOptions): ConnectOptions {
   const {
     host = "localhost",
@@ -63,7 +66,10 @@ export function withAllAddresses(socket: net.Socket, options: ConnectOptions): C
   return { ...own, lookup };
 }
 
-/** Removes duplicate addresses and alternates between IPv4 and IPv6, starting with the family of the first address. */
+/**
+ * Removes duplicate addresses and alternates between IPv4 and IPv6, starting with the family of the first
+ * address.
+ */
 function withAlternatingFamilies(found: readonly Partial<LookupAddress>[]): readonly LookupAddress[] {
   if (found.length <= 1) return found as readonly LookupAddress[];
   const valid = found.filter(

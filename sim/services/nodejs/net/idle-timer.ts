@@ -24,7 +24,8 @@ export function withMachineTimer(original: SetTimeout): SetTimeout {
       return original.call(this, delayMs, listener);
     } finally {
       if (instance !== null && this[TIMEOUT] !== null && this[TIMEOUT] !== before) {
-        // Replace Node's new timer with a simulated one. Node clears and refreshes whichever timer is in this field.
+        // Replace Node's new timer with a simulated one. Node clears and refreshes whichever timer is in this
+        // field.
         clearTimeout(this[TIMEOUT] as NodeJS.Timeout);
         const callback = (): void => this._onTimeout();
         this[TIMEOUT] = internalTimeout(instance, { callback, delayMs });

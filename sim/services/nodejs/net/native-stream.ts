@@ -1,6 +1,6 @@
 /**
- * The interface through which Node's C++ code, such as TLS, uses a simulated connection. It has the same operations that
- * `net.Socket` uses, under other names, and they always complete asynchronously.
+ * The interface through which Node's C++ code, such as TLS, uses a simulated connection. It has the same
+ * operations that `net.Socket` uses, under other names, and they always complete asynchronously.
  */
 import type { Socket } from "node:net";
 import { Writable } from "node:stream";
@@ -22,13 +22,19 @@ export abstract class NativeStream extends JSStream {
   abstract readonly writeQueueSize: number;
   /** The TLS socket that wraps this connection, if any. */
   secured: Socket | null = null;
-  /** Returns the length from which to compute the next write's transfer time, or null to use the real length, which varies in TLS. */
+  /**
+   * Returns the length from which to compute the next write's transfer time, or null to use the real length,
+   * which varies in TLS.
+   */
   countWrite: () => number | null = () => null;
 
   abstract isClosing(): boolean;
   abstract readStart(): number;
   abstract readStop(): number;
-  /** @returns an error number, or 0. `request` is completed later only if the write has to wait for buffer space. */
+  /**
+   * @returns an error number, or 0. `request` is completed later only if the write has to wait for buffer
+   * space.
+   */
   protected abstract write(request: Request, bytes: Uint8Array): unknown;
   abstract shutdown(request: Request): number;
 
@@ -65,7 +71,8 @@ const unfinished = new WeakMap<ProgramInstance, Unfinished>();
 const setImmediateNow = setImmediate;
 
 /**
- * Tracks a pending TLS write or shutdown. Node never frees an unfinished one, which would keep the whole run in memory.
+ * Tracks a pending TLS write or shutdown. Node never frees an unfinished one, which would keep the whole run
+ * in memory.
  * @param finish called exactly once, at the latest when the program has ended
  */
 function nativeRequest(

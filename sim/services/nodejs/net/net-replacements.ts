@@ -1,4 +1,7 @@
-/** Gives the sockets and servers of simulated programs simulated handles. Everything above the handle is Node's own code. */
+/**
+ * Gives the sockets and servers of simulated programs simulated handles. Everything above the handle is
+ * Node's own code.
+ */
 import net from "node:net";
 import { runningInstance } from "../program-instance.ts";
 import { type Replacement, replaceMethod } from "../replacement.ts";

@@ -1,11 +1,17 @@
-/** The shared ports of `node:cluster`. The primary listens, and distributes connections to the workers round-robin. */
+/**
+ * The shared ports of `node:cluster`. The primary listens, and distributes connections to the workers
+ * round-robin.
+ */
 import type { Server } from "node:net";
 import type { Listening, Socket, SocketsPort } from "../../../engine/world/sockets/port.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 
 type Listen = SocketsPort["listen"];
 
-/** For each cluster worker: the `listen` function that its servers use, and a hook that is called with each server. */
+/**
+ * For each cluster worker: the `listen` function that its servers use, and a hook that is called with each
+ * server.
+ */
 export const clusterWorkers = new WeakMap<
   ProgramInstance,
   { readonly listen: Listen; adopt(server: Server): void }
@@ -23,7 +29,8 @@ export function createSharedPorts(primary: ProgramInstance): () => Listen {
   return () => {
     const used = new Set<string>();
     return (at, accept) => {
-      // The n-th server that each worker opens on port 0 shares one port, so a worker's repeated keys get a `+` suffix.
+      // The n-th server that each worker opens on port 0 shares one port, so a worker's repeated keys get a
+      // `+` suffix.
       let key = `${at.address} ${at.port}`;
       while (used.has(key)) key += "+";
       const accepts = ports.get(key)?.accepts ?? new Set();

@@ -1,6 +1,6 @@
 /**
- * Simulates the native TCP handle behind `net.Socket`. As on a real system, small writes complete immediately, and a write that
- * finds the send buffer full completes once there is space.
+ * Simulates the native TCP handle behind `net.Socket`. As on a real system, small writes complete
+ * immediately, and a write that finds the send buffer full completes once there is space.
  */
 import { AsyncResource } from "node:async_hooks";
 import type { Socket } from "node:net";
@@ -55,7 +55,10 @@ export class TcpHandle extends WritingStream {
   reading = false;
   readonly #tap: SocketTap | undefined;
   private readonly hold: Hold;
-  /** The async context of the code that created the connection. The connection's events are emitted in this context. */
+  /**
+   * The async context of the code that created the connection. The connection's events are emitted in this
+   * context.
+   */
   private readonly context = new AsyncResource("TCPWRAP");
   private connection: Connection | null = null;
   /** The local address and port that the program has bound, if any. */
@@ -76,7 +79,10 @@ export class TcpHandle extends WritingStream {
     this.#tap = activeWiretap()?.socket(instance, this);
   }
 
-  /** The traffic recorder of this socket. A getter, so that logging a socket prints the same text with or without one. */
+  /**
+   * The traffic recorder of this socket. A getter, so that logging a socket prints the same text with or
+   * without one.
+   */
   get tap(): SocketTap | undefined {
     return this.#tap;
   }
@@ -359,7 +365,8 @@ export class TcpHandle extends WritingStream {
 
   private wait(request: Request): void {
     const { connection } = this;
-    // Open the connection, paused, if the program has never read from it, since it reports `drained` only once open.
+    // Open the connection, paused, if the program has never read from it, since it reports `drained` only
+    // once open.
     if (connection !== null && !this.isOpen) {
       this.open(connection);
       connection.pause();
@@ -375,7 +382,10 @@ export class TcpHandle extends WritingStream {
     else this.hold.end();
   }
 
-  /** Detaches from the connection. Data already written is still sent, and any further incoming data causes a reset. */
+  /**
+   * Detaches from the connection. Data already written is still sent, and any further incoming data causes a
+   * reset.
+   */
   letGo(): void {
     const { connection } = this;
     this.connection = null;

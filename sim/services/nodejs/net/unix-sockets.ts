@@ -1,6 +1,7 @@
 /**
- * Unix domain sockets. Only programs on the same machine can reach them, so each is simulated by a loopback port. As on a real
- * system, the socket file outlives a killed program, and the next program finds the path in use.
+ * Unix domain sockets. Only programs on the same machine can reach them, so each is simulated by a loopback
+ * port. As on a real system, the socket file outlives a killed program, and the next program finds the path
+ * in use.
  */
 import { type Entry, GONE } from "../../../engine/world/disks/file-tree.ts";
 import { StoredFile } from "../../../engine/world/disks/stored-file.ts";
@@ -21,7 +22,10 @@ interface Owner {
 /** The program and loopback port behind each socket file. */
 const owners = new WeakMap<Entry, Owner>();
 
-/** On Linux, a name that starts with a NUL byte is an abstract socket. It has no file, and disappears when its program exits. */
+/**
+ * On Linux, a name that starts with a NUL byte is an abstract socket. It has no file, and disappears when its
+ * program exits.
+ */
 const isAbstract = (path: string): boolean => path.startsWith("\0");
 
 /** The loopback port behind each abstract socket name. */

@@ -1,4 +1,7 @@
-/** Hooks that let `sim/services/calls` observe programs' network and file I/O. Only runs that record calls install them. */
+/**
+ * Hooks that let `sim/services/calls` observe programs' network and file I/O. Only runs that record calls
+ * install them.
+ */
 import type { Http2Stream } from "node:http2";
 import type { Socket } from "node:net";
 import type { FileTree } from "../../../engine/world/disks/file-tree.ts";
@@ -32,7 +35,10 @@ export interface SocketTap {
   lost(problem: string | null): void;
 }
 
-/** The kinds of asynchronous waits other than network I/O. `thread` is work on the thread pool, such as hashing a password. */
+/**
+ * The kinds of asynchronous waits other than network I/O. `thread` is work on the thread pool, such as
+ * hashing a password.
+ */
 export type WaitKind = "file read" | "file write" | "sqlite" | "thread" | "timer";
 
 /** A change to the disk of a program's machine. */
@@ -44,7 +50,10 @@ export interface DiskWrite {
 }
 
 interface Wiretap {
-  /** If set, runs before each disk write and returns whether the write must fail. It may also kill the program. */
+  /**
+   * If set, runs before each disk write and returns whether the write must fail. It may also kill the
+   * program.
+   */
   readonly writes: ((instance: ProgramInstance, write: DiskWrite) => boolean) | null;
   /** Called when a program starts to wait. Returns the extra delay to inject, in milliseconds. */
   waits(instance: ProgramInstance, kind: WaitKind): number;

@@ -1,7 +1,7 @@
 /**
- * Simulates `node:child_process`. Programs run commands such as `npm -v` or `git rev-parse HEAD`, and cope without them in a
- * minimal container. A simulated machine likewise has only the commands whose output is configured in its machine file. Any other
- * command fails with ENOENT and logs a warning in the trace.
+ * Simulates `node:child_process`. Programs run commands such as `npm -v` or `git rev-parse HEAD`, and cope
+ * without them in a minimal container. A simulated machine likewise has only the commands whose output is
+ * configured in its machine file. Any other command fails with ENOENT and logs a warning in the trace.
  */
 import { EventEmitter } from "node:events";
 import { PassThrough } from "node:stream";
@@ -34,7 +34,10 @@ function encoded(text: string, rest: readonly unknown[], usual: string): string 
   return encoding !== null && Buffer.isEncoding(encoding) ? bytes.toString(encoding) : bytes;
 }
 
-/** Builds a `child_process` module that stubs commands. @param refused a module that throws, used for `fork` and spawning Node.js */
+/**
+ * Builds a `child_process` module that stubs commands. @param refused a module that throws, used for `fork`
+ * and spawning Node.js
+ */
 export function createCommands(instance: ProgramInstance, refused: object): object {
   const outputOf = (command: string, [args]: readonly unknown[]): string | undefined =>
     instance.commands?.([command, ...(Array.isArray(args) ? (args as unknown[]) : [])].join(" "));
@@ -107,7 +110,8 @@ export function createCommands(instance: ProgramInstance, refused: object): obje
   }
 
   function fork(file: unknown, ...[args]: readonly unknown[]): never {
-    // Look up the command before failing, so that an observer of `instance.commands` sees which script was forked.
+    // Look up the command before failing, so that an observer of `instance.commands` sees which script was
+    // forked.
     outputOf("node", [[String(file), ...(Array.isArray(args) ? (args as unknown[]) : [])]]);
     return (refused as { fork: () => never }).fork();
   }

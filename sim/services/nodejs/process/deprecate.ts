@@ -3,7 +3,10 @@ import type { ProgramInstance } from "../program-instance.ts";
 
 type Work = (this: unknown, ...args: readonly unknown[]) => unknown;
 
-/** `util.deprecate` for one program instance. Node's version warns once per code and real process, which many instances share. */
+/**
+ * `util.deprecate` for one program instance. Node's version warns once per code and real process, which many
+ * instances share.
+ */
 export function createDeprecate(instance: ProgramInstance): typeof realDeprecate {
   const warnedCodes = new Set<string>();
 

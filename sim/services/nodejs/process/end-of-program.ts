@@ -1,4 +1,7 @@
-/** Reproduces the ways in which a Node program ends: an empty event loop, `process.exit`, a signal, or an uncaught error. */
+/**
+ * Reproduces the ways in which a Node program ends: an empty event loop, `process.exit`, a signal, or an
+ * uncaught error.
+ */
 import { inspect } from "node:util";
 import { MachineStopped } from "../../../engine/world/machines/hooks.ts";
 import { runTicks } from "../internals.ts";
@@ -123,7 +126,8 @@ export function createEndOfProgram({ instance, process, isEvaluated, ended }: En
           hasEmittedBeforeExit = false;
           return;
         }
-        // Schedule the exit check first, so that it runs before any work that `beforeExit` listeners schedule.
+        // Schedule the exit check first, so that it runs before any work that `beforeExit` listeners
+        // schedule.
         nextTurn(instance, () => {
           hasEmittedBeforeExit = false;
           if (instance.isIdle) endByItself();

@@ -18,6 +18,8 @@ export interface EndOfProgram {
   reject(reason: unknown, promise: Promise<unknown>): void;
   /** Emits `rejectionHandled` for a rejected promise that got a handler late. */
   handle(promise: Promise<unknown>): void;
-  /** Called when the event loop is empty. The program exits unless a `beforeExit` listener starts more work. */
+  /**
+   * Called when the event loop is empty. The program exits unless a `beforeExit` listener starts more work.
+   */
   idle(): void;
 }

@@ -24,7 +24,10 @@ export function createEnvironment(values: Readonly<Record<string, string>>): Env
   );
 }
 
-/** `structuredClone` for one program instance. Node's version rejects proxies, and the simulated `process.env` is a proxy. */
+/**
+ * `structuredClone` for one program instance. Node's version rejects proxies, and the simulated `process.env`
+ * is a proxy.
+ */
 export function createStructuredClone(instance: ProgramInstance): typeof structuredClone {
   return new Proxy(structuredClone, {
     apply: (clone, self, given: unknown[]): unknown =>

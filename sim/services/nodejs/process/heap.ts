@@ -1,4 +1,7 @@
-/** `node:v8` for one program instance. Its heap statistics are constant, because the real ones depend on the garbage collector. */
+/**
+ * `node:v8` for one program instance. Its heap statistics are constant, because the real ones depend on the
+ * garbage collector.
+ */
 import { changedModule } from "../changed-module.ts";
 
 const MIB = 1_048_576;

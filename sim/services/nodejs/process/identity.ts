@@ -1,4 +1,7 @@
-/** Programs run as the user `node`, as in the Node.js Docker images. They are not `root`, so they cannot switch users. */
+/**
+ * Programs run as the user `node`, as in the Node.js Docker images. They are not `root`, so they cannot
+ * switch users.
+ */
 import { join } from "node:path/posix";
 import { codedError } from "../coded-error.ts";
 
@@ -19,7 +22,10 @@ function notPermitted(syscall: string): Error {
   return Object.assign(error, { errno: 1, code: "EPERM", syscall });
 }
 
-/** Imitates Node's type error. We cannot call the real `setuid` for it, which reads the host's users and fails in threads. */
+/**
+ * Imitates Node's type error. We cannot call the real `setuid` for it, which reads the host's users and fails
+ * in threads.
+ */
 function wrongType(name: string, value: unknown, expected: string): Error {
   let received = "";
   try {

@@ -13,7 +13,10 @@ export interface ProgramOutput {
   readonly console: Console;
 }
 
-/** Creates the program's stdout, stderr and console. Writes are synchronous, as when output is redirected to a file. */
+/**
+ * Creates the program's stdout, stderr and console. Writes are synchronous, as when output is redirected to a
+ * file.
+ */
 export function createOutput(instance: ProgramInstance, output: Output): ProgramOutput {
   const create = (stream: "stdout" | "stderr", fd: number): Writable => {
     // A multi-byte character may be split across two writes.

@@ -3,7 +3,10 @@ import { Readable } from "node:stream";
 import { runningInstance } from "../program-instance.ts";
 import { type Replacement, replaceMethod } from "../replacement.ts";
 
-/** The warnings that are forwarded to programs. Node emits the others only once per real process, which many instances share. */
+/**
+ * The warnings that are forwarded to programs. Node emits the others only once per real process, which many
+ * instances share.
+ */
 const EACH_TIME = /^(?:Possible EventEmitter memory leak|Count for )/;
 
 type EmitWarning = (warning: string | Error, ...rest: readonly unknown[]) => void;

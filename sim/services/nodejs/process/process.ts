@@ -43,7 +43,10 @@ const PIDS = { first: 300, count: 32_000 };
 /** The properties that are copied from the real `process`, because they depend only on the Node version. */
 const SAME = ["version", "versions", "release", "config", "features", "allowedNodeEnvironmentFlags"] as const;
 
-/** The callbacks set with `setUncaughtExceptionCaptureCallback`, which receive uncaught errors instead of the listeners. */
+/**
+ * The callbacks set with `setUncaughtExceptionCaptureCallback`, which receive uncaught errors instead of the
+ * listeners.
+ */
 const captures = new WeakMap<ProgramProcess, Capture>();
 
 export const captureOf = (owner: ProgramProcess): Capture | undefined => captures.get(owner);
@@ -123,7 +126,8 @@ export function createProcess(instance: ProgramInstance, options: ProcessOptions
       [...instance.held].flatMap(([kind, count]) => Array.from({ length: count }, () => kind)),
     sourceMapsEnabled: false,
     setSourceMapsEnabled(isEnabled: boolean) {
-      // Let Node reject a non-boolean. The setting has no effect, because stack traces always show source positions.
+      // Let Node reject a non-boolean. The setting has no effect, because stack traces always show source
+      // positions.
       if (typeof isEnabled !== "boolean") setSourceMaps(isEnabled);
       (own as { sourceMapsEnabled?: boolean }).sourceMapsEnabled = isEnabled;
     },
@@ -174,7 +178,10 @@ function captureError(capture: unknown): Error {
 
 const MASK_MAX = 0o777;
 
-/** Throws Node's error for an invalid mask. It borrows the error from `chmod`, because a thread may not set the real umask. */
+/**
+ * Throws Node's error for an invalid mask. It borrows the error from `chmod`, because a thread may not set
+ * the real umask.
+ */
 function throwInvalidMask(given: number | string): void {
   try {
     fs.chmodSync("", given);

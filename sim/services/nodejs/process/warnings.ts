@@ -16,7 +16,10 @@ interface WarningOptions {
 const textOf = ({ name, message }: Error): string => `${name}: ${message}`;
 const DEPRECATION = "DeprecationWarning";
 
-/** Parses the arguments after the warning, which are either an options object or the optional `type`, `code` and `ctor`. */
+/**
+ * Parses the arguments after the warning, which are either an options object or the optional `type`, `code`
+ * and `ctor`.
+ */
 function optionsOf([type, code, ctor]: readonly unknown[]): WarningOptions {
   if (typeof type === "function") return { ctor: type };
   if (typeof type === "object" && type !== null) return type;

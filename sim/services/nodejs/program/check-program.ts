@@ -1,4 +1,7 @@
-/** Checks a program's own files for syntax errors and missing imports up front, since these would make every run fail. */
+/**
+ * Checks a program's own files for syntax errors and missing imports up front, since these would make every
+ * run fail.
+ */
 import { errorCode } from "../coded-error.ts";
 import { codeOf, isOwnCode } from "./module-code.ts";
 import { isProvided } from "./modules.ts";

@@ -1,4 +1,7 @@
-/** V8's code cache for program modules. It is saved after a run, so that it includes the functions that the run compiled lazily. */
+/**
+ * V8's code cache for program modules. It is saved after a run, so that it includes the functions that the
+ * run compiled lazily.
+ */
 import { cachedDataVersionTag } from "node:v8";
 import { compileFunction, Script } from "node:vm";
 import {
@@ -16,7 +19,10 @@ const UNSAVED_MAX = 20_000;
 
 const unsaved: [EntryKey, Script][] = [];
 
-/** Like `vm.compileFunction`, but reuses V8's saved bytecode. Stack traces report the body's second line as line 1. */
+/**
+ * Like `vm.compileFunction`, but reuses V8's saved bytecode. Stack traces report the body's second line as
+ * line 1.
+ */
 export function compileCached(body: string, parameters: string[], filename: string): unknown {
   const options = { filename, lineOffset: -1 };
   if (body.length < LENGTH_MIN || filename === "") return compileFunction(body, parameters, options);

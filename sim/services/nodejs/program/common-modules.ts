@@ -1,7 +1,7 @@
 /**
- * The CommonJS `Module` class, created anew for each start of a program. Tracers, compilers and frameworks patch its undocumented
- * methods, so they have Node's names and call each other in Node's order: `require`, `_load`, `_resolveFilename`, `load`,
- * `_extensions`, `_compile`.
+ * The CommonJS `Module` class, created anew for each start of a program. Tracers, compilers and frameworks
+ * patch its undocumented methods, so they have Node's names and call each other in Node's order: `require`,
+ * `_load`, `_resolveFilename`, `load`, `_extensions`, `_compile`.
  */
 import { createRequire } from "node:module";
 import { basename, delimiter, dirname, join, resolve } from "node:path/posix";
@@ -282,7 +282,8 @@ function evaluate(
   { text, file, format }: Source,
 ): unknown {
   const { scope, resolver } = loader;
-  // Source that a program passes to `_compile` for an unregistered module is CommonJS, whatever its package.json says.
+  // Source that a program passes to `_compile` for an unregistered module is CommonJS, whatever its
+  // package.json says.
   const code = codeOf(
     resolver.files,
     file,
@@ -302,12 +303,16 @@ function evaluate(
     body: scope.enter(code.body, loader.importAt(file, true))(...common),
     exports: module.exports as object,
     require: (specifier) => module.require(requirable(loader, specifier, file)),
-    // tsx cannot emit decorator metadata, so a project that needs it must be built with tsc, which does not hoist imports.
+    // tsx cannot emit decorator metadata, so a project that needs it must be built with tsc, which does not
+    // hoist imports.
     hoistsImports: tsconfigOf(file).options.emitDecoratorMetadata !== true,
   });
 }
 
-/** Resolves a transpiled `import`. If the package exports nothing for `require`, falls back to its `import` export. */
+/**
+ * Resolves a transpiled `import`. If the package exports nothing for `require`, falls back to its `import`
+ * export.
+ */
 function requirable(loader: Loader, specifier: string, from: string): string {
   if (specifier.startsWith("file:")) return pathOfUrl(specifier);
   try {

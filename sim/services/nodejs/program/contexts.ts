@@ -7,7 +7,10 @@ import { IMPORT } from "./transform/script.ts";
 
 type Options = vm.CreateContextOptions & vm.RunningCodeOptions;
 
-/** The name of a temporary global through which a script obtains its program's globals. It is deleted as soon as the script starts. */
+/**
+ * The name of a temporary global through which a script obtains its program's globals. It is deleted as soon
+ * as the script starts.
+ */
 const SCOPE = "$sim$scope";
 
 /** @param refused the `node:vm` module, with its unsupported functions already disabled */

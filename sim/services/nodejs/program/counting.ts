@@ -1,4 +1,7 @@
-/** The hook through which the loader instruments the user's code for coverage. `counting.active` is null when coverage is off. */
+/**
+ * The hook through which the loader instruments the user's code for coverage. `counting.active` is null when
+ * coverage is off.
+ */
 import type { Instrumented } from "./transform/counters.ts";
 
 export interface Counting {

@@ -92,7 +92,8 @@ export class EsModules {
     const record = this.loader.hooks.hasAsync
       ? await this.fetchGraph(wanted, parent)
       : this.fetch(wanted, parent);
-    // Modules with top-level await are async generators, which need one microtask to reach their first `yield`.
+    // Modules with top-level await are async generators, which need one microtask to reach their first
+    // `yield`.
     if (this.link(record).some(({ shape }) => shape.isAsync)) await Promise.resolve();
     const pending = record.evaluate();
     if (pending !== undefined) await pending;

@@ -1,4 +1,7 @@
-/** The loader hook chains of `module.register` and `module.registerHooks`. The most recently added hook runs first. */
+/**
+ * The loader hook chains of `module.register` and `module.registerHooks`. The most recently added hook runs
+ * first.
+ */
 import { isBuiltin } from "node:module";
 import { memoized } from "../../../engine/kernel/collections.ts";
 import { pathOfUrl, urlOfPath } from "../host/paths.ts";
@@ -75,7 +78,10 @@ export function sourceText({ source = null }: Loaded): string | null {
   return source === null || typeof source === "string" ? source : new TextDecoder().decode(source);
 }
 
-/** Memoized file URLs. Converting a path takes a microsecond, and every program start does it for every import. */
+/**
+ * Memoized file URLs. Converting a path takes a microsecond, and every program start does it for every
+ * import.
+ */
 const urls = new Map<string, string>();
 const URLS_MAX = 50_000;
 

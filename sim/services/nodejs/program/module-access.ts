@@ -1,4 +1,6 @@
-/** The interface through which startup code loads a program instance's modules. `modules.ts` implements it. */
+/**
+ * The interface through which startup code loads a program instance's modules. `modules.ts` implements it.
+ */
 import type { Resolver, Substitutes } from "./resolve/resolver.ts";
 
 export type GlobalObject = Record<PropertyKey, unknown>;
@@ -27,7 +29,10 @@ export interface Modules {
   readonly builtIn: (name: string) => object;
   /** Imports a module, resolving the specifier from the working directory. */
   readonly import: Import;
-  /** Lets an observer change the exports of ES modules that are loaded from now on, as `Module.prototype.load` does for CommonJS. */
+  /**
+   * Lets an observer change the exports of ES modules that are loaded from now on, as `Module.prototype.load`
+   * does for CommonJS.
+   */
   patchEsModules(patchFor: (file: string) => Patch | undefined): void;
   /**
    * Runs the modules that `NODE_OPTIONS` preloads, and then the file.

@@ -1,4 +1,7 @@
-/** Reads, transforms and compiles a file once for the process. Each start of a program calls the compiled function again. */
+/**
+ * Reads, transforms and compiles a file once for the process. Each start of a program calls the compiled
+ * function again.
+ */
 import { decode, encode, type SourceMapSegment } from "@jridgewell/sourcemap-codec";
 import inspector from "node:inspector";
 import { dirname, isAbsolute } from "node:path/posix";
@@ -23,7 +26,9 @@ import { hostPath } from "../host/paths.ts";
 
 export type Format = "commonjs" | "module";
 
-/** A compiled module body. For CommonJS it takes `exports`, `require`, `module`, `__filename` and `__dirname`. */
+/**
+ * A compiled module body. For CommonJS it takes `exports`, `require`, `module`, `__filename` and `__dirname`.
+ */
 type Wrapper<T> = (...common: readonly unknown[]) => T;
 
 export interface ScriptCode {
@@ -55,14 +60,19 @@ export function textOf(files: ModuleFiles, file: string): string {
 export const isProjectText = (file: string, text: string): boolean => texts.get(file) === text;
 
 const ofProject = new Map<string, ModuleCode>();
-/** The compiled code of files that programs or loader hooks generated. Each run may add new files, so the oldest are evicted. */
+/**
+ * The compiled code of files that programs or loader hooks generated. Each run may add new files, so the
+ * oldest are evicted.
+ */
 const generated = new Map<
   string,
   { readonly text: string; readonly format: Format | undefined; readonly code: ModuleCode }
 >();
 const GENERATED_MAX = 2000;
 
-/** Forgets the project's compiled files. The `init` command needs this, because it edits them between runs. */
+/**
+ * Forgets the project's compiled files. The `init` command needs this, because it edits them between runs.
+ */
 export function forgetOwnCode(): void {
   for (const known of [texts, ofProject])
     for (const file of known.keys()) if (isOwnCode(file)) known.delete(file);
@@ -165,8 +175,8 @@ function compileBody<T>(source: Source, head: string, { code, shifts }: Edited, 
     placesByFile.set(file, { shifts, mappings });
     return compileScoped(file, head, code, tail);
   }
-  // Debuggers treat a script with a line offset as part of an HTML file, and misalign its source map. So put the wrapper on line
-  // 1.
+  // Debuggers treat a script with a line offset as part of an HTML file, and misalign its source map. So put
+  // the wrapper on line 1.
   const moved = [1, 0, openingOf(code).length + head.length, ...shifts];
   placesByFile.set(file, { shifts: moved, mappings });
   const map = isInstalled(file) && mappings === undefined ? "" : sourceMapComment(source, moved);
@@ -206,8 +216,8 @@ interface Source {
 }
 
 /**
- * Returns an inline source map, so that a debugger shows the original file. Returns "" for JavaScript that has its own source
- * map, which is still valid because no line has moved.
+ * Returns an inline source map, so that a debugger shows the original file. Returns "" for JavaScript that
+ * has its own source map, which is still valid because no line has moved.
  */
 function sourceMapComment({ file, written, mappings }: Source, shifts: Edited["shifts"]): string {
   if (mappings === undefined && /^\/\/# sourceMappingURL=/m.test(written)) return "";

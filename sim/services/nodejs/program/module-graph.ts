@@ -11,10 +11,16 @@ type Exports = Readonly<Record<string, unknown>> | null | undefined;
 
 export type ModuleRecord = SourceRecord | ForeignRecord;
 
-/** A CommonJS, JSON or built-in module. Its export names are unknown until it has run, so linking accepts any name. */
+/**
+ * A CommonJS, JSON or built-in module. Its export names are unknown until it has run, so linking accepts any
+ * name.
+ */
 export class ForeignRecord {
   private readonly load: () => unknown;
-  /** Whether the module was written with `export`. If so, its bindings are live, and `default` is an ordinary export. */
+  /**
+   * Whether the module was written with `export`. If so, its bindings are live, and `default` is an ordinary
+   * export.
+   */
   private readonly isTranspiled: boolean;
   private readonly hasNames: boolean;
   private readonly cells = new Map<string, { value: unknown }>();
@@ -100,8 +106,8 @@ export class SourceRecord {
   }
 
   /**
-   * Lets `change` replace the module's exports right after its body has run. Call this before importers are linked. The module
-   * must have no top-level `await`.
+   * Lets `change` replace the module's exports right after its body has run. Call this before importers are
+   * linked. The module must have no top-level `await`.
    */
   patch(change: Patch): void {
     const [own, run] = [[...this.bindings], this.run];
@@ -170,7 +176,10 @@ export class SourceRecord {
     }
   }
 
-  /** Adds a stack frame for the failing import statement, unless the stack already has a frame in the project's own files. */
+  /**
+   * Adds a stack frame for the failing import statement, unless the stack already has a frame in the
+   * project's own files.
+   */
   blame(error: unknown, request: number): unknown {
     if (!(error instanceof Error) || isInstalled(this.file)) return error;
     const place = ownPlace(String(error.stack));
@@ -210,7 +219,10 @@ export class SourceRecord {
     return name === null ? () => other.namespace() : other.binding(name, path);
   }
 
-  /** Resolves a name through `export *`. Several modules may provide it, because a CommonJS module is assumed to export every name. */
+  /**
+   * Resolves a name through `export *`. Several modules may provide it, because a CommonJS module is assumed
+   * to export every name.
+   */
   private starBinding(name: string, path: Parameters<SourceRecord["binding"]>[1]): Binding | undefined {
     const offers: Binding[] = [];
     for (const request of this.shape.stars) {

@@ -1,4 +1,7 @@
-/** The module registry for one start of a program or worker thread. Module state is never shared between registries. */
+/**
+ * The module registry for one start of a program or worker thread. Module state is never shared between
+ * registries.
+ */
 import RealModule, { isBuiltin } from "node:module";
 import { join } from "node:path/posix";
 import { createModuleClass } from "./common-modules.ts";
@@ -24,7 +27,10 @@ export interface ModuleHost {
   readonly evaluating: (code: ModuleCode) => void;
 }
 
-/** Packages that add TypeScript support to Node. They are stubbed out, because this loader compiles TypeScript itself. */
+/**
+ * Packages that add TypeScript support to Node. They are stubbed out, because this loader compiles TypeScript
+ * itself.
+ */
 const TYPESCRIPT_HOOKS: ReadonlySet<string> = new Set(
   `tsx tsx/cjs tsx/esm ts-node/register ts-node/register/transpile-only ts-node/esm ts-node/esm/transpile-only
   ts-node-maintained/register/esm ts-node-maintained/esm @poppinss/ts-exec
@@ -102,7 +108,10 @@ export function createModules({ scope, files, builtIn, evaluating }: ModuleHost)
     );
   }
 
-  /** Sets the properties that plugin and migration loaders check for TypeScript support before they accept `.ts` files. */
+  /**
+   * Sets the properties that plugin and migration loaders check for TypeScript support before they accept
+   * `.ts` files.
+   */
   function announceTypeScript(): void {
     for (const extension of [".ts", ".tsx", ".cts", ".mts"])
       Module._extensions[extension] ??= Module._extensions[".js"];
@@ -143,7 +152,8 @@ export function createModules({ scope, files, builtIn, evaluating }: ModuleHost)
       }
       const main = Module._resolveFilename(file, null, true);
       es.mainUrl = urlOfName(main);
-      // A require hook, such as Babel's, must transform the entry file before its module format can be detected.
+      // A require hook, such as Babel's, must transform the entry file before its module format can be
+      // detected.
       const isHooked =
         Module._extensions[".js"] !== loadScript &&
         main.endsWith(".js") &&
@@ -168,7 +178,9 @@ const SAME = [
   "getSourceMapsSupport",
 ];
 
-/** Stubs for functions that would affect the real process. Status 3 means that the compile cache is disabled. */
+/**
+ * Stubs for functions that would affect the real process. Status 3 means that the compile cache is disabled.
+ */
 const COMPILE_CACHE = {
   enableCompileCache: () => ({ status: 3 }),
   getCompileCacheDir() {},

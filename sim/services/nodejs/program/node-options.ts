@@ -1,4 +1,7 @@
-/** Parses a program's `NODE_OPTIONS`. Each option is applied, ignored as irrelevant to a simulation, or rejected. */
+/**
+ * Parses a program's `NODE_OPTIONS`. Each option is applied, ignored as irrelevant to a simulation, or
+ * rejected.
+ */
 import { UnsimulatedError } from "../unsimulated-error.ts";
 import { REJECTION_MODES, type RejectionMode } from "../process/program-process.ts";
 

@@ -1,4 +1,7 @@
-/** Maps stack traces from transformed TypeScript and ES modules back to the lines and columns that the user wrote. */
+/**
+ * Maps stack traces from transformed TypeScript and ES modules back to the lines and columns that the user
+ * wrote.
+ */
 import { SourceMap, type SourceMapping, type SourceMapPayload } from "node:module";
 import { type Replacement, replaceMethod } from "../replacement.ts";
 import { type Edited, originalColumn } from "./transform/edits.ts";
@@ -39,7 +42,10 @@ function inSource(file: string, [line, counted]: Position): Position {
   return entry === null ? position : originalOf(entry);
 }
 
-/** Maps a position in compiled JavaScript to the TypeScript source. Returns null for a line that the compiler added. */
+/**
+ * Maps a position in compiled JavaScript to the TypeScript source. Returns null for a line that the compiler
+ * added.
+ */
 export function inTypeScript(file: string, position: Position): Position | null {
   const entry = entryAt(file, position);
   if (entry === null) return position;

@@ -1,7 +1,10 @@
 import { statSync } from "node:fs";
 import { hostPath } from "../host/paths.ts";
 
-/** Thrown when a program cannot be loaded. The message is one line that starts with the file and, if known, the line and column. */
+/**
+ * Thrown when a program cannot be loaded. The message is one line that starts with the file and, if known,
+ * the line and column.
+ */
 export class ProgramError extends Error {
   override readonly name = "ProgramError";
 }

@@ -1,6 +1,6 @@
 /**
- * The globals that differ between programs. The simulator needs the real ones, so a program's code is compiled inside a function
- * that has these names as parameters.
+ * The globals that differ between programs. The simulator needs the real ones, so a program's code is
+ * compiled inside a function that has these names as parameters.
  */
 import { compileFunction } from "node:vm";
 import { memoized } from "../../../engine/kernel/collections.ts";
@@ -22,20 +22,26 @@ type Refresh = (values: readonly unknown[]) => void;
 /** An expression that is compiled once, and evaluated with fresh globals for each start of a program. */
 export interface Scoped<T> {
   readonly make: (...values: readonly unknown[]) => readonly [T, Refresh];
-  /** Whether the code calls `Function`. If not, it gets the real `Function`, so that `fn.constructor === Function` holds. */
+  /**
+   * Whether the code calls `Function`. If not, it gets the real `Function`, so that
+   * `fn.constructor === Function` holds.
+   */
   readonly makesFunctions: boolean;
 }
 
 const PARAMETERS = [IMPORT, "Function", ...SCOPED_NAMES];
 
-/** Matches assignments to globals, such as `Promise = require("bluebird")`. A false match, as in a comment, is harmless. */
+/**
+ * Matches assignments to globals, such as `Promise = require("bluebird")`. A false match, as in a comment, is
+ * harmless.
+ */
 const ASSIGNED = /^(?:Promise|Date|fetch|crypto|performance|console|setImmediate)(?= ?=[^=])/gm;
 
 const assignedIn = (code: string): readonly string[] => code.match(ASSIGNED) ?? [];
 
 /**
- * Returns the code that precedes a module's wrapper function. Globals that the module assigns are routed to `globalThis`, since
- * other modules would not see an assignment to a parameter.
+ * Returns the code that precedes a module's wrapper function. Globals that the module assigns are routed to
+ * `globalThis`, since other modules would not see an assignment to a parameter.
  */
 export function openingOf(code: string, assigned = assignedIn(code)): string {
   const accessors = assigned.map(
@@ -72,7 +78,10 @@ export function script<T>(code: T): T | string {
   return cached(["script", code], () => transformScript(code)).code;
 }
 
-/** Compiled `new Function` sources are memoized, because validators and routers generate the same functions at each start. */
+/**
+ * Compiled `new Function` sources are memoized, because validators and routers generate the same functions at
+ * each start.
+ */
 const expressions = new Map<string, Scoped<unknown>>();
 const EXPRESSIONS_MAX = 2000;
 
@@ -85,7 +94,10 @@ export interface Scope {
   readonly global: GlobalObject;
   /** Evaluates a compiled expression with this program's globals. */
   enter<T>(scoped: Scoped<T>, load: Import): T;
-  /** Updates the globals in all loaded modules after the program has replaced one, as in `globalThis.fetch = traced`. */
+  /**
+   * Updates the globals in all loaded modules after the program has replaced one, as in
+   * `globalThis.fetch = traced`.
+   */
   refresh(): void;
 }
 
@@ -133,8 +145,8 @@ export function createRealScope(): Scope {
 type Work = (...args: readonly unknown[]) => unknown;
 
 /**
- * The `Function` constructor for one program instance. The functions that it creates see the program's globals, like the rest of
- * its code.
+ * The `Function` constructor for one program instance. The functions that it creates see the program's
+ * globals, like the rest of its code.
  * @param evaluate evaluates an expression with the program's globals
  */
 function createFunction(global: object, evaluate: (code: string) => unknown): FunctionConstructor {

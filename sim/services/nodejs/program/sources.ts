@@ -64,7 +64,10 @@ const loadedFromPackages = (): string[] =>
     .flatMap((input) => /^file (.*\.[cm]?js)$/s.exec(input)?.[1] ?? [])
     .filter(isInstalled);
 
-/** Returns the string literals in the package files that programs have loaded so far, considering only files that match `wanted`. */
+/**
+ * Returns the string literals in the package files that programs have loaded so far, considering only files
+ * that match `wanted`.
+ */
 export function textsInPackages(wanted: RegExp): readonly string[] {
   const paths = loadedFromPackages().toSorted();
   const texts = paths.flatMap((path) => {
@@ -76,8 +79,8 @@ export function textsInPackages(wanted: RegExp): readonly string[] {
 }
 
 /**
- * Whether a started program has loaded the `graphql` package, or mentions GraphQL in a path or import. An installed package is
- * not enough, since many tools depend on it.
+ * Whether a started program has loaded the `graphql` package, or mentions GraphQL in a path or import. An
+ * installed package is not enough, since many tools depend on it.
  *
  * @throws ProgramError
  */
@@ -85,7 +88,10 @@ export const usesGraphql = (file: string): boolean =>
   loadedFromPackages().some((path) => path.includes("/node_modules/graphql/")) ||
   textsIn(file).some((text) => /^\S*graphql\S*$/i.test(text));
 
-/** Like `usesGraphql`, but for use before the program starts, so an installed package is enough. @throws ProgramError */
+/**
+ * Like `usesGraphql`, but for use before the program starts, so an installed package is enough. @throws
+ * ProgramError
+ */
 export const mayUseGraphql = (file: string): boolean =>
   resolveInProject("graphql", file) !== null || usesGraphql(file);
 

@@ -48,7 +48,10 @@ export function runTranspiled({ shape, body, exports, require, hoistsImports }: 
   steps.next();
 }
 
-/** Creates the value of `import * as x`. It has a `default`, as with `esModuleInterop`, and stays callable, as without that option. */
+/**
+ * Creates the value of `import * as x`. It has a `default`, as with `esModuleInterop`, and stays callable, as
+ * without that option.
+ */
 function namespaceOf(exports: Exports): unknown {
   if (Object(exports) !== exports) return { default: exports };
   if (isMarked(exports)) return exports;

@@ -1,4 +1,7 @@
-/** Diffie-Hellman and ECDH key exchanges for `node:crypto`, with private keys from the run's seeded randomness. */
+/**
+ * Diffie-Hellman and ECDH key exchanges for `node:crypto`, with private keys from the run's seeded
+ * randomness.
+ */
 import crypto from "node:crypto";
 import { curveOf, type Draw, scalar } from "./curves.ts";
 
@@ -22,7 +25,10 @@ export function createExchanges(draw: Draw): Readonly<Record<string, unknown>> {
     };
 
   const create = withSecret(crypto.createDiffieHellman);
-  /** Node's predefined groups have no `setPrivateKey`, so build an ordinary exchange with the same prime and generator. */
+  /**
+   * Node's predefined groups have no `setPrivateKey`, so build an ordinary exchange with the same prime and
+   * generator.
+   */
   const inGroup = (name: string): crypto.DiffieHellman => {
     const group = crypto.getDiffieHellman(name);
     return create(...([group.getPrime(), group.getGenerator()] as never[]));

@@ -26,14 +26,18 @@ const PLAIN: Readonly<Record<string, readonly [prefix: string, bytes: number]>> 
   x448: ["3046020100300506032b656f043a0438", 56],
 };
 
-/** Primality tests are memoized because they dominate key generation. This does not change which candidates are drawn. */
+/**
+ * Primality tests are memoized because they dominate key generation. This does not change which candidates
+ * are drawn.
+ */
 const isPrime = (candidate: bigint): boolean =>
   remembered(["isPrime", candidate], () => crypto.checkPrimeSync(candidate));
 
 function prime(draw: Draw, bits: number, isGood: (candidate: bigint) => boolean = () => true): bigint {
   const size = Math.ceil(bits / 8);
   for (;;) {
-    // Set the lowest bit to make the number odd, and the top two so that a product of two primes has the full bit length.
+    // Set the lowest bit to make the number odd, and the top two so that a product of two primes has the full
+    // bit length.
     const candidate = BigInt.asUintN(bits, numberOf(draw(size))) | (3n << BigInt(bits - 2)) | 1n;
     if (SMALL.some((small) => candidate % small === 0n && candidate !== small)) continue;
     if (isGood(candidate) && isPrime(candidate)) return candidate;

@@ -1,4 +1,7 @@
-/** Provides `Math.random` and the random functions of `node:crypto` to a simulated program, all derived from the run's seed. */
+/**
+ * Provides `Math.random` and the random functions of `node:crypto` to a simulated program, all derived from
+ * the run's seed.
+ */
 import crypto from "node:crypto";
 import { createRandomBytes } from "../../../engine/nodejs/random-bytes.ts";
 import { changedModule } from "../changed-module.ts";

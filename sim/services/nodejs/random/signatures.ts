@@ -12,7 +12,10 @@ interface KeyOptions {
 type Key = crypto.KeyLike & KeyOptions;
 
 export function createSignatures(draw: Draw) {
-  /** Signs with seeded randomness. Returns null if the algorithm is deterministic or unsupported here, so that Node signs instead. */
+  /**
+   * Signs with seeded randomness. Returns null if the algorithm is deterministic or unsupported here, so that
+   * Node signs instead.
+   */
   function signSeeded(algorithm: string | null | undefined, data: Uint8Array, key: Key): Buffer | null {
     if (typeof algorithm !== "string") return null;
     const given = key.key instanceof crypto.KeyObject ? key.key : key;

@@ -39,7 +39,9 @@ export function createSubtleRandomness(draw: Draw) {
     return /^(?:Ed|X)(?:25519|448)$/.test(name) ? createPrivateKey(draw, name.toLowerCase(), {}) : null;
   }
 
-  /** Maps each private `CryptoKey` to its key material, which Node does not expose for a non-extractable key. */
+  /**
+   * Maps each private `CryptoKey` to its key material, which Node does not expose for a non-extractable key.
+   */
   const secrets = new WeakMap<object, KeyObject>();
 
   async function importPair(

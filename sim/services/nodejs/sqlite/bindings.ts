@@ -1,4 +1,7 @@
-/** `node:sqlite` and better-sqlite3 for a simulated program. Both run their real code, and only SQLite's file system is replaced. */
+/**
+ * `node:sqlite` and better-sqlite3 for a simulated program. Both run their real code, and only SQLite's file
+ * system is replaced.
+ */
 import { createRequire } from "node:module";
 import { copyExports } from "../addons/membrane.ts";
 import type { Native } from "../addons/native-call.ts";
@@ -37,7 +40,10 @@ const FD_ARGUMENT = 8;
 
 export function createBetterSqlite(instance: ProgramInstance, addon: BetterSqlite): unknown {
   const gate = createSqliteGate(instance, addon.Database, argumentsFor);
-  /** Re-registers this program's `SqliteError` class before each call, because the addon stores only one for all programs. */
+  /**
+   * Re-registers this program's `SqliteError` class before each call, because the addon stores only one for
+   * all programs.
+   */
   let initialize: Native | undefined;
   return copyExports(addon, (name, call, args) => {
     if (name === "initialize" || name === "setErrorConstructor")

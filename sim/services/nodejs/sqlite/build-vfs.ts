@@ -9,7 +9,10 @@ import { inTemporaryFolder, noteFullDisk, saysDiskIsFull } from "../../../engine
 import { packageFile } from "../../../engine/files/package-files.ts";
 import { UnsimulatedError } from "../unsimulated-error.ts";
 
-/** `nodelete` keeps the library loaded, because SQLite holds pointers into it after the loading thread has ended. */
+/**
+ * `nodelete` keeps the library loaded, because SQLite holds pointers into it after the loading thread has
+ * ended.
+ */
 const LINUX = {
   flags: ["-Wl,-z,nodelete", "-Wl,--no-as-needed", "-ldl"],
   install: "apt-get install gcc libc6-dev",

@@ -1,6 +1,7 @@
 /**
- * Wraps every call into a SQLite binding. Connections open on the simulated file system, and stay referenced until their program
- * ends. If the garbage collector closed one, it would write files at a nondeterministic time.
+ * Wraps every call into a SQLite binding. Connections open on the simulated file system, and stay referenced
+ * until their program ends. If the garbage collector closed one, it would write files at a nondeterministic
+ * time.
  */
 import { resolve } from "node:path/posix";
 import { memoized } from "../../../engine/kernel/collections.ts";
@@ -15,9 +16,15 @@ import { Vfs } from "./vfs.ts";
 import { pathOfUrl } from "../host/paths.ts";
 import { ignoringErrors, succeeds } from "../../../engine/kernel/try-or.ts";
 
-/** The SQLite databases that the programs of one machine have opened, so that the simulator can read their rows. */
+/**
+ * The SQLite databases that the programs of one machine have opened, so that the simulator can read their
+ * rows.
+ */
 export interface OpenedDatabases {
-  /** For each database path, a function that opens another connection, which closes when the given program ends. */
+  /**
+   * For each database path, a function that opens another connection, which closes when the given program
+   * ends.
+   */
   readonly files: Map<string, (instance: ProgramInstance) => Connection>;
   /** Returns the connection to the most recent in-memory database, or null once it is closed. */
   inMemory: (() => Connection | null) | null;
@@ -88,7 +95,8 @@ export const nativeCallsFor = (instance: ProgramInstance): NativeCalls =>
   (loaded ??= loadBridge(instance)).addon;
 
 /**
- * @param argumentsFor returns constructor arguments for a connection that may load extensions and never waits for a lock
+ * @param argumentsFor returns constructor arguments for a connection that may load extensions and never waits
+ * for a lock
  * @param isOwn true for the simulator's own connections
  */
 export function createSqliteGate(
@@ -100,7 +108,10 @@ export function createSqliteGate(
   /** Row iterators are tracked because they must be closed before their connections. */
   const iterators = new Set<Iterator<unknown>>();
   const connections = new Set<Connection>();
-  /** Saves the error that a callback threw. V8 would lose it when SQLite rolls back, because the rollback runs JavaScript. */
+  /**
+   * Saves the error that a callback threw. V8 would lose it when SQLite rolls back, because the rollback runs
+   * JavaScript.
+   */
   const thrown: unknown[] = [];
   let depth = 0;
 
@@ -136,7 +147,8 @@ export function createSqliteGate(
   function closeAll(): void {
     if (loaded === undefined) return;
     loaded.vfs.release(instance);
-    // If the program ended in the middle of a statement, close the connections only after that statement returns.
+    // If the program ended in the middle of a statement, close the connections only after that statement
+    // returns.
     if (depth > 0 || loaded.ending !== null) return;
     loaded.ending = instance;
     // Ignore errors, because the program may have closed some of these already.

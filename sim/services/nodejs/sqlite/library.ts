@@ -1,4 +1,7 @@
-/** Synchronous connections of the SQLite that is compiled into an addon, through its C interface: https://sqlite.org/c3ref/intro.html. */
+/**
+ * Synchronous connections of the SQLite that is compiled into an addon, through its C interface:
+ * https://sqlite.org/c3ref/intro.html.
+ */
 
 /** An integer or pointer argument of a C function. */
 type Word = bigint | number | Buffer;
@@ -12,7 +15,10 @@ export interface NativeCalls {
   columnDouble(address: bigint, statement: bigint, index: number): number;
   /** @param length -1 for a C string */
   read(address: bigint, length: number): Buffer;
-  /** Returns the address of a SQLite busy handler that never waits. `wasBusy` reports whether SQLite has called that handler. */
+  /**
+   * Returns the address of a SQLite busy handler that never waits. `wasBusy` reports whether SQLite has
+   * called that handler.
+   */
   busyHandler(): bigint;
   wasBusy(): bigint;
 }
@@ -48,7 +54,10 @@ const cString = (text: string): Buffer => Buffer.from(`${text}\0`);
 export const exportsSqlite = (native: NativeCalls, file: string): boolean =>
   native.find(cString(file), cString("sqlite3_open_v2")) !== 0n;
 
-/** Wraps the C functions of the SQLite in the loaded addon at `file`. Their names are given without the prefix `sqlite3_`. */
+/**
+ * Wraps the C functions of the SQLite in the loaded addon at `file`. Their names are given without the prefix
+ * `sqlite3_`.
+ */
 function sqliteFunctionsOf(native: NativeCalls, file: string) {
   const addresses = new Map<string, bigint>();
   function addressOf(name: string): bigint {

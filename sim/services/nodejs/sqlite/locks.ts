@@ -1,4 +1,7 @@
-/** Simulates what connections to one SQLite file share: its locks and its write-ahead log (WAL) index. Both exist only in memory. */
+/**
+ * Simulates what connections to one SQLite file share: its locks and its write-ahead log (WAL) index. Both
+ * exist only in memory.
+ */
 
 /** The levels of SQLite's file lock. */
 const [NONE, SHARED, RESERVED, PENDING, EXCLUSIVE] = [0, 1, 2, 3, 4];

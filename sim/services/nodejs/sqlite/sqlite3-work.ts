@@ -1,6 +1,6 @@
 /**
- * Replaces the libuv thread work of the `sqlite3` package, for one connection. Jobs run in order, one per event loop turn. A job
- * that hits a lock waits in virtual time, and blocks only its own connection.
+ * Replaces the libuv thread work of the `sqlite3` package, for one connection. Jobs run in order, one per
+ * event loop turn. A job that hits a lock waits in virtual time, and blocks only its own connection.
  */
 import { AsyncResource } from "node:async_hooks";
 import type { Gate } from "../addons/membrane.ts";
@@ -44,7 +44,10 @@ export class WorkQueue {
       this.#begin(0, 0, 0);
   }
 
-  /** Runs a `busy_timeout` pragma and copies its value to `busyTimeoutMs`. SQLite's own busy handler would block the program. */
+  /**
+   * Runs a `busy_timeout` pragma and copies its value to `busyTimeoutMs`. SQLite's own busy handler would
+   * block the program.
+   */
   #withOwnTimeout(work: () => void): void {
     const connection = this.connection as Connection;
     connection.call("busy_timeout", this.busyTimeoutMs);

@@ -1,6 +1,7 @@
 /**
- * Reimplements the classes of the `sqlite3` package on top of the SQLite in its addon. The originals use other threads, which
- * cannot reach the simulated disk. Queues, locks and callbacks follow database.cc and statement.cc of version 5.1.
+ * Reimplements the classes of the `sqlite3` package on top of the SQLite in its addon. The originals use
+ * other threads, which cannot reach the simulated disk. Queues, locks and callbacks follow database.cc and
+ * statement.cc of version 5.1.
  */
 import type { EventEmitter } from "node:events";
 import { isDate, isRegExp } from "node:util/types";
@@ -97,7 +98,9 @@ function parametersOf(args: readonly unknown[]): [Parameters, Callback] {
   return [named, callback];
 }
 
-/** Orders the calls on one database. An exclusive call waits for all earlier calls, and blocks all later ones. */
+/**
+ * Orders the calls on one database. An exclusive call waits for all earlier calls, and blocks all later ones.
+ */
 class Schedule {
   isOpen = false;
   isLocked = false;
@@ -116,7 +119,10 @@ class Schedule {
     return this.work.connection as Connection;
   }
 
-  /** @param reject runs instead of `begin` if the database is closed, and returns the callback that gets the error */
+  /**
+   * @param reject runs instead of `begin` if the database is closed, and returns the callback that gets the
+   * error
+   */
   add(begin: () => void, isExclusive: boolean, reject: () => Callback): void {
     if (!this.isOpen && this.isLocked) return fail(this.owner, misuse("Database is closed"), reject());
     if (!this.isOpen || ((this.isLocked || isExclusive || this.isSerial) && this.pending > 0))

@@ -1,6 +1,7 @@
 /**
- * SQLite's files, clock and randomness on a simulated machine. `sqlite-vfs.c` forwards each operation here. It writes and syncs
- * what SQLite's own file system for Unix does, so a crash loses what the pragmas `journal_mode` and `synchronous` allow.
+ * SQLite's files, clock and randomness on a simulated machine. `sqlite-vfs.c` forwards each operation here.
+ * It writes and syncs what SQLite's own file system for Unix does, so a crash loses what the pragmas
+ * `journal_mode` and `synchronous` allow.
  */
 import type crypto from "node:crypto";
 import { dirname, resolve } from "node:path/posix";
@@ -28,7 +29,10 @@ interface OpenFile {
   readonly path: string;
   readonly fd: number;
   readonly locks: FileLocks;
-  /** The folder of a newly created SQLite journal file. The folder is synced together with the file's first sync. */
+  /**
+   * The folder of a newly created SQLite journal file. The folder is synced together with the file's first
+   * sync.
+   */
   unsyncedFolder: string | null;
 }
 
@@ -112,7 +116,10 @@ export class Vfs {
     return this.lastId;
   }
 
-  /** Lets the fault search inject a failure at a SQLite transaction's first write. Returns true if the write must fail. */
+  /**
+   * Lets the fault search inject a failure at a SQLite transaction's first write. Returns true if the write
+   * must fail.
+   */
   private isFaultInjected(file: OpenFile, name: string): boolean {
     if (!file.locks.isWriter) this.written.delete(file);
     const writes = activeWiretap()?.writes;
@@ -126,7 +133,10 @@ export class Vfs {
     return writes(instance, { verb: "transaction", paths: [database.path] }) || instance.isOver;
   }
 
-  /** @param id the id of an open file, or 0 for an operation that needs no open file and runs on the machine of `caller` */
+  /**
+   * @param id the id of an open file, or 0 for an operation that needs no open file and runs on the machine
+   * of `caller`
+   */
   perform(
     caller: ProgramInstance | null,
     name: string,
@@ -138,7 +148,8 @@ export class Vfs {
     const file = this.files.get(id);
     const instance = id === 0 ? caller : file?.instance;
     if (name === "close") this.files.delete(id);
-    // Fail all I/O of a crashed program. Closing its connections to free memory must not roll back or checkpoint anything.
+    // Fail all I/O of a crashed program. Closing its connections to free memory must not roll back or
+    // checkpoint anything.
     if (instance?.isOver !== false) return IOERR;
     try {
       if (name === "open") return this.open(instance, pathIn(bytes) || "/tmp/sqlite-temporary", a);

@@ -30,11 +30,16 @@ export function createDate(instance: Present): DateConstructor {
   return Object.assign(MachineDate, { now: nowMs, parse, UTC: Date.UTC }) as unknown as DateConstructor;
 }
 
-/** Points the shared `Date.prototype.constructor` at a program's own `Date`, because packages test `value.constructor === Date`. */
+/**
+ * Points the shared `Date.prototype.constructor` at a program's own `Date`, because packages test
+ * `value.constructor === Date`.
+ */
 export function useDateClass(own: unknown): void {
   // oxlint-disable-next-line no-extend-native -- it is put back after the run
   Date.prototype.constructor = own as DateConstructor;
 }
 
-/** Restores `Date.prototype.constructor` after a run. Each program sets it to its own class whenever it runs. */
+/**
+ * Restores `Date.prototype.constructor` after a run. Each program sets it to its own class whenever it runs.
+ */
 export const dateClassReplacement: Replacement = { install() {}, remove: () => useDateClass(Date) };

@@ -1,6 +1,6 @@
 /**
- * Simulates the legacy `unenroll` and `active` functions of `node:timers`, which some Node versions still have. `enroll` starts
- * no timer, so it needs no replacement.
+ * Simulates the legacy `unenroll` and `active` functions of `node:timers`, which some Node versions still
+ * have. `enroll` starts no timer, so it needs no replacement.
  */
 import { Timeout } from "../../../engine/nodejs/timeout.ts";
 

@@ -3,7 +3,10 @@ import { createHistogram, type IntervalHistogram } from "node:perf_hooks";
 const NS_PER_MS = 1_000_000;
 const RESOLUTION_MS = 10;
 
-/** Simulates `perf_hooks.monitorEventLoopDelay`. It reports no lag, because a simulated event loop is always on time. */
+/**
+ * Simulates `perf_hooks.monitorEventLoopDelay`. It reports no lag, because a simulated event loop is always
+ * on time.
+ */
 export function monitorEventLoopDelay({ resolution = RESOLUTION_MS } = {}): IntervalHistogram {
   const histogram = createHistogram();
   const clear = histogram.reset.bind(histogram);

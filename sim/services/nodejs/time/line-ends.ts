@@ -1,4 +1,7 @@
-/** Makes readline's `crlfDelay`, the longest gap between the CR and LF of one line ending, use the simulated clock. */
+/**
+ * Makes readline's `crlfDelay`, the longest gap between the CR and LF of one line ending, use the simulated
+ * clock.
+ */
 import { createInterface, Interface } from "node:readline";
 import { PassThrough } from "node:stream";
 import { runningInstance } from "../program-instance.ts";
@@ -8,12 +11,17 @@ interface Reader {
   readonly crlfDelay: number;
 }
 
-/** The symbol under which Node stores the real time of the last CR, or 0. Node compares it with the real clock. */
+/**
+ * The symbol under which Node stores the real time of the last CR, or 0. Node compares it with the real
+ * clock.
+ */
 const RETURN_AT = Object.getOwnPropertySymbols(createInterface({ input: new PassThrough() })).filter(
   ({ description }) => description === "_sawReturnAt",
 );
 
-/** When each reader last saw a CR, by the simulated clock, or by the real clock outside simulated programs. */
+/**
+ * When each reader last saw a CR, by the simulated clock, or by the real clock outside simulated programs.
+ */
 const returns = new WeakMap<Reader, number>();
 
 const nowMs = (): number => runningInstance()?.watch.now().wallMs ?? Date.now();

@@ -1,6 +1,6 @@
 /**
- * Makes local time follow each program's `TZ` variable (UTC by default) instead of the host's zone. All programs share
- * `Date.prototype`, so the replaced methods look up the running program.
+ * Makes local time follow each program's `TZ` variable (UTC by default) instead of the host's zone. All
+ * programs share `Date.prototype`, so the replaced methods look up the running program.
  */
 import { runningInstance } from "../program-instance.ts";
 import { type Replacement, replaceMethod, replaceProperty } from "../replacement.ts";
@@ -15,7 +15,10 @@ function ownZone(): string | null {
   return instance === null ? null : zoneOf(instance.env["TZ"]);
 }
 
-/** Replaces a local-time method of `Date`. The first argument of `make` is a date whose UTC fields hold the local time. */
+/**
+ * Replaces a local-time method of `Date`. The first argument of `make` is a date whose UTC fields hold the
+ * local time.
+ */
 function replaceLocal(
   name: string,
   make: (shown: Date, zone: string, date: Date, args: never[]) => unknown,
@@ -118,13 +121,19 @@ export const localTimeReplacements: readonly Replacement[] = [
 
 const ISO_WITHOUT_ZONE = /^[+-]?\d{4,6}-\d\d-\d\dT\d\d:\d\d(?::\d\d(?:\.\d+)?)?$/;
 const ISO_DAY = /^[+-]?\d{4,6}(?:-\d\d){0,2}$/;
-/** Matches a zone name, or a UTC offset after a time. The time is required so that `-2024` in `12-31-2024` is not an offset. */
+/**
+ * Matches a zone name, or a UTC offset after a time. The time is required so that `-2024` in `12-31-2024` is
+ * not an offset.
+ */
 const WITH_ZONE =
   /\b(?:Z|UTC?|GMT|[ECMP][SD]T)\b|\dZ\b|(?::\d\d(?:\.\d+)?(?:\s*[ap]m)?|GMT|UTC?)\s*[+-]\d\d:?\d\d\b/i;
 /** Matches parenthesized text, which `Date.parse` ignores. */
 const REMARK = /\([^)]*\)/g;
 
-/** Like `Date.parse`, but reads text without a zone as local time in `zone`. A date-only ISO 8601 string stays UTC. */
+/**
+ * Like `Date.parse`, but reads text without a zone as local time in `zone`. A date-only ISO 8601 string stays
+ * UTC.
+ */
 export function parseLocal(text: string, zone: string): number {
   if (ISO_WITHOUT_ZONE.test(text)) return momentOf(zone, Date.parse(`${text}Z`));
   if (ISO_DAY.test(text) || WITH_ZONE.test(text.replace(REMARK, ""))) return Date.parse(text);

@@ -8,7 +8,10 @@ const OWN_TYPES: ReadonlySet<string> = new Set(["mark", "measure"]);
 type Listener = ConstructorParameters<typeof perfHooks.PerformanceObserver>[0];
 type Observed = Parameters<perfHooks.PerformanceObserver["observe"]>[0];
 
-/** @param performance the program's `performance` object, which is patched to track the entries that it creates */
+/**
+ * @param performance the program's `performance` object, which is patched to track the entries that it
+ * creates
+ */
 export function createPerformanceObserver(
   instance: ProgramInstance,
   performance: typeof perfHooks.performance,
@@ -24,7 +27,10 @@ export function createPerformanceObserver(
     Object.defineProperty(performance, name, { value, writable: true, configurable: true });
   }
 
-  /** Node notifies every observer in the process of every entry, so this class filters out those of other programs. */
+  /**
+   * Node notifies every observer in the process of every entry, so this class filters out those of other
+   * programs.
+   */
   return class PerformanceObserver extends perfHooks.PerformanceObserver {
     /** Buffered entries from before `observe` was called, which have not been delivered yet. */
     private earlier: readonly PerformanceEntry[] = [];

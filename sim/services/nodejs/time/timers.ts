@@ -6,8 +6,8 @@ import { type ProgramInstance, nextTurn, runningInstance } from "../program-inst
 import { timerTap } from "./timer-tap.ts";
 
 /**
- * The timer state of each program. A timer belongs to the calling program, even if it uses another program's `setTimeout`, as
- * happens when a program adds a helper such as `Promise.delay` to a shared built-in class.
+ * The timer state of each program. A timer belongs to the calling program, even if it uses another program's
+ * `setTimeout`, as happens when a program adds a helper such as `Promise.delay` to a shared built-in class.
  */
 const hosts = new WeakMap<ProgramInstance, TimerHost>();
 
@@ -28,7 +28,10 @@ export function createInstanceTimers(instance: ProgramInstance): Timers {
   return createTimers(host, () => hosts.get(runningInstance() ?? instance) ?? host);
 }
 
-/** Starts one of Node's own timers, such as the idle timeout of a socket. It does not keep the program running. */
+/**
+ * Starts one of Node's own timers, such as the idle timeout of a socket. It does not keep the program
+ * running.
+ */
 export function internalTimeout(instance: ProgramInstance, options: TimeoutOptions): Timeout {
   return new Timeout(timeoutHost(instance, true), 0, new Map(), options).unref();
 }

@@ -1,10 +1,15 @@
 /** Parses the user's setting for the wall clock time at which a run starts. */
 import { types } from "node:util";
 
-/** The years 2000 to 2099, when simulated TLS certificates are valid. The range also rejects a timestamp in seconds. */
+/**
+ * The years 2000 to 2099, when simulated TLS certificates are valid. The range also rejects a timestamp in
+ * seconds.
+ */
 const [START_MS_MIN, START_MS_END] = [946_684_800_000, 4_102_444_800_000];
 
-/** Matches an ISO 8601 date, or a date and time with a zone. A time without a zone would depend on the host. */
+/**
+ * Matches an ISO 8601 date, or a date and time with a zone. A time without a zone would depend on the host.
+ */
 const MOMENT = /^(\d{4}-\d\d-\d\d)(?:[T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:?\d\d))?$/;
 
 export const EXPECTED_START =

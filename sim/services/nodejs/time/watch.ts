@@ -1,6 +1,6 @@
 /**
- * The clock that a program sees. Computation normally takes no virtual time, but a program may busy-wait by polling the clock. In
- * that case time advances for the program, and its machine stays busy meanwhile.
+ * The clock that a program sees. Computation normally takes no virtual time, but a program may busy-wait by
+ * polling the clock. In that case time advances for the program, and its machine stays busy meanwhile.
  */
 import type { MachineEnv } from "../../../engine/world/machines/machine-env.ts";
 

@@ -59,7 +59,8 @@ export function momentOf(zone: string, shownMs: number): number {
   const guess = shownMs - before;
   const offset = offsetMs(zone, guess);
   if (offset === before) return guess;
-  // The offset changes near this time. A repeated local time maps to its first occurrence, and a skipped one moves forward.
+  // The offset changes near this time. A repeated local time maps to its first occurrence, and a skipped one
+  // moves forward.
   const other = shownMs - offset;
   return offsetMs(zone, other) === offset ? other : guess;
 }

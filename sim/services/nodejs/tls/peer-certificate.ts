@@ -1,6 +1,6 @@
 /**
- * Verifies a peer's certificates at the simulated time. OpenSSL uses the real clock, and once it finds an expired certificate it
- * reports no other errors.
+ * Verifies a peer's certificates at the simulated time. OpenSSL uses the real clock, and once it finds an
+ * expired certificate it reports no other errors.
  */
 import { X509Certificate } from "node:crypto";
 import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
@@ -32,7 +32,10 @@ interface Chain {
   readonly code: Code | null;
 }
 
-/** Returns the peer's certificate and its issuers. Avoids `getPeerX509Certificate`, which makes Node drop part of the chain. */
+/**
+ * Returns the peer's certificate and its issuers. Avoids `getPeerX509Certificate`, which makes Node drop part
+ * of the chain.
+ */
 export function certificatesOf(socket: TLSSocket): readonly X509Certificate[] {
   const seen = new Set<DetailedPeerCertificate>();
   let next: DetailedPeerCertificate | undefined = socket.getPeerCertificate(true);
@@ -93,7 +96,10 @@ function errorOf(code: Code): VerifyError {
   return Object.assign(new Error(MESSAGES[code]), { code });
 }
 
-/** Parsed certificates are memoized, because most programs trust the same ones: a single CA, or Node's bundled roots. */
+/**
+ * Parsed certificates are memoized, because most programs trust the same ones: a single CA, or Node's bundled
+ * roots.
+ */
 const parsed = new Map<string, X509Certificate>();
 
 function parse(pem: string): X509Certificate {

@@ -1,9 +1,9 @@
 /**
- * A certificate authority (CA) that all simulated programs trust, like Node's bundled roots. It signs the certificates of
- * simulated third-party HTTPS services.
+ * A certificate authority (CA) that all simulated programs trust, like Node's bundled roots. It signs the
+ * certificates of simulated third-party HTTPS services.
  *
- * Its keys are derived from names, so certificates are the same in every run. Nothing outside the simulator trusts it, so the
- * keys need not be secret.
+ * Its keys are derived from names, so certificates are the same in every run. Nothing outside the simulator
+ * trusts it, so the keys need not be secret.
  */
 import { createHash, type X509Certificate } from "node:crypto";
 import { rootCertificates } from "node:tls";
@@ -64,7 +64,9 @@ export function publicAuthority(): string {
 
 let usual: readonly string[] | undefined;
 
-/** Returns the CAs that programs trust by default, in PEM format: the simulated root and Node's bundled roots. */
+/**
+ * Returns the CAs that programs trust by default, in PEM format: the simulated root and Node's bundled roots.
+ */
 export function usualAuthorities(): readonly string[] {
   return (usual ??= Object.freeze([publicAuthority(), ...rootCertificates]));
 }

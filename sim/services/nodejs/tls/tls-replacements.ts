@@ -95,8 +95,8 @@ export const tlsReplacements: readonly Replacement[] = [
 ];
 
 /**
- * Returns a function that gives a reproducible size for each write during and just after the handshake, and null later. The real
- * sizes vary between runs, because signatures and session tickets vary in length.
+ * Returns a function that gives a reproducible size for each write during and just after the handshake, and
+ * null later. The real sizes vary between runs, because signatures and session tickets vary in length.
  */
 function createMeter(socket: TLSSocket, handle: TlsHandle): () => number | null {
   let isOver = false;

@@ -4,7 +4,10 @@ import { changedModule } from "../changed-module.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 import { usualAuthorities } from "./public-authority.ts";
 
-/** The exports of `node:tls` that a program may overwrite, and that Node reads from the real module on each use. */
+/**
+ * The exports of `node:tls` that a program may overwrite, and that Node reads from the real module on each
+ * use.
+ */
 const DEFAULTS = [
   "checkServerIdentity",
   "createSecureContext",

@@ -16,7 +16,10 @@ export interface SecureContext {
   readonly context: { addCACert(pem: string): void };
 }
 
-/** Returns the CAs that a context trusts. Without a `ca` option, also adds the simulated root and `NODE_EXTRA_CA_CERTS` to it. */
+/**
+ * Returns the CAs that a context trusts. Without a `ca` option, also adds the simulated root and
+ * `NODE_EXTRA_CA_CERTS` to it.
+ */
 export function trustOf(
   instance: ProgramInstance,
   { ca, ...options }: SecureContextOptions,

@@ -1,4 +1,7 @@
-/** `WeakRef` and `FinalizationRegistry` that never collect anything, because garbage collection is nondeterministic. */
+/**
+ * `WeakRef` and `FinalizationRegistry` that never collect anything, because garbage collection is
+ * nondeterministic.
+ */
 import { EventEmitter } from "node:events";
 import { memoized } from "../../../engine/kernel/collections.ts";
 import { likeOriginals } from "../like-original.ts";

@@ -30,7 +30,10 @@ async function compileResponse(source: Response | Promise<Response>): Promise<ob
   return compileNow(await response.arrayBuffer());
 }
 
-/** These versions compile synchronously, because the real ones use other threads and finish at unpredictable times. */
+/**
+ * These versions compile synchronously, because the real ones use other threads and finish at unpredictable
+ * times.
+ */
 const parts = {
   compile: async (source: Uint8Array | ArrayBuffer) => compileNow(source),
   async instantiate(source: object, imports?: object) {

@@ -1,6 +1,6 @@
 /**
- * `fetch` and its related classes. Node implements them with undici, whose connections and timers are process-wide, so each
- * program evaluates its own copy of undici on first use.
+ * `fetch` and its related classes. Node implements them with undici, whose connections and timers are
+ * process-wide, so each program evaluates its own copy of undici on first use.
  */
 import { compileFunction } from "node:vm";
 import { nodeSources } from "../internals.ts";

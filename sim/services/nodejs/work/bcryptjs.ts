@@ -1,6 +1,7 @@
 /**
- * Memoizes the key expansion rounds of bcryptjs 2 and 3. Its loop still counts, reads the clock and yields as usual. The work on
- * its private arrays is deferred to the last round, where a memoized result can replace it.
+ * Memoizes the key expansion rounds of bcryptjs 2 and 3. Its loop still counts, reads the clock and yields as
+ * usual. The work on its private arrays is deferred to the last round, where a memoized result can replace
+ * it.
  */
 import { IMPORT } from "../program/transform/script.ts";
 import { areHashesWatched, noteHash } from "./hash-watch.ts";
@@ -52,7 +53,10 @@ export function rememberedRound(given: Round): void {
 const BASE64 = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 const BCRYPT_BASE64 = `./${BASE64.slice(0, -2)}`;
 
-/** Computes the checksum part of the bcrypt hash: a fixed text, encrypted 64 times with Blowfish (Provos and Mazières, 1999). */
+/**
+ * Computes the checksum part of the bcrypt hash: a fixed text, encrypted 64 times with Blowfish (Provos and
+ * Mazières, 1999).
+ */
 function checksumOf({ P, S }: Round): string {
   const box = (at: number, byte: number): number => S[256 * at + (byte & 255)] as number;
   const mixed = (x: number): number => ((box(0, x >>> 24) + box(1, x >>> 16)) ^ box(2, x >>> 8)) + box(3, x);

@@ -1,6 +1,6 @@
 /**
- * Makes zlib deterministic. Node compresses on other threads, which finish at unpredictable times. Here the work runs
- * synchronously, and the callback runs in the next event loop turn.
+ * Makes zlib deterministic. Node compresses on other threads, which finish at unpredictable times. Here the
+ * work runs synchronously, and the callback runs in the next event loop turn.
  */
 import { compressionHandles } from "../internals.ts";
 import { holdUntilNextTurn, runningInstance } from "../program-instance.ts";

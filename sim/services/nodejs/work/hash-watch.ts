@@ -1,4 +1,7 @@
-/** Records the short strings that programs hash, and the results, so that `init` can learn the passwords in a database's seed data. */
+/**
+ * Records the short strings that programs hash, and the results, so that `init` can learn the passwords in a
+ * database's seed data.
+ */
 import { isUtf8 } from "node:buffer";
 import crypto from "node:crypto";
 import { runningInstance } from "../program-instance.ts";
@@ -7,7 +10,10 @@ import { type Replacement, replaceMethod } from "../replacement.ts";
 export interface Hashed {
   /** The hash's inputs. There may be several, such as a salt followed by a password. */
   readonly texts: readonly string[];
-  /** Fragments of the hash in common encodings, each `MARK_LENGTH` characters long, to search for in stored data. */
+  /**
+   * Fragments of the hash in common encodings, each `MARK_LENGTH` characters long, to search for in stored
+   * data.
+   */
   readonly marks: readonly string[];
   /** Whether the hash function is a deliberately slow one for passwords. */
   readonly isSlow: boolean;
@@ -15,7 +21,10 @@ export interface Hashed {
 
 export const MARK_LENGTH = 16;
 const TEXT_LENGTH_MAX = 256;
-/** The most hashes to record. Slow and fast hashes are counted separately, so that checksums do not crowd out passwords. */
+/**
+ * The most hashes to record. Slow and fast hashes are counted separately, so that checksums do not crowd out
+ * passwords.
+ */
 const COUNT_MAX = 5000;
 
 type Listener = (hashed: Hashed) => void;

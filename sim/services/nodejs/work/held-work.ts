@@ -1,6 +1,6 @@
 /**
- * Returns the virtual delay of thread pool work. It is 0 unless the race search delays the work so that another request overtakes
- * it.
+ * Returns the virtual delay of thread pool work. It is 0 unless the race search delays the work so that
+ * another request overtakes it.
  */
 import { AsyncResource } from "node:async_hooks";
 import { activeWiretap, type WaitKind } from "../net/wiretap.ts";

@@ -38,7 +38,8 @@ export function deriveBits(
   const key = memoKey(["deriveBits", algorithm, secret, length]);
   if (key === null) return null;
   const known = memo.get(key) as Buffer | undefined;
-  // If the result is memoized, still run one iteration, so that arguments are validated and the result arrives in the same way.
+  // If the result is memoized, still run one iteration, so that arguments are validated and the result
+  // arrives in the same way.
   const asked = known === undefined ? algorithm : { ...algorithm, iterations: 1 };
   return crypto.subtle.deriveBits(asked, password, length).then((bits) => {
     if (known === undefined) memo.set(key, new Uint8Array(bits));

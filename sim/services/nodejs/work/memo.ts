@@ -1,6 +1,7 @@
 /**
- * Memoizes expensive pure functions, such as password hashes, across all runs on this thread. Programs must not be able to detect
- * a hit. Inputs are kept only as a digest, and never on disk, because that digest is easy to crack.
+ * Memoizes expensive pure functions, such as password hashes, across all runs on this thread. Programs must
+ * not be able to detect a hit. Inputs are kept only as a digest, and never on disk, because that digest is
+ * easy to crack.
  */
 import { createHash } from "node:crypto";
 import { isAnyArrayBuffer } from "node:util/types";
@@ -13,7 +14,10 @@ const ENTRY_BYTES = 200;
 
 const sizeOf = (value: MemoValue): number => ENTRY_BYTES + (typeof value === "boolean" ? 0 : value.length);
 
-/** Copies a buffer into its own memory, because programs can mutate it and can see whether it comes from Node's pool. */
+/**
+ * Copies a buffer into its own memory, because programs can mutate it and can see whether it comes from
+ * Node's pool.
+ */
 const copyOf = <T extends MemoValue>(value: T): T =>
   value instanceof Uint8Array ? (Buffer.from(new Uint8Array(value).buffer) as Uint8Array as T) : value;
 

@@ -1,6 +1,6 @@
 /**
- * Tracks work that must run on Node's real threads. Virtual time stops until the work is done, and results are delivered in the
- * order in which the work was started.
+ * Tracks work that must run on Node's real threads. Virtual time stops until the work is done, and results
+ * are delivered in the order in which the work was started.
  */
 let pending = 0;
 let last: Promise<unknown> = Promise.resolve();

@@ -1,8 +1,9 @@
 /**
  * `Atomics.wait`, `waitAsync` and `notify` in virtual time.
  *
- * All simulated threads share one real stack, so a blocked thread cannot be suspended. Instead it runs the other worker threads'
- * events itself, until one of them wakes it. Promise jobs and network events are delayed until then.
+ * All simulated threads share one real stack, so a blocked thread cannot be suspended. Instead it runs the
+ * other worker threads' events itself, until one of them wakes it. Promise jobs and network events are
+ * delayed until then.
  */
 import { promiseHooks } from "node:v8";
 import type { MachineEnv } from "../../../engine/world/machines/machine-env.ts";
@@ -42,14 +43,20 @@ function waitingIn({ mainThread }: ProgramInstance): Waiting {
   return memoized(processes, mainThread, () => ({ waiters: new Set(), blocked: new Set(), steps: 0 }));
 }
 
-/** Whether any thread of the process is blocked in `Atomics.wait`, during which no simulator events are delivered. */
+/**
+ * Whether any thread of the process is blocked in `Atomics.wait`, during which no simulator events are
+ * delivered.
+ */
 export const isProcessBlocked = ({ mainThread }: ProgramInstance): boolean =>
   (processes.get(mainThread)?.blocked.size ?? 0) > 0;
 
 const cellOf = (array: Int32Array, index = 0): Uint8Array =>
   new Uint8Array(array.buffer, array.byteOffset + index * array.BYTES_PER_ELEMENT, 1);
 
-/** Tests whether two views share memory by flipping a bit, because each thread has its own object for a shared buffer. */
+/**
+ * Tests whether two views share memory by flipping a bit, because each thread has its own object for a shared
+ * buffer.
+ */
 function isSameCell(one: Uint8Array, other: Uint8Array): boolean {
   const before = other[0];
   Atomics.xor(one, 0, 1);
@@ -93,7 +100,8 @@ function block(instance: ProgramInstance, cell: Uint8Array, timeoutMs: number): 
   }
   const process = instance.builtIn("process") as ProgramProcess;
   if (hasPromiseJobs) process.stderr.write(STARVED);
-  // Skip the delay during exit. A final flush that times out only in simulation must not stall the machine's other processes.
+  // Skip the delay during exit. A final flush that times out only in simulation must not stall the machine's
+  // other processes.
   if (!process._exiting) watch.skipTo(untilMs);
   return "timed-out";
 }
@@ -118,8 +126,9 @@ function waitLater(instance: ProgramInstance, cell: Uint8Array, timeoutMs: numbe
 }
 
 /**
- * Creates a promise whose `then` callbacks run synchronously on resolution, so that they work while another thread is blocked.
- * That does not reorder them, because the promise is resolved in its own event loop turn, where they would run first anyway.
+ * Creates a promise whose `then` callbacks run synchronously on resolution, so that they work while another
+ * thread is blocked. That does not reorder them, because the promise is resolved in its own event loop turn,
+ * where they would run first anyway.
  */
 function promptPromise(): { readonly promise: Promise<Result>; readonly resolve: (result: Result) => void } {
   const reactions: ((result: Result) => void)[] = [];

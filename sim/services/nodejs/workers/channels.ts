@@ -1,4 +1,7 @@
-/** `MessageChannel` and `BroadcastChannel` for a simulated program. A broadcast reaches only threads of the same process. */
+/**
+ * `MessageChannel` and `BroadcastChannel` for a simulated program. A broadcast reaches only threads of the
+ * same process.
+ */
 import { codedError } from "../coded-error.ts";
 import { Hold } from "../../../engine/nodejs/hold.ts";
 import { nextTurn, type ProgramInstance } from "../program-instance.ts";

@@ -1,4 +1,7 @@
-/** Starts a worker thread or cluster worker as another program instance on the same machine. It never outlives its parent. */
+/**
+ * Starts a worker thread or cluster worker as another program instance on the same machine. It never outlives
+ * its parent.
+ */
 import { Readable } from "node:stream";
 import { memoized } from "../../../engine/kernel/collections.ts";
 import type { Ending } from "../process/ending.ts";
@@ -16,7 +19,8 @@ export interface Child {
 type Started = ReturnType<ProgramInstance["startChild"]>;
 
 function release(child: Started): void {
-  // Close the child's connections, unless the whole program has ended, in which case the machine handles them.
+  // Close the child's connections, unless the whole program has ended, in which case the machine handles
+  // them.
   if (!rootOf(child).isOver) for (const connection of child.connections) connection.letGo();
   child.release();
 }
@@ -36,7 +40,10 @@ const crashCounts = new WeakMap<ProgramInstance, number>();
 /** Returns how many of the parent's workers have exited with a non-zero code. */
 export const crashedWorkersOf = (parent: ProgramInstance): number => crashCounts.get(parent) ?? 0;
 
-/** Starts a child, which begins running in the next event loop turn. `options.ended` runs in the parent's context. */
+/**
+ * Starts a child, which begins running in the next event loop turn. `options.ended` runs in the parent's
+ * context.
+ */
 export function startChild(parent: ProgramInstance, options: ChildOptions): Child {
   function ended(ending: Ending): void {
     release(instance);

@@ -1,4 +1,7 @@
-/** Simulates `node:cluster`. Workers run on the same machine, which reports one core, so most programs fork a single worker. */
+/**
+ * Simulates `node:cluster`. Workers run on the same machine, which reports one core, so most programs fork a
+ * single worker.
+ */
 import type { ClusterSettings } from "node:cluster";
 import { EventEmitter } from "node:events";
 import type { Server } from "node:net";

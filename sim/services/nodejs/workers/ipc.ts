@@ -1,4 +1,7 @@
-/** The channel between the primary of a cluster and a worker: `send`, `disconnect` and `connected` on both sides. */
+/**
+ * The channel between the primary of a cluster and a worker: `send`, `disconnect` and `connected` on both
+ * sides.
+ */
 import type { EventEmitter } from "node:events";
 import { deserialize, serialize } from "node:v8";
 import { codedError } from "../coded-error.ts";

@@ -1,8 +1,9 @@
 /**
  * Message ports that deliver messages as simulator events.
  *
- * Programs hold real `MessagePort` objects, so that Node itself clones messages, finds the ports in them and checks transfer
- * lists. But no message passes through the real ports: their methods are replaced with ones that use an `Endpoint`.
+ * Programs hold real `MessagePort` objects, so that Node itself clones messages, finds the ports in them and
+ * checks transfer lists. But no message passes through the real ports: their methods are replaced with ones
+ * that use an `Endpoint`.
  */
 import { MessageChannel, MessagePort, type Transferable } from "node:worker_threads";
 import { memoized } from "../../../engine/kernel/collections.ts";
@@ -79,7 +80,10 @@ class Endpoint {
     return parcel;
   }
 
-  /** Sets whether the port keeps its thread alive. Node calls `ref` on adding the first listener, and `unref` on removing the last. */
+  /**
+   * Sets whether the port keeps its thread alive. Node calls `ref` on adding the first listener, and `unref`
+   * on removing the last.
+   */
   setRef(hasRef: boolean): void {
     if (this.owner === null) return;
     this.owner.hold.hasRef = hasRef;
@@ -106,7 +110,8 @@ class Endpoint {
     this.state = "closed";
     this.disown();
     this.close();
-    // Close the real port only once both ends are closed, since that also closes its peer, which could then not be transferred.
+    // Close the real port only once both ends are closed, since that also closes its peer, which could then
+    // not be transferred.
     if (this.peer.state === "closed") MessagePort.prototype.close.call(this.port);
   }
 

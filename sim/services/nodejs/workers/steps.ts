@@ -1,4 +1,6 @@
-/** Runs preparatory programs in sequence before a machine's main program, like `migrate && start` in a shell. */
+/**
+ * Runs preparatory programs in sequence before a machine's main program, like `migrate && start` in a shell.
+ */
 import { basename, dirname } from "node:path/posix";
 import { Readable } from "node:stream";
 import { createEnvironment } from "../process/environment.ts";
@@ -33,14 +35,19 @@ export function withInput(program: Program, lines: readonly string[] | undefined
   return { ...program, start };
 }
 
-/** Marks setup as done and syncs the disk, because a real installation would have finished long before any crash. */
+/**
+ * Marks setup as done and syncs the disk, because a real installation would have finished long before any
+ * crash.
+ */
 function finishSetup(instance: ProgramInstance): void {
   fsOf(instance).mkdirSync(dirname(SETUP_MARK), { recursive: true });
   fsOf(instance).writeFileSync(SETUP_MARK, "");
   instance.machine.disk.files.syncAll();
 }
 
-/** Runs the steps before the program. If a step fails, the process exits with that step's code, as in a shell. */
+/**
+ * Runs the steps before the program. If a step fails, the process exits with that step's code, as in a shell.
+ */
 export function withSteps(program: Program, steps: readonly StartupStep[]): Program {
   if (steps.length === 0) return program;
   const start: Program["start"] = (modules) =>

@@ -1,4 +1,7 @@
-/** Tracks the timers of worker threads, so that a thread blocked in `Atomics.wait` can run them itself, ahead of the simulator. */
+/**
+ * Tracks the timers of worker threads, so that a thread blocked in `Atomics.wait` can run them itself, ahead
+ * of the simulator.
+ */
 import { memoized } from "../../../engine/kernel/collections.ts";
 import type { MachineTimers } from "../../../engine/world/clocks/machine-clock.ts";
 import type { MachineEnv } from "../../../engine/world/machines/machine-env.ts";
@@ -11,7 +14,9 @@ export interface ThreadTimer {
   run(): void;
 }
 
-/** The pending thread timers of each process, keyed by its main thread, in the order in which they were set. */
+/**
+ * The pending thread timers of each process, keyed by its main thread, in the order in which they were set.
+ */
 const pending = new WeakMap<ProgramInstance, Map<object, ThreadTimer>>();
 
 export function createThreadMachine(mainThread: ProgramInstance): MachineEnv {

@@ -1,4 +1,7 @@
-/** `node:worker_threads` for a simulated program. It hides the fact that the simulator itself may run on a worker thread. */
+/**
+ * `node:worker_threads` for a simulated program. It hides the fact that the simulator itself may run on a
+ * worker thread.
+ */
 import real from "node:worker_threads";
 import { changedModule } from "../changed-module.ts";
 import type { ProgramInstance } from "../program-instance.ts";

@@ -1,4 +1,7 @@
-/** Simulates the `Worker` class of `node:worker_threads`. Each thread is a separate program instance, scheduled like any other. */
+/**
+ * Simulates the `Worker` class of `node:worker_threads`. Each thread is a separate program instance,
+ * scheduled like any other.
+ */
 import { EventEmitter } from "node:events";
 import { isAbsolute, resolve } from "node:path/posix";
 import { Readable, Writable } from "node:stream";
@@ -126,7 +129,8 @@ export class Worker extends EventEmitter {
       this.emit("message", last.message);
     this.stdout.push(null);
     this.stderr.push(null);
-    // Emit `exit` one turn after `error`, so that code that awaits the error can still add an `exit` listener.
+    // Emit `exit` one turn after `error`, so that code that awaits the error can still add an `exit`
+    // listener.
     nextTurn(parent, () => {
       this.#hold.end();
       this.threadId = -1;

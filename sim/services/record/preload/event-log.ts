@@ -1,4 +1,7 @@
-/** Writes one thread's events to a file. Most processes are package managers, watchers or compilers, and write almost none. */
+/**
+ * Writes one thread's events to a file. Most processes are package managers, watchers or compilers, and write
+ * almost none.
+ */
 import cluster from "node:cluster";
 // oxlint-disable-next-line no-restricted-imports -- Events must keep their secrets, and are no output.
 import fs from "node:fs";
@@ -18,12 +21,18 @@ const POLL_MS = { first: 0.2, max: 5 };
 export interface EventLog {
   /** Logs an event. Events are buffered in memory until `open` is called. */
   readonly note: (event: Event) => void;
-  /** Starts writing events. Called once the process listens or connects to a server, since it may then be part of the service. */
+  /**
+   * Starts writing events. Called once the process listens or connects to a server, since it may then be part
+   * of the service.
+   */
   readonly open: () => void;
   readonly isOpen: () => boolean;
   /** Whether any recorded process has received a request. */
   readonly hasBegun: () => boolean;
-  /** Blocks until `record` has copied the databases and files known so far. Returns false if `record` has stopped. */
+  /**
+   * Blocks until `record` has copied the databases and files known so far. Returns false if `record` has
+   * stopped.
+   */
   readonly waitForCopies: () => boolean;
 }
 

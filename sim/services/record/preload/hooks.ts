@@ -1,4 +1,6 @@
-/** Hooks that observe function calls in a real process. An error in a hook never affects the observed call. */
+/**
+ * Hooks that observe function calls in a real process. An error in a hook never affects the observed call.
+ */
 import { lookBefore } from "../look-before.ts";
 import type { EventLog } from "./event-log.ts";
 

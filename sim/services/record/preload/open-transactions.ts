@@ -1,6 +1,7 @@
 /**
- * Reads test fixtures inside an open PostgreSQL transaction. They are visible only on its connection, so we query there, in a
- * savepoint, between the test's statements. Replaying those statements instead would generate different ids and timestamps.
+ * Reads test fixtures inside an open PostgreSQL transaction. They are visible only on its connection, so we
+ * query there, in a savepoint, between the test's statements. Replaying those statements instead would
+ * generate different ids and timestamps.
  */
 // oxlint-disable-next-line no-restricted-imports -- It writes to a socket.
 import fs from "node:fs";
@@ -14,7 +15,10 @@ const { readSync, writeSync } = fs;
 const POLL_MS = 0.1;
 const POLLS_MAX = 300_000;
 
-/** Retries a read or write until it succeeds. The socket is non-blocking, and we must not yield to the event loop. */
+/**
+ * Retries a read or write until it succeeds. The socket is non-blocking, and we must not yield to the event
+ * loop.
+ */
 function blocking(transfer: () => number): number {
   for (let count = 0; ; count++)
     try {

@@ -1,4 +1,7 @@
-/** The preload script: a standalone CommonJS bundle that runs first in each Node.js process and thread of a recorded command. */
+/**
+ * The preload script: a standalone CommonJS bundle that runs first in each Node.js process and thread of a
+ * recorded command.
+ */
 import cluster from "node:cluster";
 import { syncBuiltinESMExports } from "node:module";
 import type { SessionSettings } from "../events.ts";

@@ -1,4 +1,7 @@
-/** Hooks the constructors of SQLite and Prisma's engine to see what they open, since native code bypasses `node:fs` and `node:net`. */
+/**
+ * Hooks the constructors of SQLite and Prisma's engine to see what they open, since native code bypasses
+ * `node:fs` and `node:net`.
+ */
 import { createRequire } from "node:module";
 import { resolve } from "node:path";
 import { tryOr } from "../../../engine/kernel/try-or.ts";
@@ -23,7 +26,10 @@ function urlOf({ datamodel, env, datasourceOverrides = {} }: EngineOptions): str
   return Object.values(datasourceOverrides)[0] ?? (isVariable === undefined ? text : env[text ?? ""]);
 }
 
-/** Loads `node:sqlite` with its warning suppressed, since the program may not use it. Returns undefined before Node.js 22.13. */
+/**
+ * Loads `node:sqlite` with its warning suppressed, since the program may not use it. Returns undefined before
+ * Node.js 22.13.
+ */
 function ownSqlite(): object | undefined {
   // oxlint-disable-next-line typescript/unbound-method -- It is only put back.
   const { emitWarning } = process;

@@ -1,4 +1,7 @@
-/** Records the output of commands run at startup, such as `git rev-parse HEAD`. Later commands do real work that cannot be stubbed. */
+/**
+ * Records the output of commands run at startup, such as `git rev-parse HEAD`. Later commands do real work
+ * that cannot be stubbed.
+ */
 import childProcess from "node:child_process";
 import type { EventLog } from "./event-log.ts";
 import type { Hooks } from "./hooks.ts";

@@ -39,7 +39,10 @@ function copyOf(...[target, init]: Parameters<typeof fetch>): Request | undefine
   }
 }
 
-/** Records the responses of a test's `fetch` mock, so that a stub can replay them. @returns a function that stops recording */
+/**
+ * Records the responses of a test's `fetch` mock, so that a stub can replay them. @returns a function that
+ * stops recording
+ */
 export function watchMockedFetch(realm: Realm, note: (call: RecordedCall) => void): () => void {
   const { fetch: mock } = realm;
   if (mock === realFetch || typeof mock !== "function") return () => {};
@@ -48,7 +51,8 @@ export function watchMockedFetch(realm: Realm, note: (call: RecordedCall) => voi
     apply(_, self, args: Parameters<typeof fetch>) {
       const request = copyOf(...args);
       const answer = Reflect.apply(mock, self, args);
-      // A mock may return a plain value, so wrap that. Do not wrap a promise, as the delay would let the service read first.
+      // A mock may return a plain value, so wrap that. Do not wrap a promise, as the delay would let the
+      // service read first.
       if (request !== undefined)
         (types.isPromise(answer) ? answer : Promise.resolve<Response>(answer))
           .then((response) =>

@@ -1,4 +1,7 @@
-/** Records the files that a process uses. After the first request, each file is copied before it is first changed. */
+/**
+ * Records the files that a process uses. After the first request, each file is copied before it is first
+ * changed.
+ */
 // oxlint-disable-next-line no-restricted-imports -- It is only watched.
 import fs from "node:fs";
 import { resolve } from "node:path";
@@ -8,7 +11,10 @@ import { keepFile } from "../keep-file.ts";
 import type { EventLog } from "./event-log.ts";
 import type { Hooks } from "./hooks.ts";
 
-/** How each `node:fs` function uses its leading path arguments. Streams and `cp` call these functions internally. */
+/**
+ * How each `node:fs` function uses its leading path arguments. Streams and `cp` call these functions
+ * internally.
+ */
 const USES: Readonly<Record<string, readonly FileUse[]>> = {
   readFile: ["read"],
   writeFile: ["write"],
@@ -34,7 +40,10 @@ function useOf(flags: unknown): FileUse {
 /** Reports a file access. `isForRequests` defaults to true from the first request until the process exits. */
 export type UseFile = (given: unknown, use: FileUse, isForRequests?: boolean) => void;
 
-/** Starts recording file accesses into the folder `session`. Returns a function for reporting files that a native addon uses. */
+/**
+ * Starts recording file accesses into the folder `session`. Returns a function for reporting files that a
+ * native addon uses.
+ */
 export function watchFiles(
   log: EventLog,
   hooks: Hooks,

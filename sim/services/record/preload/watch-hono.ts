@@ -1,4 +1,7 @@
-/** Records Hono's `app.request` and `testClient`, which bypass Node.js. Apps are found as their constructor calls `Object.assign`. */
+/**
+ * Records Hono's `app.request` and `testClient`, which bypass Node.js. Apps are found as their constructor
+ * calls `Object.assign`.
+ */
 import { base64Of, exchangeOf } from "./watch-fetch.ts";
 import type { Hooks } from "./hooks.ts";
 import type { BeginRequest } from "./watch-requests.ts";

@@ -1,4 +1,6 @@
-/** Records the ports that a process listens on, and the HTTP requests that it serves, with their responses. */
+/**
+ * Records the ports that a process listens on, and the HTTP requests that it serves, with their responses.
+ */
 import { subscribe } from "node:diagnostics_channel";
 import { type IncomingMessage, type Server, ServerResponse } from "node:http";
 import net from "node:net";
@@ -8,14 +10,20 @@ import type { EventLog } from "./event-log.ts";
 import type { Hooks } from "./hooks.ts";
 import type { RecordedCall } from "../providers/watch-calls.ts";
 
-/** Size limits for bodies. Later requests cannot use values from a larger response, and a larger upload keeps only its fields. */
+/**
+ * Size limits for bodies. Later requests cannot use values from a larger response, and a larger upload keeps
+ * only its fields.
+ */
 const BODY_BYTES_MAX = 2_000_000;
 const UPLOAD_BYTES_MAX = 50_000_000;
 /** Matches media and asset responses. Their bodies are not recorded, since replays never use them. */
 const MEDIA = /^content-type: *(?:(?:image|font|audio|video)\/|\S*(?:script|css|wasm))/im;
 const CONTENT_LENGTH = /^content-length: *(\d+)/im;
 
-/** Returns the raw response head. Unlike `getHeaders()`, it includes the headers that were passed to `writeHead`. */
+/**
+ * Returns the raw response head. Unlike `getHeaders()`, it includes the headers that were passed to
+ * `writeHead`.
+ */
 export const headOf = (response: ServerResponse): string => String(Reflect.get(response, "_header"));
 
 /** Called before the service receives a test's request. @param port 0 if the request has no socket */
@@ -28,7 +36,10 @@ export type BeginRequest = (
   readonly end: (exchange?: RecordedCall, parameters?: readonly string[]) => void;
 };
 
-/** Returns the values of named route parameters. Wildcards are skipped, since they often match a library's sub-routes, not values. */
+/**
+ * Returns the values of named route parameters. Wildcards are skipped, since they often match a library's
+ * sub-routes, not values.
+ */
 const textsIn = (parameters: unknown): string[] =>
   Object.entries(parameters ?? {}).flatMap(([name, value]) =>
     typeof value === "string" && !/^[\d*]/.test(name) ? value : [],
@@ -54,8 +65,8 @@ function hold(server: Server, ready: Promise<void>): void {
 }
 
 /**
- * Calls `record` once, before the client can have the whole response. The event "finish" comes later than that, and a script that
- * stops the service after its last response would lose the last request.
+ * Calls `record` once, before the client can have the whole response. The event "finish" comes later than
+ * that, and a script that stops the service after its last response would lose the last request.
  */
 function beforeLastByte(response: ServerResponse, written: Body, hooks: Hooks, record: () => void): void {
   let [isEnding, isRecorded] = [false, false];
@@ -77,7 +88,10 @@ const isBodyComplete = ({ complete, headers }: IncomingMessage, received: Body):
   complete ||
   (!("transfer-encoding" in headers) && received.length >= Number(headers["content-length"] ?? 0));
 
-/** Starts recording served requests. `ofTests` returns the callback for test requests, or undefined if no tests run. */
+/**
+ * Starts recording served requests. `ofTests` returns the callback for test requests, or undefined if no
+ * tests run.
+ */
 export function watchRequests(log: EventLog, hooks: Hooks, ofTests: () => BeginRequest | undefined): void {
   const now = Date.now;
   let hasWaited = false;
@@ -94,7 +108,8 @@ export function watchRequests(log: EventLog, hooks: Hooks, ofTests: () => BeginR
     hasWaited = true;
     routed.set(request, undefined);
     const parameters = new Set<string>();
-    // Collect every value of `params`, because Express resets it in each router and restores it after an error.
+    // Collect every value of `params`, because Express resets it in each router and restores it after an
+    // error.
     if (ofTest) watchParameters(request, parameters);
     const given = Object.entries(request.headers).map(([name, value]): [string, string] => [
       name,
@@ -104,7 +119,10 @@ export function watchRequests(log: EventLog, hooks: Hooks, ofTests: () => BeginR
     const scheme = "encrypted" in Object(socket) ? "https" : "http";
     const url = `${scheme}://${request.headers.host ?? `localhost:${port}`}${request.url}`;
     const [atMs, sent, answer] = [now(), new Body(UPLOAD_BYTES_MAX), new Body(BODY_BYTES_MAX)];
-    /** Set once the request has been recorded with an incomplete body. It is recorded again when the body ends. */
+    /**
+     * Set once the request has been recorded with an incomplete body. It is recorded again when the body
+     * ends.
+     */
     let earlyId: string | undefined;
     hooks.before(request, "push", ([chunk, encoding]) => {
       sent.add(chunk, encoding);
@@ -143,7 +161,8 @@ export function watchRequests(log: EventLog, hooks: Hooks, ofTests: () => BeginR
     };
     hooks.safely(() => watch(request, response, server));
   });
-  // This catches requests made with `inject` in Fastify and hapi, which assigns a dummy socket to the response.
+  // This catches requests made with `inject` in Fastify and hapi, which assigns a dummy socket to the
+  // response.
   hooks.before(ServerResponse.prototype, "assignSocket", (_, response: ServerResponse) => {
     if (!routed.has(response.req) && ofTests() !== undefined) watch(response.req, response);
   });

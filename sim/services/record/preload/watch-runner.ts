@@ -1,4 +1,7 @@
-/** Detects whether the command runs tests, and which test is running. Only finding the test's name needs runner-specific code. */
+/**
+ * Detects whether the command runs tests, and which test is running. Only finding the test's name needs
+ * runner-specific code.
+ */
 import { AsyncResource, executionAsyncResource } from "node:async_hooks";
 import { subscribe } from "node:diagnostics_channel";
 import { EventEmitter } from "node:events";
@@ -25,7 +28,10 @@ export interface Runner {
   readonly excuse: (ms: number) => void;
 }
 
-/** Calls `begin` once the command is known to run tests. Returns a function that checks again, optionally for a newly loaded file. */
+/**
+ * Calls `begin` once the command is known to run tests. Returns a function that checks again, optionally for
+ * a newly loaded file.
+ */
 export function whenTesting(
   { folder, shell, isService }: SessionSettings,
   begin: () => void,
@@ -102,7 +108,10 @@ function ofPlaywright(fromProject: NodeJS.Require): TestName | undefined {
   }
 }
 
-/** Hooks the test runners, to learn which test is running. Calls `onRealm` with each global object in which tests may run. */
+/**
+ * Hooks the test runners, to learn which test is running. Calls `onRealm` with each global object in which
+ * tests may run.
+ */
 export function watchRunner(hooks: Hooks, onRealm: (realm: Realm) => void): Runner {
   const fromProject = createRequire(join(process.cwd(), "any"));
   const isPlaywright = /[\\/]node_modules[\\/]playwright[\\/]/.test(process.argv[1] ?? "");
@@ -123,7 +132,8 @@ export function watchRunner(hooks: Hooks, onRealm: (realm: Realm) => void): Runn
   function seeResource(resource: object): void {
     if ("subtests" in resource && resource.constructor.name === "Test") node = resource as object as Nested;
   }
-  // Find the running `node:test` test. Newer Node.js versions use the tracing channel instead of `runInAsyncScope`.
+  // Find the running `node:test` test. Newer Node.js versions use the tracing channel instead of
+  // `runInAsyncScope`.
   hooks.before(AsyncResource.prototype, "runInAsyncScope", (_, resource) => seeResource(resource));
   subscribe("tracing:node.test:start", () => seeResource(executionAsyncResource()));
   // Japa's runner adds this listener while its tests run, so at that point it is loaded and safe to import.

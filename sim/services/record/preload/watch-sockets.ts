@@ -1,4 +1,7 @@
-/** Records the WebSockets and server-sent event streams that a process serves. It parses raw bytes, so any server library works. */
+/**
+ * Records the WebSockets and server-sent event streams that a process serves. It parses raw bytes, so any
+ * server library works.
+ */
 import { type IncomingMessage, Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { threadId } from "node:worker_threads";
@@ -12,19 +15,27 @@ import { headOf } from "./watch-requests.ts";
 
 /** After a message larger than this, that direction of the connection is no longer recorded. */
 const MESSAGE_BYTES_MAX = 2_000_000;
-/** Matches the only server messages that we record: socket.io's acknowledgement and connection error packets. */
+/**
+ * Matches the only server messages that we record: socket.io's acknowledgement and connection error packets.
+ */
 const ANSWER = /^4[34]/;
 /** Matches the hot-reload sockets of Next.js, webpack and Vite. */
 const OF_DEV_SERVER = /^\/(?:_next\/|__webpack_hmr)| vite-\w+$/;
 
-/** Starts recording WebSockets and event streams. `isOn` returns false if the command runs tests, which turns this off. */
+/**
+ * Starts recording WebSockets and event streams. `isOn` returns false if the command runs tests, which turns
+ * this off.
+ */
 export function watchSockets(log: EventLog, hooks: Hooks, isOn: () => boolean): void {
   const [now, later] = [Date.now, queueMicrotask];
   let count = 0;
   const isWanted = ({ url, headers }: IncomingMessage): boolean =>
     isOn() && !OF_DEV_SERVER.test(`${url} ${headers["sec-websocket-protocol"]}`);
 
-  /** Feeds one direction of a socket to a parser. Copies the bytes, since servers unmask WebSocket frames in place. */
+  /**
+   * Feeds one direction of a socket to a parser. Copies the bytes, since servers unmask WebSocket frames in
+   * place.
+   */
   function tap(
     socket: Socket,
     method: "push" | "write",
@@ -82,7 +93,10 @@ export function watchSockets(log: EventLog, hooks: Hooks, isOn: () => boolean): 
   });
 }
 
-/** Prefers `originalUrl`, because an Express router has stripped its prefix from `url` by the time of the response. */
+/**
+ * Prefers `originalUrl`, because an Express router has stripped its prefix from `url` by the time of the
+ * response.
+ */
 function handshakeOf({
   socket,
   headers,

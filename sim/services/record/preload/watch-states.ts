@@ -1,4 +1,7 @@
-/** Snapshots the stored state before each test request. For each kind of store, it reads the database that the request uses. */
+/**
+ * Snapshots the stored state before each test request. For each kind of store, it reads the database that the
+ * request uses.
+ */
 import type net from "node:net";
 import { memoized } from "../../../engine/kernel/collections.ts";
 import type { SessionSettings } from "../events.ts";
@@ -25,7 +28,10 @@ interface Link {
   readonly session?: PostgresSession | undefined;
 }
 
-/** For each protocol, the key of the database that was snapshotted for a request. Null once the request has used a database. */
+/**
+ * For each protocol, the key of the database that was snapshotted for a request. Null once the request has
+ * used a database.
+ */
 type Read = Map<string, string | null>;
 
 const cellsOf = (rows: readonly object[]): string[][] => rows.map((row) => Object.values(row).map(String));
@@ -33,7 +39,10 @@ const cellsOf = (rows: readonly object[]): string[][] => rows.map((row) => Objec
 export class StateWatcher {
   readonly sqlite: WeakRef<SqliteConnection>[] = [];
   readonly files: WrittenFiles;
-  /** The database connections, least recently used first. Prisma's engine has no socket, so its key is "engine". */
+  /**
+   * The database connections, least recently used first. Prisma's engine has no socket, so its key is
+   * "engine".
+   */
   private readonly links = new Map<net.Socket | "engine", Link>();
   private readonly open = new Map<string, Read>();
   private readonly used = new Set<string>();
@@ -57,7 +66,10 @@ export class StateWatcher {
     link.session?.see(side, bytes());
   };
 
-  /** Notes that a connection is about to be used. If a running request needs a snapshot of that database, waits for one. */
+  /**
+   * Notes that a connection is about to be used. If a running request needs a snapshot of that database,
+   * waits for one.
+   */
   use(by: net.Socket | "engine", link: Link): void {
     const { peer } = link;
     this.links.delete(by);
@@ -72,11 +84,15 @@ export class StateWatcher {
     }
   }
 
-  /** Snapshots the state for a new request. @param mayHold whether it can be delayed @returns a promise if it must be delayed */
+  /**
+   * Snapshots the state for a new request. @param mayHold whether it can be delayed @returns a promise if it
+   * must be delayed
+   */
   begin(id: string, mayHold: boolean): Promise<void> | undefined {
     for (const by of this.links.keys()) if (by !== "engine" && !by.writable) this.links.delete(by);
     const links = [...this.links.values()];
-    // While another request is in flight, an open transaction may be that request's, so do not treat it as a test fixture.
+    // While another request is in flight, an open transaction may be that request's, so do not treat it as a
+    // test fixture.
     const inTransaction =
       this.open.size > 0 ? undefined : links.findLast(({ session }) => session?.isIdleInTransaction);
     const latest = new Map(

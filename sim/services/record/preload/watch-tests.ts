@@ -17,7 +17,10 @@ const [now, env] = [Date.now.bind(Date), process.env];
 /** Recorder pauses shorter than this will not make a test time out, so its timeout is not extended. */
 const PAUSE_MS = 100;
 
-/** Logs which test sends each request, since a service in another process cannot know. Browser requests are matched by time only. */
+/**
+ * Logs which test sends each request, since a service in another process cannot know. Browser requests are
+ * matched by time only.
+ */
 function watchSending(log: EventLog, hooks: Hooks, runner: Runner): void {
   function note(sent?: { readonly method: string; readonly path: string }): void {
     const test = runner.test();
@@ -54,7 +57,10 @@ export function watchTests(
   });
   watchSending(log, hooks, runner);
 
-  /** Returns the environment if it has changed. Tests set variables in config and setup files, which the simulator does not run. */
+  /**
+   * Returns the environment if it has changed. Tests set variables in config and setup files, which the
+   * simulator does not run.
+   */
   function changedVariables(): Record<string, string | null> | undefined {
     const all = Object.entries(runner.realm().process.env).map(
       ([name, value]) => [name, String(value)] as const,

@@ -1,6 +1,6 @@
 /**
- * Records the environment that a process starts with. Reads are not observed: that would need a proxy in place of `process.env`,
- * which `structuredClone`, `postMessage` and `v8.serialize` reject.
+ * Records the environment that a process starts with. Reads are not observed: that would need a proxy in
+ * place of `process.env`, which `structuredClone`, `postMessage` and `v8.serialize` reject.
  */
 import { isMainThread } from "node:worker_threads";
 import { markOf } from "../keep-file.ts";
@@ -9,8 +9,8 @@ import type { EventLog } from "./event-log.ts";
 
 /**
  * @param shell hashes of the variables in the user's shell
- * @returns a function that records TLS URLs set since the start, such as from a `.env` file, so that the simulator can override
- * them
+ * @returns a function that records TLS URLs set since the start, such as from a `.env` file, so that the
+ * simulator can override them
  */
 export function watchVariables(log: EventLog, shell: readonly string[]): () => void {
   const { env } = process;

@@ -1,4 +1,7 @@
-/** Tracks the project files that tests or their requests write, such as uploads. They are included in every later state snapshot. */
+/**
+ * Tracks the project files that tests or their requests write, such as uploads. They are included in every
+ * later state snapshot.
+ */
 import { readFileSync, statSync } from "node:fs";
 import { dirname, relative, sep } from "node:path";
 import type { IsLeftOut } from "../../databases/live/source.ts";
@@ -9,7 +12,10 @@ const FILE_BYTES_MAX = 1_000_000;
 const FILES_MAX = 200;
 
 export class WrittenFiles {
-  /** Maps each path to whether it may have changed since it was last read. The most recently changed path is last. */
+  /**
+   * Maps each path to whether it may have changed since it was last read. The most recently changed path is
+   * last.
+   */
   private readonly files = new Map<string, boolean>();
   private readonly root: string;
 
@@ -31,7 +37,10 @@ export class WrittenFiles {
     if (this.files.size > FILES_MAX) this.files.delete(this.files.keys().next().value as string);
   }
 
-  /** Returns each file as a table, named by its project-relative path, whose only row is the content in base64. */
+  /**
+   * Returns each file as a table, named by its project-relative path, whose only row is the content in
+   * base64.
+   */
   read(isLeftOut: IsLeftOut): Rows {
     const rows: Rows = new Map();
     for (const [path, hasChanged] of this.files) {

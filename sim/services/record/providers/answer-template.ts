@@ -1,4 +1,7 @@
-/** Turns a recorded third-party response into a template, with placeholders for echoed request values and freshly generated ones. */
+/**
+ * Turns a recorded third-party response into a template, with placeholders for echoed request values and
+ * freshly generated ones.
+ */
 import { pushTo } from "../../../engine/kernel/collections.ts";
 import { isSecret } from "../../../engine/text/secret-names.ts";
 import { type Id, isObject, plainName, textOf } from "../../workloads/openapi/json.ts";
@@ -21,11 +24,16 @@ export type ProviderResponse = Pick<Entry, "headers" | "json" | "form" | "text">
 export interface CallContext {
   readonly privacy: Privacy;
   readonly atMs: number;
-  /** Whether the call creates an object. If so, timestamps that match those of earlier calls are a coincidence. */
+  /**
+   * Whether the call creates an object. If so, timestamps that match those of earlier calls are a
+   * coincidence.
+   */
   readonly isCreation: boolean;
   /** The values that the response may echo: first this call's request, then earlier calls. */
   readonly sources: readonly Pick<Played, "name" | "values">[];
-  /** Returns the placeholder path of an id that the provider generated in an earlier call, if `text` is one. */
+  /**
+   * Returns the placeholder path of an id that the provider generated in an earlier call, if `text` is one.
+   */
   readonly linkToMade: (text: string) => string | undefined;
   /** Whether the value is specific to this call's object, so that each new object needs a fresh one. */
   readonly isOwn: (text: string) => boolean;
@@ -72,14 +80,20 @@ const ALPHABETS = [
   [/[a-z]/, "a0"],
 ] as const;
 
-/** Returns a pattern for generating similar ids. It reveals only length and alphabet, and is long enough to avoid collisions. */
+/**
+ * Returns a pattern for generating similar ids. It reveals only length and alphabet, and is long enough to
+ * avoid collisions.
+ */
 function formOf(text: string): string {
   if (UUID.test(text)) return "uuid";
   const [, alphabet = "A0"] = ALPHABETS.find(([pattern]) => pattern.test(text)) ?? [];
   return `like.${"".padEnd(Math.min(64, Math.max(8, text.length)), alphabet)}`;
 }
 
-/** Turns a timestamp near the call into a `{{now+N}}` placeholder. The offset is rounded to one significant digit. */
+/**
+ * Turns a timestamp near the call into a `{{now+N}}` placeholder. The offset is rounded to one significant
+ * digit.
+ */
 function timeOf(value: Id, atMs: number): string | undefined {
   const [isText, fraction] = TIME.exec(String(value)) ?? [];
   const numberUnit = Number(value) < atMs / 100 ? ".seconds" : ".ms";
@@ -110,7 +124,10 @@ class TemplateBuilder {
   readonly made = new Map<string, Id>();
   readonly values: string[] = [];
   makesIds = false;
-  /** Request values that the response may echo, keyed by their text. Fixed path segments and non-id headers are excluded. */
+  /**
+   * Request values that the response may echo, keyed by their text. Fixed path segments and non-id headers
+   * are excluded.
+   */
   private readonly links = new Map<string, { link: string; value: Id }[]>();
   private readonly context: CallContext;
   private readonly privacy: Privacy;
@@ -139,7 +156,8 @@ class TemplateBuilder {
     const text = String(value);
     const all = this.links.get(text) ?? [];
     const [own, other] = [plainName(name), ({ link }: { link: string }) => plainName(nameAt(link))];
-    // Small numbers and words from the source code often match by chance, so they are echoes only if the field names match.
+    // Small numbers and words from the source code often match by chance, so they are echoes only if the
+    // field names match.
     const isCommon = isSmall(text) || text.length < 3 || this.privacy.stays(text);
     const isIdOfPath = ({ link }: { link: string }) => isIdName(name) && /(?:^|\.)(?:path|made)\./.test(link);
     const found =
@@ -166,10 +184,14 @@ class TemplateBuilder {
     return `made.${label}`;
   }
 
-  /** If the value is an id or token that the provider generated for this call, registers it and returns its placeholder path. */
+  /**
+   * If the value is an id or token that the provider generated for this call, registers it and returns its
+   * placeholder path.
+   */
   private makeId(value: Id, path: readonly string[], name: string): string | undefined {
     const text = String(value);
-    // Skip values that are not generated ids. That includes JWTs, since the service may fail to decode a random string.
+    // Skip values that are not generated ids. That includes JWTs, since the service may fail to decode a
+    // random string.
     if (
       !/^[\w.:~+=|-]+$/.test(text) ||
       JWT.test(text) ||

@@ -1,12 +1,21 @@
-/** Limits how many third-party calls a recording keeps, so that polling neither fills the memory nor crowds out other calls. */
+/**
+ * Limits how many third-party calls a recording keeps, so that polling neither fills the memory nor crowds
+ * out other calls.
+ */
 import { memoized } from "../../../engine/kernel/collections.ts";
 import { leavesOf, parsedJson } from "../../workloads/openapi/json.ts";
 import { type SentCall, sentCallOf } from "../../workloads/recorded/providers/sent-values.ts";
 import type { RecordedCall } from "./watch-calls.ts";
 
-/** Limits per operation: the `first` calls are always kept, and later ones, up to `max`, only if they show something new. */
+/**
+ * Limits per operation: the `first` calls are always kept, and later ones, up to `max`, only if they show
+ * something new.
+ */
 const CALLS = { first: 50, max: 1000 };
-/** A field with more distinct values than this is an id or a timestamp, and does not distinguish kinds of calls. */
+/**
+ * A field with more distinct values than this is an id or a timestamp, and does not distinguish kinds of
+ * calls.
+ */
 const VALUES_MAX = 50;
 const EXAMPLES_PER_VALUE = 5;
 
@@ -22,7 +31,10 @@ export function decodeRequest({ method, url, headers, body }: RecordedCall): Sen
   return sentCallOf({ method, path, searchParams, headers: Object.fromEntries(headers), text });
 }
 
-/** Returns a function that decides whether to keep a recorded call, so that repeats of one operation stay limited. */
+/**
+ * Returns a function that decides whether to keep a recorded call, so that repeats of one operation stay
+ * limited.
+ */
 export function createCallLimit(): (recorded: RecordedCall) => boolean {
   const operations = new Map<string, Operation>();
   return (recorded) => {
@@ -44,7 +56,10 @@ export function createCallLimit(): (recorded: RecordedCall) => boolean {
   };
 }
 
-/** Lists the fields that distinguish calls: top-level request fields may name the operation, and the response shows if a poll hit. */
+/**
+ * Lists the fields that distinguish calls: top-level request fields may name the operation, and the response
+ * shows if a poll hit.
+ */
 function traitsOf({ status, answer }: RecordedCall, { values }: SentCall): (readonly [string, unknown])[] {
   const text = Buffer.from(answer, "base64").toString();
   const json = parsedJson(text);

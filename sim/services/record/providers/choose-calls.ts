@@ -1,4 +1,7 @@
-/** Selects the few recorded calls that a provider stub needs: for each kind of request, the successive responses for one object. */
+/**
+ * Selects the few recorded calls that a provider stub needs: for each kind of request, the successive
+ * responses for one object.
+ */
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { leavesOf } from "../../workloads/openapi/json.ts";
 import { type Rank, sortedBy } from "../../workloads/ranking.ts";
@@ -13,7 +16,10 @@ const requestOf = ({ entry: { name, request, query, sent } }: LinkedCall): strin
   JSON.stringify([name, request, query, sent]);
 const answerOf = ({ status, template }: LinkedCall): string =>
   JSON.stringify([status, template.answer, template.values]);
-/** Counts the response values that were not replaced by placeholders, such as a status that the program's source mentions. */
+/**
+ * Counts the response values that were not replaced by placeholders, such as a status that the program's
+ * source mentions.
+ */
 const literalCount = ({ template }: LinkedCall): number =>
   leavesOf(template.answer).filter(([, value]) => !String(value).includes("{{")).length;
 
@@ -28,7 +34,10 @@ export function chooseCalls(calls: readonly LinkedCall[]): LinkedCall[] {
   const objectOf = (each: LinkedCall) =>
     isCreation(each) ? each.played : (each.played.subject ?? each.played);
 
-  /** Keeps a failed call only if no call of its kind succeeded, or if earlier calls on the same object caused the failure. */
+  /**
+   * Keeps a failed call only if no call of its kind succeeded, or if earlier calls on the same object caused
+   * the failure.
+   */
   function isNeeded(each: LinkedCall, at: number, same: readonly LinkedCall[]): boolean {
     if (succeeds(each) || !same.some(succeeds)) return true;
     if (each.status >= 500 || PASSING.has(each.status) || !each.played.isSubjectInPath) return false;

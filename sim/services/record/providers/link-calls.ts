@@ -1,4 +1,7 @@
-/** Walks through the recorded calls to one provider in the order that its stub will see them, and builds a file entry for each. */
+/**
+ * Walks through the recorded calls to one provider in the order that its stub will see them, and builds a
+ * file entry for each.
+ */
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { leavesOf, textsIn } from "../../workloads/openapi/json.ts";
 import {
@@ -37,8 +40,9 @@ const FIELDS_MAX = 12;
 const SIBLINGS_MAX = 4;
 
 /**
- * Finds the request field that names the operation when several share a route. Its values must be words from the program's source
- * that the provider does not echo, and the calls must differ in their fields or responses.
+ * Finds the request field that names the operation when several share a route. Its values must be words from
+ * the program's source that the provider does not echo, and the calls must differ in their fields or
+ * responses.
  */
 function operationPlace(same: readonly DecodedCall[], privacy: Privacy): string | undefined {
   const worked = same.filter(({ status }) => status < 400);
@@ -66,7 +70,10 @@ function operationPlace(same: readonly DecodedCall[], privacy: Privacy): string 
   });
 }
 
-/** Returns what the provider file shows for one request value: a reference to a generated id, the value itself, or `*`. */
+/**
+ * Returns what the provider file shows for one request value: a reference to a generated id, the value
+ * itself, or `*`.
+ */
 function shownValue(
   place: string,
   call: SentCall,
@@ -100,7 +107,10 @@ function matchedFields(
       };
 }
 
-/** Builds an entry for each call. `constants` are values that are not specific to one object, such as an account id. */
+/**
+ * Builds an entry for each call. `constants` are values that are not specific to one object, such as an
+ * account id.
+ */
 export function linkCalls(
   calls: readonly DecodedCall[],
   privacy: Privacy,
@@ -142,7 +152,8 @@ export function linkCalls(
     const relations = relate(call, open, last);
     const isAboutObject =
       open.length > 0 || [...relations.origins.values()].some(([, first]) => first.startsWith("made."));
-    // Compare with other create calls: values that all their responses share belong to the account, not to the new object.
+    // Compare with other create calls: values that all their responses share belong to the account, not to
+    // the new object.
     const isCreation = !call.isRead && !relations.isSubjectInPath && operationPlaces.get(route) === undefined;
     const siblings = (isCreation ? (byRoute.get(route) ?? []).slice(0, SIBLINGS_MAX) : []).filter(
       (other) =>

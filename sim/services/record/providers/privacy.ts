@@ -1,4 +1,7 @@
-/** Decides which parts of recorded third-party calls may be committed to git, using the same rules as for request files. */
+/**
+ * Decides which parts of recorded third-party calls may be committed to git, using the same rules as for
+ * request files.
+ */
 import { leavesOf, type Id } from "../../workloads/openapi/json.ts";
 import { LINK } from "../../workloads/recorded/providers/read-providers.ts";
 import { Names } from "../../workloads/recorded/script/names.ts";
@@ -7,7 +10,9 @@ import type { Sources } from "../../workloads/recorded/script/project-sources.ts
 import type { RecordedExchange } from "../../workloads/recorded/script/select-requests.ts";
 import { StandIns } from "../../workloads/recorded/script/stand-ins.ts";
 
-/** An id prefix up to this long, such as `pi_` or `cus_`, shows only the kind of object and nothing personal. */
+/**
+ * An id prefix up to this long, such as `pi_` or `cus_`, shows only the kind of object and nothing personal.
+ */
 const PREFIX_LENGTH_MAX = 3;
 
 export class Privacy {
@@ -70,7 +75,9 @@ export class Privacy {
 
   isSecretIn = (text: string): boolean => this.privateValues.isIn(text);
 
-  /** Returns the id's type prefix, such as `cus_`, or an empty string if it has none that is safe to commit. */
+  /**
+   * Returns the id's type prefix, such as `cus_`, or an empty string if it has none that is safe to commit.
+   */
   prefixOf(id: string): string {
     const [prefix = "", word = ""] = /^([A-Za-z]+)[_-](?=.)/.exec(id) ?? [];
     return word.length <= PREFIX_LENGTH_MAX || this.isName(word) ? prefix : "";

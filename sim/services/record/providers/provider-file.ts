@@ -1,4 +1,7 @@
-/** Builds the provider file, which lists recorded third-party responses. The stubs in `workloads/recorded/providers/` replay it. */
+/**
+ * Builds the provider file, which lists recorded third-party responses. The stubs in
+ * `workloads/recorded/providers/` replay it.
+ */
 import { isUtf8 } from "node:buffer";
 import { Document, isMap, isScalar, visit } from "yaml";
 import { groupBy } from "../../../engine/kernel/collections.ts";
@@ -20,12 +23,15 @@ const HEADING = ` What providers answered in a recording, for http({ recorded })
 
 export interface ProviderContext {
   /**
-   * The project's source text, which decides which values and names are safe to commit. Create it with `readSources({ folders,
-   * loaded })`, passing the programs' folders and the absolute paths of all loaded modules. Without `loaded`, routes and fields
-   * that only an SDK names are omitted.
+   * The project's source text, which decides which values and names are safe to commit. Create it with
+   * `readSources({ folders, loaded })`, passing the programs' folders and the absolute paths of all loaded
+   * modules. Without `loaded`, routes and fields that only an SDK names are omitted.
    */
   readonly sources: Sources;
-  /** The service's environment variables. An id found in them, such as a merchant id, is treated as a constant. */
+  /**
+   * The service's environment variables. An id found in them, such as a merchant id, is treated as a
+   * constant.
+   */
   readonly env?: Readonly<Record<string, string>>;
 }
 
@@ -95,14 +101,16 @@ export function providerFileOf(calls: readonly RecordedCall[], context: Provider
   const byOrigin = [...groupBy(all, ({ origin }) => origin)].map(([origin, own]) => {
     const entries = chooseCalls(linkCalls(own, privacy, constants)).map(
       ({ entry, template, atMs, isBinary }) => {
-        // As a final check, drop any entry that still contains a secret. `{{like...}}` placeholders are only patterns.
+        // As a final check, drop any entry that still contains a secret. `{{like...}}` placeholders are only
+        // patterns.
         const isUnsafe = leavesOf(entry).some(([name, text]) =>
           privacy.isSecretIn(`${name} ${String(text).replaceAll(/\{\{like\.[^}]*/g, "")}`),
         );
         if (isUnsafe) return void unsafe.add(origin);
         if (isBinary) binary.add(entry.request);
         if (template.values.length === 0) return entry;
-        // Include the time in the key, so that it never matches a key in the private values saved by another recording.
+        // Include the time in the key, so that it never matches a key in the private values saved by another
+        // recording.
         const key = `v${Math.floor(atMs).toString(36)}${values.size}`;
         values.set(key, template.values);
         return { ...entry, values: key };

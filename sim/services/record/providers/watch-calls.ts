@@ -1,4 +1,7 @@
-/** Records a real process's outgoing HTTP calls. It runs inside the user's service, so it never changes traffic or throws. */
+/**
+ * Records a real process's outgoing HTTP calls. It runs inside the user's service, so it never changes
+ * traffic or throws.
+ */
 import { subscribe } from "node:diagnostics_channel";
 import { ClientRequest, type IncomingMessage } from "node:http";
 import { ignoringErrors } from "../../../engine/kernel/try-or.ts";
@@ -41,7 +44,9 @@ function on<Message>(channel: string, look: (message: Message) => void): void {
   });
 }
 
-/** Normalizes headers that are given as alternating names and values, as raw header lines, or as an object. */
+/**
+ * Normalizes headers that are given as alternating names and values, as raw header lines, or as an object.
+ */
 function headersOf(raw: unknown): Headers {
   let flat: unknown[];
   if (typeof raw === "string") flat = [...raw.matchAll(/^([\w-]+): (.*)/gm)].flatMap((line) => line.slice(1));
@@ -60,7 +65,10 @@ interface UndiciMessage {
   readonly response: { readonly statusCode: number; readonly headers: unknown };
 }
 
-/** Calls `note` after each response of `node:http`, `node:https`, `fetch` and undici. `node:http2` is not covered. */
+/**
+ * Calls `note` after each response of `node:http`, `node:https`, `fetch` and undici. `node:http2` is not
+ * covered.
+ */
 export function watchCalls(note: (call: RecordedCall) => void): void {
   const calls = new WeakMap<object, Call>();
   const callOf = (request: object): Call => memoized(calls, request, () => new Call());
@@ -95,7 +103,8 @@ export function watchCalls(note: (call: RecordedCall) => void): void {
     },
   );
 
-  // Hook the request's methods to see body chunks, since older undici versions have no diagnostics channels for bodies.
+  // Hook the request's methods to see body chunks, since older undici versions have no diagnostics channels
+  // for bodies.
   on<UndiciMessage>("undici:request:create", ({ request }) => {
     const { body, answer } = callOf(request);
     lookBefore(request, "onBodySent", (_, [chunk]) => body.add(chunk));

@@ -1,4 +1,7 @@
-/** Measures and copies a recorded program's database. Both are read-only, use the program's login and need no client tools. */
+/**
+ * Measures and copies a recorded program's database. Both are read-only, use the program's login and need no
+ * client tools.
+ */
 // oxlint-disable-next-line no-restricted-imports -- A copy must keep the secrets of its store, and is no output.
 import { closeSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { headLine } from "../../backends/copies.ts";
@@ -18,7 +21,9 @@ export interface CopyOptions {
   /** Tables, collections or keys whose rows are left out. `*` is a wildcard. */
   readonly without: readonly string[];
   readonly bytesMax: number;
-  /** The source files that the service loaded, which are searched for the names of custom PostgreSQL settings. */
+  /**
+   * The source files that the service loaded, which are searched for the names of custom PostgreSQL settings.
+   */
   readonly code?: readonly string[];
   readonly signal?: AbortSignal | undefined;
 }
@@ -28,7 +33,9 @@ const BUFFER_BYTES = 2 ** 18;
 /** An allowance for the protocol overhead that a server sends in addition to the rows. */
 const SLACK_BYTES = 2 ** 25;
 
-/** Estimates the size from the server's statistics. The actual copy may be several times smaller or larger. */
+/**
+ * Estimates the size from the server's statistics. The actual copy may be several times smaller or larger.
+ */
 export function measureStore(peer: Peer, signal?: AbortSignal): Promise<StoreSize> {
   return withSource(peer, { signal }, async (source) => {
     const tables = (await source.tables()).sort((one, other) => other.bytes - one.bytes);

@@ -4,7 +4,9 @@ import type { LoginWatch } from "../../databases/live/login-watch.ts";
 import type { Peer } from "../../databases/live/peer.ts";
 import { loginWatcherOf } from "../../databases/registry/logins.ts";
 
-/** Picks a protocol parser from a connection's first bytes. @param isFromClient whether the client sent them */
+/**
+ * Picks a protocol parser from a connection's first bytes. @param isFromClient whether the client sent them
+ */
 export function watchOf(bytes: Buffer, isFromClient: boolean): (watch: LoginWatch) => Reading {
   const text = bytes.toString("latin1", 0, 8192);
   const named = (protocol: Peer["protocol"]) =>

@@ -1,6 +1,7 @@
 /**
- * Captures database password candidates. Drivers do not send passwords in clear, but they do pass them to `node:crypto`, so we
- * keep its latest short inputs in memory. A candidate is accepted only if it reproduces the login proof that the program sent.
+ * Captures database password candidates. Drivers do not send passwords in clear, but they do pass them to
+ * `node:crypto`, so we keep its latest short inputs in memory. A candidate is accepted only if it reproduces
+ * the login proof that the program sent.
  */
 import { isUtf8 } from "node:buffer";
 import crypto from "node:crypto";

@@ -18,13 +18,14 @@ export interface StoreMachine {
 export const copyExtension = ({ protocol }: Peer): string => COPIES[protocol as DatabaseKind].extension;
 
 /**
- * Derives the machine's settings from the copies alone, whatever is installed here. @param copies the copies of one server,
- * earliest first
+ * Derives the machine's settings from the copies alone, whatever is installed here. @param copies the copies
+ * of one server, earliest first
  */
 export function storeMachineOf(
   copies: readonly { readonly peer: Peer; readonly file: string }[],
 ): StoreMachine {
-  // Put the `postgres` database last: checks see only the first database, and programs use `postgres` only to create their own.
+  // Put the `postgres` database last: checks see only the first database, and programs use `postgres` only to
+  // create their own.
   const ordered = sortedBy(copies, ({ peer }) => [peer.database === "postgres"]);
   const peers = ordered.map(({ peer }) => peer);
   const { protocol, database } = peers[0] as Peer & { readonly protocol: DatabaseKind };

@@ -10,7 +10,9 @@ import { lookBefore } from "../look-before.ts";
 import { watchOf } from "./logins.ts";
 import { watchCrypto } from "./passwords.ts";
 
-/** A plain or TLS socket. Upgrading a connection to TLS creates a new socket, whose `_parent` is the original. */
+/**
+ * A plain or TLS socket. Upgrading a connection to TLS creates a new socket, whose `_parent` is the original.
+ */
 type Socket = net.Socket &
   Partial<Pick<TLSSocket, "encrypted" | "getPeerCertificate">> & { readonly _parent?: Socket | null };
 
@@ -26,7 +28,10 @@ interface Watched {
 /** If this many bytes pile up unparsed, we misidentified the protocol, and stop watching the connection. */
 const UNREAD_BYTES_MAX = 2 ** 26;
 
-/** Receives a database connection's traffic after login, before it leaves the process or reaches the driver. It may block. */
+/**
+ * Receives a database connection's traffic after login, before it leaves the process or reaches the driver.
+ * It may block.
+ */
 export type SeeTraffic = (
   socket: net.Socket,
   peer: Peer,
@@ -35,8 +40,8 @@ export type SeeTraffic = (
 ) => void;
 
 /**
- * Calls `note` once for each distinct server. For a database, this happens after the login and before the first statement leaves
- * the process. `note` may block.
+ * Calls `note` once for each distinct server. For a database, this happens after the login and before the
+ * first statement leaves the process. `note` may block.
  */
 export function watchConnections(note: (peer: Peer) => void, seeTraffic?: SeeTraffic): void {
   const stores = new WeakMap<Socket, Peer>();

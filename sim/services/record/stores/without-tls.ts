@@ -1,6 +1,9 @@
 /** Removes TLS from database URLs, because the simulator's databases do not support it. */
 
-/** Matches the TLS options of libpq, Prisma, mysql2 and the MongoDB driver, such as `sslmode`, `sslaccept` and `tlsCAFile`. */
+/**
+ * Matches the TLS options of libpq, Prisma, mysql2 and the MongoDB driver, such as `sslmode`, `sslaccept` and
+ * `tlsCAFile`.
+ */
 const OF_TLS = /^(?:ssl|tls|channel_binding)/i;
 const TURNED_OFF = /^(?:sslmode=(?:disable|allow|prefer)|(?:ssl|tls)=(?:false|0))$/i;
 /** URL options that turn TLS off. They override any TLS settings that the code passes to the driver. */

@@ -1,4 +1,7 @@
-/** Collects a test suite's requests as they arrive, and reads the database state before each one while the test process waits. */
+/**
+ * Collects a test suite's requests as they arrive, and reads the database state before each one while the
+ * test process waits.
+ */
 import { memoized } from "../../../engine/kernel/collections.ts";
 import { isErrorBody } from "../../calls/error-body.ts";
 import { jsonOrText } from "../../stores/store.ts";
@@ -22,7 +25,10 @@ type Of<Step> = Extract<TestEvent, { readonly step: Step }>;
 export interface Captured extends Omit<Of<"begin">, "variables"> {
   readonly process: SeenProcess;
   readonly variables: NonNullable<Of<"begin">["variables"]>;
-  /** For each kind of store, the version numbers of its tables before the request, or the reason why they are unknown. */
+  /**
+   * For each kind of store, the version numbers of its tables before the request, or the reason why they are
+   * unknown.
+   */
   readonly state: Map<StateKind, readonly number[] | string>;
   /** The finished request. Unset if it never got a response, or is not an API call. */
   end?: Pick<RecordedCall, "method" | "url" | "headers" | "body" | "status"> &
@@ -30,7 +36,10 @@ export interface Captured extends Omit<Of<"begin">, "variables"> {
 }
 
 export interface Stores {
-  /** Asks the user, once per database, for permission to read it. Returns the tables to omit, or undefined if it may not be read. */
+  /**
+   * Asks the user, once per database, for permission to read it. Returns the tables to omit, or undefined if
+   * it may not be read.
+   */
   allow(peer: Peer, signal: AbortSignal): Promise<readonly string[] | undefined>;
   /** Copies the database that `peer` names, replacing any earlier copy of the same database type. */
   copy(peer: Peer, signal: AbortSignal): Promise<void>;
@@ -83,7 +92,8 @@ export class Capture {
     const [kind, key] = [peer.protocol as DatabaseKind, storeKey(peer)];
     const without = await this.stores.allow(peer, signal);
     if (without === undefined) return;
-    // Copy again once a request really uses a database, since the first copy may be of one that tests opened only for setup.
+    // Copy again once a request really uses a database, since the first copy may be of one that tests opened
+    // only for setup.
     if (!this.copied.has(kind) || (isUsed && this.copied.get(kind)?.isUsed === false)) {
       await this.stores.copy(peer, signal);
       this.copied.set(kind, { request, isUsed });

@@ -7,7 +7,10 @@ import type { DatabaseKind } from "../../backends/needs.ts";
 import type { Rows } from "../../databases/live/read-rows.ts";
 import { COPIES } from "../../databases/registry/copies.ts";
 
-/** Close the connection after this idle time, since a test that drops its database waits for all connections to close. */
+/**
+ * Close the connection after this idle time, since a test that drops its database waits for all connections
+ * to close.
+ */
 const IDLE_MS = 300;
 
 export class StoreReader {

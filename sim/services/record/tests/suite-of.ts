@@ -1,4 +1,7 @@
-/** Picks out the requests to the service from all those that the tests caused, and names each one after its test. */
+/**
+ * Picks out the requests to the service from all those that the tests caused, and names each one after its
+ * test.
+ */
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { relative, resolve } from "../../nodejs/host/paths.ts";
 import { requestId, type TestRequest } from "../../workloads/recorded-tests/suite.ts";
@@ -7,7 +10,10 @@ import type { Capture, Captured } from "./capture.ts";
 
 export type Answered = Captured & { readonly end: NonNullable<Captured["end"]> };
 
-/** Drops requests to mock servers. A mock gets requests only while the service is handling one, and uses no database. */
+/**
+ * Drops requests to mock servers. A mock gets requests only while the service is handling one, and uses no
+ * database.
+ */
 export function withoutMocks(all: readonly Answered[]): Answered[] {
   const isInner = (inner: Answered): boolean =>
     inner.isBesideAnother ||

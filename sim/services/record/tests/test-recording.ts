@@ -1,4 +1,7 @@
-/** Builds a recording from a session that ran tests. Tests usually import the app, so its entry point is detected as in `init`. */
+/**
+ * Builds a recording from a session that ran tests. Tests usually import the app, so its entry point is
+ * detected as in `init`.
+ */
 // oxlint-disable-next-line no-restricted-imports -- A recording must keep its secrets, and is no output.
 import { writeFileSync } from "node:fs";
 import { InitError, pathFrom, type Variables } from "../../init/draft.ts";
@@ -28,14 +31,18 @@ import { type Answered, testRequestsOf, withoutMocks } from "./suite-of.ts";
 const isServer = ({ test, port, process: { peers } }: Answered): boolean =>
   test === undefined && port !== 0 && !peers.some((peer) => peer.port === port);
 
-/** Describes an app that the tests imported, using the environment at this request. `withEntry` fills in its entry file later. */
+/**
+ * Describes an app that the tests imported, using the environment at this request. `withEntry` fills in its
+ * entry file later.
+ */
 function importedProgram(
   { process, variables }: Answered,
   all: readonly SeenProcess[],
   project: Project,
 ): RecordedProgram {
   const env = new Map(Object.entries(variables).map(([name, value]) => [name, value ?? undefined]));
-  // Ignore the loaded code when choosing variables: much of it is the test runner's, whose variables the service does not need.
+  // Ignore the loaded code when choosing variables: much of it is the test runner's, whose variables the
+  // service does not need.
   const seen = programOf([{ ...process, variables: env, code: new Set(), files: [] }], project);
   const { PORT, ...others } = seen.variables;
   const peers = all.flatMap((each) =>
@@ -46,7 +53,9 @@ function importedProgram(
   return { ...seen, entry: "", args: [], nodeOptions: "", variables: own, ports: [], peers, commands: {} };
 }
 
-/** Drops file accesses that may be the test runner's: all reads, and temp files other than SQLite databases. */
+/**
+ * Drops file accesses that may be the test runner's: all reads, and temp files other than SQLite databases.
+ */
 function withoutRunnerFiles(seen: SeenProcess, root: string): SeenProcess {
   const paths = new Set(seen.files.map(({ path }) => path));
   const isSqlite = (path: string): boolean => paths.has(`${path.replace(/-(?:wal|journal)$/, "")}-wal`);
@@ -75,7 +84,8 @@ export function testRecordingOf(session: Session, command: readonly string[], pr
   const entryOf = (seen: SeenProcess | undefined): string | undefined => seen?.launch?.argv[0];
   const served =
     chosen.length === 0 ? all : all.filter(({ process }) => entryOf(process) === entryOf(chosen[0]?.at(-1)));
-  // Pick one test worker. Its database addresses are used in the simulation, and all workers' data is loaded there.
+  // Pick one test worker. Its database addresses are used in the simulation, and all workers' data is loaded
+  // there.
   const firsts = [...copied].sort(([a], [b]) => Number(a === "redis") - Number(b === "redis"));
   const first = (served.find(({ id }) => id === firsts[0]?.[1].request.id) ??
     served.find(({ state }) => state.size > 0) ??

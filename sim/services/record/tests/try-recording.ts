@@ -1,4 +1,7 @@
-/** Replays a recorded test suite, and adds what the program needs to run alone: stubs for what the tests mocked, and its addresses. */
+/**
+ * Replays a recorded test suite, and adds what the program needs to run alone: stubs for what the tests
+ * mocked, and its addresses.
+ */
 import { SystemFileError } from "../../../engine/registry/custom/own-system.ts";
 import { type Seen, watchProgram } from "../../init/observe/watch-program.ts";
 import { withoutPlace } from "../../init/prove.ts";
@@ -34,7 +37,9 @@ export async function tryRecording(file: string): Promise<Tried> {
   }
 }
 
-/** Adds the addresses that the program connected to in the replay. Returns undefined if there are no new ones. */
+/**
+ * Adds the addresses that the program connected to in the replay. Returns undefined if there are no new ones.
+ */
 export function withReached(recording: Recording, { seen }: Tried): Recording | undefined {
   const { reached = [] } = recording.tests ?? {};
   const more = [...(seen?.targets.values() ?? [])].filter(
@@ -48,7 +53,10 @@ export function withReached(recording: Recording, { seen }: Tried): Recording | 
     : { ...recording, tests: { ...recording.tests, reached: [...reached, ...more] } };
 }
 
-/** If no write works, returns the recording with the program's shell commands stubbed out, as its tests did not need them. */
+/**
+ * If no write works, returns the recording with the program's shell commands stubbed out, as its tests did
+ * not need them.
+ */
 export function withCommands(recording: Recording, { seen, workedCount }: Tried): Recording | undefined {
   const [program, ...others] = recording.programs;
   const lines = [...new Set(seen?.commands)].filter((line) => !Object.hasOwn(program.commands, line));
@@ -64,7 +72,10 @@ export function withCommands(recording: Recording, { seen, workedCount }: Tried)
   };
 }
 
-/** Sets NODE_ENV to development, since many programs neither listen nor connect in test mode. Undefined unless it was `test`. */
+/**
+ * Sets NODE_ENV to development, since many programs neither listen nor connect in test mode. Undefined unless
+ * it was `test`.
+ */
 export function outsideOfTests(recording: Recording): Recording | undefined {
   const [program, ...others] = recording.programs;
   const { VITEST: _vitest, NODE_TEST_CONTEXT: _node, ...rest } = program.variables;

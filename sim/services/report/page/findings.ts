@@ -1,4 +1,6 @@
-/** Renders a finding or warning in the HTML report as one line that expands to show its steps and source code. */
+/**
+ * Renders a finding or warning in the HTML report as one line that expands to show its steps and source code.
+ */
 import { type Diagnosis, type FindingStory, ownStoryOf } from "../../../campaign/search/diagnosis.ts";
 import type { CampaignDocument, ListedWarning } from "../../../campaign/search/document/document.ts";
 import type { FindingGroup } from "../../../campaign/search/finding-groups.ts";
@@ -139,7 +141,10 @@ const withAnswersJoined = (steps: readonly string[]): string[] =>
     return next.startsWith("→ ") ? `${step} ${next}` : step;
   });
 
-/** Converts one line of terminal output to HTML. Its leading columns stay aligned, and the remaining text wraps beside them. */
+/**
+ * Converts one line of terminal output to HTML. Its leading columns stay aligned, and the remaining text
+ * wraps beside them.
+ */
 function stepHtml(step: string): string {
   const [, columns = "", text = step] = /^(.{0,50} {2})(\S.*)$/.exec(step) ?? [];
   const [asked = "", ...answer] = text.split(" → ");

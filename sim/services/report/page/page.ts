@@ -1,4 +1,6 @@
-/** The HTML report of a service campaign: findings, most severe first, and then what was and was not tested. */
+/**
+ * The HTML report of a service campaign: findings, most severe first, and then what was and was not tested.
+ */
 import { packageVersion } from "../../../engine/files/package-files.ts";
 import { subjectName } from "../../../engine/contract/subject.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
@@ -111,7 +113,8 @@ function findingsPart(document: CampaignDocument, comparison: BaselineComparison
         ? list(news, true)
         : `<p>Nothing ${known.length > 0 ? "new " : ""}was found. <a href="#properties">Properties</a> and <a href="#routes">routes</a> say what was tested.</p>`,
       titled("Known from the baseline", known),
-      // Omit the hyperlinks, because the page for the same seed would show the current run, where the finding is gone.
+      // Omit the hyperlinks, because the page for the same seed would show the current run, where the finding
+      // is gone.
       titled("Gone since the baseline", vanished, { linkOf: () => null }),
       titled("Expected: the variant does not guarantee this", expected),
       withoutPages(findings, links),

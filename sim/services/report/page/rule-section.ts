@@ -1,10 +1,16 @@
-/** Embeds a rule's section of the manual in the page, which is often read on a computer that does not have the package. */
+/**
+ * Embeds a rule's section of the manual in the page, which is often read on a computer that does not have the
+ * package.
+ */
 import { existsSync, readFileSync } from "node:fs";
 import { escapeHtml } from "../../../campaign/report/html/document.ts";
 import { packageFile } from "../../../engine/files/package-files.ts";
 import { linkedRule } from "../../trials/rule-reference.ts";
 
-/** Returns the manual's section for the rule that the note links to, or null if there is no such link or section. */
+/**
+ * Returns the manual's section for the rule that the note links to, or null if there is no such link or
+ * section.
+ */
 export function ruleSectionHtml(note: string): string | null {
   const link = linkedRule(note);
   if (link === null || !existsSync(packageFile(link.page))) return null;

@@ -1,4 +1,6 @@
-/** Suggests the usual fix for each kind of partial failure, worded for the databases that the request uses. */
+/**
+ * Suggests the usual fix for each kind of partial failure, worded for the databases that the request uses.
+ */
 import type { CallProtocol } from "../../../engine/contract/call.ts";
 import type { Kind } from "./rules.ts";
 

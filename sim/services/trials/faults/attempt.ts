@@ -1,4 +1,7 @@
-/** The observations of a request that ran with an injected fault. They are the only input of the partial-failure rules. */
+/**
+ * The observations of a request that ran with an injected fault. They are the only input of the
+ * partial-failure rules.
+ */
 import type { TrialPair } from "../../../campaign/trials/trials.ts";
 import { OTHER_ROUTE_HEADER } from "../../backends/store-access.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
@@ -30,11 +33,20 @@ export interface Attempt {
   readonly waitedMs: number;
   /** Whether the programs were restarted before the reads, because in-memory state hid the stored data. */
   readonly isReadAfterRestart?: boolean;
-  /** Whether unfinished work, such as a status of `running`, is still there after the clock skips ahead by a day. */
+  /**
+   * Whether unfinished work, such as a status of `running`, is still there after the clock skips ahead by a
+   * day.
+   */
   readonly outlastsDay?: boolean;
-  /** Whether the service reports success even without the write that follows the failed call. Measured only if a rule needs it. */
+  /**
+   * Whether the service reports success even without the write that follows the failed call. Measured only if
+   * a rule needs it.
+   */
   readonly isRestOptional?: boolean;
-  /** The fields whose writes can fail while the service still reports success. Measured only if a rule needs them. */
+  /**
+   * The fields whose writes can fail while the service still reports success. Measured only if a rule needs
+   * them.
+   */
   readonly bestEffortFields?: readonly string[];
   /** The tables that the request appends to like a ledger. */
   readonly appendedTables?: readonly string[];
@@ -45,7 +57,10 @@ export const lastAnswerOf = ({ seen }: Stage): TrialResponse => answersOf(seen).
 export const hasAllTables = ({ missing, extra }: EffectDiff): boolean =>
   missing.every((row) => extra.some(({ table }) => table === row.table));
 
-/** Describes the first call to a route that a provider stub does not implement. Error handling after a fault may make such calls. */
+/**
+ * Describes the first call to a route that a provider stub does not implement. Error handling after a fault
+ * may make such calls.
+ */
 export function missingRouteIn({ calls }: Observation): string | undefined {
   const isUnknown = ({ request, answer }: LiveCall): boolean =>
     answer?.status === "404"

@@ -1,4 +1,7 @@
-/** Tests startup during a database outage. A program may exit or wait, but must not stay broken once the database is back. */
+/**
+ * Tests startup during a database outage. A program may exit or wait, but must not stay broken once the
+ * database is back.
+ */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import { ALL_OR_NONE, type TrialPair } from "../../../campaign/trials/trials.ts";
 import { finishCalls, type LiveCall } from "../../calls/live-call.ts";
@@ -19,16 +22,24 @@ export const AWAY_RULE = "stays-broken";
 const AWAY_MS = 45_000;
 /** Stop restarting a program after this many exits: each restart is slow, and more would show nothing new. */
 const EXITS_MAX = 2;
-/** A cluster may respawn crashed workers thousands of times. A cluster with a retry limit probably reaches it before this count. */
+/**
+ * A cluster may respawn crashed workers thousands of times. A cluster with a retry limit probably reaches it
+ * before this count.
+ */
 const WORKER_CRASHES_MAX = 20;
-/** Most programs recover within this time after the database is back. The others are tested again with a longer wait. */
+/**
+ * Most programs recover within this time after the database is back. The others are tested again with a
+ * longer wait.
+ */
 const FIRST_LOOK_MS = 15_000;
 const REQUESTS_MAX = 12;
 
 const machinesWhere = (site: Site, test: (machine: string) => boolean): string[] =>
   [...site.services.keys()].filter(test);
 
-/** Lists one outage test for each store that a program calls during startup, before the first client request. */
+/**
+ * Lists one outage test for each store that a program calls during startup, before the first client request.
+ */
 export function listAway(site: Site, { operations }: Survey): ListedPair[] {
   const { all } = site.calls;
   const firstRequestAt = all.findIndex(({ from }) => site.roleOf(from) === "clients");
@@ -37,7 +48,8 @@ export function listAway(site: Site, { operations }: Survey): ListedPair[] {
     ({ from, to }) => site.roleOf(from) === "program" && site.roleOf(to) === "store",
   );
   const usable = operations.filter(({ isOnlyForRaces }) => !isOnlyForRaces);
-  // Choose the stored state to test in. For a recorded session, use the one before its last write, which has the most data.
+  // Choose the stored state to test in. For a recorded session, use the one before its last write, which has
+  // the most data.
   const { before = [] } =
     usable.find(({ source }) => !source.session) ?? usable.findLast(({ isRead }) => !isRead) ?? {};
   return [...new Set(called.map(({ to }) => site.services.get(to) as string))].sort().flatMap((store) => {
@@ -72,7 +84,8 @@ class AwayTrials {
   }
 
   /**
-   * Starts the programs during the outage, and sends the probe requests after it. Returns null if the service is not listening.
+   * Starts the programs during the outage, and sends the probe requests after it. Returns null if the service
+   * is not listening.
    *
    * @param isControl start the programs only once the database is back
    */
@@ -145,7 +158,8 @@ export async function tryAway(
   let usual: Probe[] | null = await trials.probe();
   let harm = works(usual) ? harmOf(await trials.afterStart(Math.min(FIRST_LOOK_MS, longMs)), usual) : null;
   if (harm !== null) {
-    // Compare with a run that restarts the store before the programs, since a restart alone may lose data or shift jobs.
+    // Compare with a run that restarts the store before the programs, since a restart alone may lose data or
+    // shift jobs.
     usual = await trials.afterStart(longMs, true);
     runner.site.calls.traceSources(works(usual));
     harm = works(usual) ? harmOf(await trials.afterStart(longMs), usual) : null;

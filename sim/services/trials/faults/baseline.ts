@@ -1,4 +1,7 @@
-/** Records how a request behaves without faults, and which of its steps are optional, for comparison with faulty runs. */
+/**
+ * Records how a request behaves without faults, and which of its steps are optional, for comparison with
+ * faulty runs.
+ */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { TrialPair } from "../../../campaign/trials/trials.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
@@ -63,17 +66,25 @@ export class Baseline {
   points: readonly Point[] = [];
   appendedTables: readonly string[] = [];
   private readonly context: TrialContext;
-  /** Third-party routes that must be called exactly once: those that the user lists, plus those found by `learnCritical`. */
+  /**
+   * Third-party routes that must be called exactly once: those that the user lists, plus those found by
+   * `learnCritical`.
+   */
   private readonly critical: string[];
   private all!: Observation;
   private none!: Observation;
   private answers: readonly TrialResponse[] = [];
   private steps: readonly Observation[] | null = null;
   private isDurable: boolean | undefined;
-  /** The fault-free baseline runs, keyed by how long they waited and whether the system was freshly started. */
+  /**
+   * The fault-free baseline runs, keyed by how long they waited and whether the system was freshly started.
+   */
   private readonly controls = new Map<string, LongControls>();
   private readonly idleReads: IdleReads;
-  /** Earlier runs in which the request stored only part of its data. The responses to their follow-up reads can be reused. */
+  /**
+   * Earlier runs in which the request stored only part of its data. The responses to their follow-up reads
+   * can be reused.
+   */
   private readonly parts: Observation[] = [];
   private knownBestEffortFields: string[] | undefined;
 
@@ -92,7 +103,10 @@ export class Baseline {
     this.soonMs = (pair.workMs ?? pair.settleMs) + RECOVERY_MS;
   }
 
-  /** Runs the request twice without faults, to learn which values vary anyway. Returns false if it is rejected or not repeatable. */
+  /**
+   * Runs the request twice without faults, to learn which values vary anyway. Returns false if it is rejected
+   * or not repeatable.
+   */
   async prepare(): Promise<boolean> {
     const { variation, runner, isIgnored, requestOf } = this.context;
     await runner.enter(this.pair.before.map(requestOf));
@@ -114,13 +128,17 @@ export class Baseline {
     );
     this.appendedTables = appendedTablesIn(all.soon);
     this.answers = [all, again].map(({ soon }) => soon.answers[0] as TrialResponse);
-    // Both fault-free runs behaved alike, so the request left no state in memory, and the system still counts as fresh.
+    // Both fault-free runs behaved alike, so the request left no state in memory, and the system still counts
+    // as fresh.
     runner.isFresh = wasFresh && this.pair.restarts !== true;
     await this.learnCritical();
     return true;
   }
 
-  /** Refreshes the baseline after the clock skips a day, since the request may now store or return a different date. */
+  /**
+   * Refreshes the baseline after the clock skips a day, since the request may now store or return a different
+   * date.
+   */
   async renew(): Promise<void> {
     const { soon } = await this.control(true);
     const { extent, unlikeAll } = this.stageOf(soon).diff;
@@ -156,11 +174,11 @@ export class Baseline {
   }
 
   /**
-   * Observes the stored data and sends the reads. If an earlier run stored the same data, reads that depend only on that data
-   * reuse its responses.
+   * Observes the stored data and sends the reads. If an earlier run stored the same data, reads that depend
+   * only on that data reuse its responses.
    *
-   * @param fault the fault just injected, if any. The first read is then always sent, and the others too if its response is
-   * unusual
+   * @param fault the fault just injected, if any. The first read is then always sent, and the others too if
+   * its response is unusual
    */
   async look(trial: OpenTrial, fault: Fault | null): Promise<Observation> {
     const { variation } = this.context;
@@ -168,7 +186,8 @@ export class Baseline {
     const bare = await trial.look([]);
     const stored = variation.storedIn(bare);
     const control = [this.all, this.none, ...this.parts].find((each) => variation.storedIn(each) === stored);
-    // If a pooled connection may still have an open transaction, send every read instead of reusing earlier responses.
+    // If a pooled connection may still have an open transaction, send every read instead of reusing earlier
+    // responses.
     const keepsConnection = fault !== null && !endsProcess(fault) && FAULTS[fault].effect !== "lose";
     if (bare.crash !== null || (keepsConnection && idleTransactionsIn(bare).length > 0))
       return trial.look(this.reads);
@@ -193,7 +212,10 @@ export class Baseline {
     return { ...seen, reads: this.inOrder([...seen.reads, ...rest]) };
   }
 
-  /** Sends the request without a fault, and restarts the system if an earlier failure has changed how it behaves. */
+  /**
+   * Sends the request without a fault, and restarts the system if an earlier failure has changed how it
+   * behaves.
+   */
   async restartUnlessUsual(): Promise<void> {
     const { runner } = this.context;
     if (runner.willRestart) return;
@@ -231,7 +253,10 @@ export class Baseline {
     return reads.some((read) => hasFailed(read) && !usual.some(({ request }) => request === read.request));
   }
 
-  /** Marks third-party API calls that place an order as required, unless the request still succeeds when that call fails. */
+  /**
+   * Marks third-party API calls that place an order as required, unless the request still succeeds when that
+   * call fails.
+   */
   private async learnCritical(): Promise<void> {
     const { site } = this.context.runner;
     const rows = this.stageOf(this.all).diff.rows.filter(
@@ -252,15 +277,16 @@ export class Baseline {
           this.isAcknowledged(answer) && unlikeAll === null && missing.every(({ isOutside }) => isOutside)
         );
       });
-      // Restart, since after the failed call the service may still be retrying, or may have opened a circuit breaker.
+      // Restart, since after the failed call the service may still be retrying, or may have opened a circuit
+      // breaker.
       this.context.runner.requireRestart();
       if (!isOptional) this.critical.push(table);
     }
   }
 
   /**
-   * Records the states between the request's writes, so that a status like `pending` is not taken for damage. @returns false if
-   * already recorded
+   * Records the states between the request's writes, so that a status like `pending` is not taken for
+   * damage. @returns false if already recorded
    */
   async learnSteps(): Promise<boolean> {
     if (this.steps !== null) return false;
@@ -271,7 +297,10 @@ export class Baseline {
     return true;
   }
 
-  /** Runs fault-free controls with the same long wait, because periodic jobs also change data during that time. */
+  /**
+   * Runs fault-free controls with the same long wait, because periodic jobs also change data during that
+   * time.
+   */
   async longControls(longMs: number, isFresh: boolean): Promise<LongControls> {
     const key = `${longMs} ${isFresh}`;
     if (!this.controls.has(key)) {
@@ -285,7 +314,10 @@ export class Baseline {
     return this.controls.get(key) as LongControls;
   }
 
-  /** Whether the step after the fault is optional: the service does not wait for it, or reports success even if it fails. */
+  /**
+   * Whether the step after the fault is optional: the service does not wait for it, or reports success even
+   * if it fails.
+   */
   async isRestOptional(point: Point, fault: Fault): Promise<boolean> {
     const from = this.points.indexOf(point) + Number(FAULTS[fault].hitsAnswer);
     const next = this.points.slice(from).find(({ isDurable }) => isDurable);
@@ -294,7 +326,10 @@ export class Baseline {
     return diff !== null && diff.extent !== "all";
   }
 
-  /** Fails each of the request's writes in turn, and returns the fields left unwritten although the request still succeeded. */
+  /**
+   * Fails each of the request's writes in turn, and returns the fields left unwritten although the request
+   * still succeeded.
+   */
   async bestEffortFields(): Promise<string[]> {
     if (this.knownBestEffortFields !== undefined) return this.knownBestEffortFields;
     const fields: string[] = [];
@@ -305,7 +340,10 @@ export class Baseline {
     return (this.knownBestEffortFields = fields);
   }
 
-  /** Fails one of the request's backend calls, and returns what the request still stored. Null if the request fails too. */
+  /**
+   * Fails one of the request's backend calls, and returns what the request still stored. Null if the request
+   * fails too.
+   */
   private acceptedWithout({ at, faults }: Point): Promise<Stage["diff"] | null> {
     const aim = { at, fault: faults.includes("error") ? "error" : "lost-request" } as const;
     return this.during(false, async (trial) => {
@@ -331,7 +369,8 @@ export class Baseline {
       hasFault: breaksSomething(fault),
       isControlInDoubt: fault === "slow-worker" && long !== undefined,
     });
-    // Ignore stale reads if even a fault-free write is not visible immediately, since that delay is by design.
+    // Ignore stale reads if even a fault-free write is not visible immediately, since that delay is by
+    // design.
     const isMeant = calm === null || readDifference(variation.outcomeOf(calm), controls.all) === null;
     return { seen, diff: isMeant ? diff : { ...diff, unlikeAll: null } };
   }
@@ -347,7 +386,8 @@ export class Baseline {
       return { soon, late: await trial.look(this.reads) };
     });
     if (longMs === 0 || isFresh) return control;
-    // If this baseline run looks unusual, repeat it on a fresh system: a token may have expired, or a fault left state in memory.
+    // If this baseline run looks unusual, repeat it on a fresh system: a token may have expired, or a fault
+    // left state in memory.
     const usual = sends ? this.all : this.none;
     const isUsual =
       [control.soon, control.late].every((each) => statusesOf(each) === statusesOf(usual)) &&

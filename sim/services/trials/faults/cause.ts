@@ -1,4 +1,7 @@
-/** Identifies a partial failure by its rule, the class of its fault, and the tables and columns that it damages. */
+/**
+ * Identifies a partial failure by its rule, the class of its fault, and the tables and columns that it
+ * damages.
+ */
 import { causeText } from "../../../campaign/trials/trial-cause.ts";
 import { namelessText } from "../../../engine/shrink/signature.ts";
 import type { RowChange } from "../outcome.ts";
@@ -14,7 +17,10 @@ export function causeOf(suspect: Suspect, name: string): string {
   return causeText(`${verdict.rule} after ${classOf(attempt.fault)}`, places.length > 0 ? places : [name]);
 }
 
-/** Identifies a finding by its request and kind of damage, or by its crash message. Used for warnings, crashes and older reports. */
+/**
+ * Identifies a finding by its request and kind of damage, or by its crash message. Used for warnings, crashes
+ * and older reports.
+ */
 export function routeCauseOf({ verdict }: Suspect, name: string): string {
   const { crash } = verdict.stage.seen;
   if (crash !== null) return `crash: ${namelessText(crash.slice(-LENGTH_MAX.row)).slice(-LENGTH_MAX.value)}`;
@@ -24,7 +30,9 @@ export function routeCauseOf({ verdict }: Suspect, name: string): string {
   return `${name}: ${["lost", "unfinished"].includes(verdict.kind) ? "incomplete" : verdict.kind}`;
 }
 
-/** Groups faults by the repair that they need: a `catch` can compensate for a failed call, but not for a kill. */
+/**
+ * Groups faults by the repair that they need: a `catch` can compensate for a failed call, but not for a kill.
+ */
 function classOf(fault: Fault | null): string {
   if (fault === null || FAULTS[fault].column === "redelivery") return "a redelivery";
   if (endsProcess(fault)) return "a kill";

@@ -1,6 +1,6 @@
 /**
- * Chooses an unambiguous amount for the request under test. A balance that grows by 1 looks like a counter, and a log entry for
- * user 2 looks like a ledger row with an amount of 2.
+ * Chooses an unambiguous amount for the request under test. A balance that grows by 1 looks like a counter,
+ * and a log entry for user 2 looks like a ledger row with an amount of 2.
  */
 import { numberOf, stepOf } from "../amounts.ts";
 import { valuesIn } from "../outcome.ts";
@@ -9,7 +9,10 @@ import type { Candidate, Surveyed } from "../surveyed.ts";
 import { changesIn } from "../updates.ts";
 import { isWrite } from "./points.ts";
 
-/** Amounts to try instead of the recorded one. Both fit most balances, and there are two in case one equals an id. */
+/**
+ * Amounts to try instead of the recorded one. Both fit most balances, and there are two in case one equals an
+ * id.
+ */
 const OTHER_AMOUNTS = [2, 7];
 
 const stepsOf = ({ seen }: Candidate): number[] =>
@@ -17,7 +20,10 @@ const stepsOf = ({ seen }: Candidate): number[] =>
     .updates.flatMap(({ fields }) => fields.map(stepOf))
     .filter((step) => Math.abs(step) > 0);
 
-/** Scores how hard the request's amount is to recognize: counts changes by 1, and inserted values that equal a change. */
+/**
+ * Scores how hard the request's amount is to recognize: counts changes by 1, and inserted values that equal a
+ * change.
+ */
 function ambiguityOf(candidate: Candidate): number {
   const steps = stepsOf(candidate);
   const { inserts, updates } = changesIn(candidate.seen.effects);
@@ -40,7 +46,8 @@ export async function withClearAmount(survey: Survey, of: Surveyed): Promise<Sur
     for (const size of sizes.has(Math.abs(value)) ? OTHER_AMOUNTS : []) {
       if (ambiguityOf(best) === 0) break;
       const other = await survey.variant(of, { amountField, amount: Math.sign(value) * size });
-      // Skip an amount that changes a different number of rows. It may have taken another branch, such as one without a fee.
+      // Skip an amount that changes a different number of rows. It may have taken another branch, such as one
+      // without a fee.
       if (other?.seen.effects.length !== of.seen.effects.length) continue;
       const isAmount = stepsOf(other).some((step) => Math.abs(step) === size);
       if (isAmount && ambiguityOf(other) < ambiguityOf(best)) best = other;

@@ -1,4 +1,7 @@
-/** A lazy initializer runs in the first request after a start. If one of its calls fails, a later request must try again. */
+/**
+ * A lazy initializer runs in the first request after a start. If one of its calls fails, a later request must
+ * try again.
+ */
 import { ALL_OR_NONE, type TrialPair } from "../../../campaign/trials/trials.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { canFail, finishCalls, isEdge, type LiveCall } from "../../calls/live-call.ts";
@@ -21,12 +24,18 @@ interface Target {
 
 /** The maximum number of initialization calls to test. Each one requires a restart of the programs. */
 const PLACES_MAX = 8;
-/** How many later requests to compare a route's first request with. One is too few, since it may also follow a restart. */
+/**
+ * How many later requests to compare a route's first request with. One is too few, since it may also follow a
+ * restart.
+ */
 const REPEATS_MAX = 6;
 /** Most services recover within this time after the fault. The others are tested again with the full wait. */
 const FIRST_LOOK_MS = 3000;
 
-/** Finds lazy initialization in the call log: calls that the first request to a route made, but a later one did not. */
+/**
+ * Finds lazy initialization in the call log: calls that the first request to a route made, but a later one
+ * did not.
+ */
 export function listColdStarts(site: Site, { operations }: Survey): ListedPair[] {
   const backendOf = ({ to }: LiveCall): string => site.services.get(to) ?? to;
   const nameOf = (call: LiveCall): string => `${backendOf(call)} ${call.request.kind}`;
@@ -65,7 +74,8 @@ export function listColdStarts(site: Site, { operations }: Survey): ListedPair[]
     // If a setup-only route triggered the initialization, use any operation that calls the same backend.
     const of = ofRoute ?? operations.find((each) => each.calls.some((call) => call.to === to));
     if (of === undefined || once.length === 0 || (next.length === 0 && isHousekeeping !== true)) return [];
-    // Fail only the first call of a connection handshake, but both the first and the last of a series of statements.
+    // Fail only the first call of a connection handshake, but both the first and the last of a series of
+    // statements.
     const chosen = new Set([...once.slice(0, 1), ...(isHousekeeping === true ? [] : once.slice(-1))]);
     return [...chosen].map((call) => {
       const fault = { kind: "cold", backend: backendOf(call), call: call.request.kind } as const;
@@ -76,7 +86,10 @@ export function listColdStarts(site: Site, { operations }: Survey): ListedPair[]
   return places.slice(0, PLACES_MAX);
 }
 
-/** Restarts the programs, sends the request with the fault, and probes after `recoveryMs`. @param target null for a control */
+/**
+ * Restarts the programs, sends the request with the fault, and probes after `recoveryMs`. @param target null
+ * for a control
+ */
 async function afterColdStart(
   context: TrialContext,
   pair: TrialPair,
@@ -109,11 +122,13 @@ async function afterColdStart(
   site.calls.traceSources(false);
   stop();
   await runner.idle(recoveryMs);
-  // Restart a program that has exited. Exiting is a valid way to recover, even if nothing is configured to restart it.
+  // Restart a program that has exited. Exiting is a valid way to recover, even if nothing is configured to
+  // restart it.
   const endings = site.endings().slice(endingCount);
   if (endings.some(({ machine }) => !site.isUp(machine))) await restart();
   const first = await probe();
-  // Probe again if the first probe fails, since a program may notice only through a request that it must reinitialize.
+  // Probe again if the first probe fails, since a program may notice only through a request that it must
+  // reinitialize.
   const probes = first[0]?.answer.isAccepted === true ? first : await probe();
   runner.requireRestart();
   return { hit, probes };
@@ -137,7 +152,8 @@ export async function tryColdStart(
   let target = planned;
   let tried = await afterColdStart(context, pair, target, shortMs);
   if (tried.hit === undefined) {
-    // The planned call never happened, perhaps because a fix moved it to startup. Fail the backend's first call instead.
+    // The planned call never happened, perhaps because a fix moved it to startup. Fail the backend's first
+    // call instead.
     target = { backend: planned.backend };
     tried = await afterColdStart(context, pair, target, shortMs);
   }

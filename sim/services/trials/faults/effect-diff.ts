@@ -1,4 +1,7 @@
-/** Compares the state after a faulty run with two baselines: the request's complete effect, and no effect at all. */
+/**
+ * Compares the state after a faulty run with two baselines: the request's complete effect, and no effect at
+ * all.
+ */
 import type { Effect } from "../../stores/effect.ts";
 import { type TrialResponse, isTurnedAway } from "../observation.ts";
 import { type Fields, lastNameOf, MISSING, type Outcome, type RowChange, textOf } from "../outcome.ts";
@@ -8,11 +11,17 @@ import { callsTo, refersToAnswer } from "./provider-calls.ts";
 import { credentialTables, isTimestamp, ownerTables } from "./row-roles.ts";
 import { type StuckValue, stuckValuesIn } from "./stuck-values.ts";
 
-/** The control runs: `all` sends the request without a fault, and `none` sends nothing. Both wait as long as the faulty run. */
+/**
+ * The control runs: `all` sends the request without a fault, and `none` sends nothing. Both wait as long as
+ * the faulty run.
+ */
 export interface Controls {
   readonly all: Outcome;
   readonly none: Outcome;
-  /** Like `none`, but it waits as long as `all`. The two differ only when checking a retry, for which `none` waits less. */
+  /**
+   * Like `none`, but it waits as long as `all`. The two differ only when checking a retry, for which `none`
+   * waits less.
+   */
   readonly beside: Outcome;
   /** The state after each backend call of the fault-free request. */
   readonly steps: readonly Outcome[];
@@ -21,7 +30,10 @@ export interface Controls {
 export interface Left extends RowChange {
   /** Whether this is a call to an external provider or an email, rather than a stored row. */
   readonly isOutside: boolean;
-  /** Whether the call must happen exactly once: it places a required order, or the machine file lists it as critical. */
+  /**
+   * Whether the call must happen exactly once: it places a required order, or the machine file lists it as
+   * critical.
+   */
   readonly isCritical: boolean;
   readonly isCredential: boolean;
   /** Whether this is the parent of other rows that the request deletes. */
@@ -31,16 +43,25 @@ export interface Left extends RowChange {
 }
 
 export interface EffectDiff {
-  /** How much of the effect was applied. `recorded`: the service stored that the request failed. `more`: something was done twice. */
+  /**
+   * How much of the effect was applied. `recorded`: the service stored that the request failed. `more`:
+   * something was done twice.
+   */
   readonly extent: "all" | "none" | "recorded" | "partial" | "more";
   /** The changes that this run made. */
   readonly rows: readonly Left[];
-  /** The changes that a fault-free run makes and this run lacks. `extra` has the changes that only this run made. */
+  /**
+   * The changes that a fault-free run makes and this run lacks. `extra` has the changes that only this run
+   * made.
+   */
   readonly missing: readonly Left[];
   readonly extra: readonly Left[];
   readonly doubled: readonly Left[];
   readonly stuck: readonly StuckValue[];
-  /** The first read that differs from the fault-free run. `unlikeNone` is the same for the run without the request. */
+  /**
+   * The first read that differs from the fault-free run. `unlikeNone` is the same for the run without the
+   * request.
+   */
   readonly unlikeAll: ReadDifference | null;
   readonly unlikeNone: ReadDifference | null;
 }
@@ -55,13 +76,21 @@ export interface ReadDifference {
 export interface Judging {
   readonly isProvider: (machine: string) => boolean;
   readonly isCritical: (table: string) => boolean;
-  /** Whether a call failed or a process ended. Only then may a service record a failure or compensate for one. */
+  /**
+   * Whether a call failed or a process ended. Only then may a service record a failure or compensate for one.
+   */
   readonly hasFault: boolean;
-  /** Set if even the fault-free baseline run may lose work, in which case it cannot show which tables the request writes. */
+  /**
+   * Set if even the fault-free baseline run may lose work, in which case it cannot show which tables the
+   * request writes.
+   */
   readonly isControlInDoubt?: boolean;
 }
 
-/** Shortens generated-id placeholders to `new`. They include a row hash, so one changed row would alter all that refer to it. */
+/**
+ * Shortens generated-id placeholders to `new`. They include a row hash, so one changed row would alter all
+ * that refer to it.
+ */
 const withoutNames = (text: string): string => text.replaceAll(/"?new [^\s"]+ \d+"?/g, "new");
 
 function contentOf(fields: Fields | null): Fields | null {
@@ -115,8 +144,8 @@ export function diffOf(outcome: Outcome, controls: Controls, judging: Judging): 
   );
   const notes = new Set<string>();
   /**
-   * Replaces a row with the expected row if they differ only in a worker's retry metadata. Drops the row if it belongs to a job
-   * from before the request, since the fault may have hit that job too.
+   * Replaces a row with the expected row if they differ only in a worker's retry metadata. Drops the row if
+   * it belongs to a job from before the request, since the fault may have hit that job too.
    */
   function withoutNotes(row: Left): Left[] {
     for (const other of [...whole, ...none.rows]) {
@@ -136,7 +165,8 @@ export function diffOf(outcome: Outcome, controls: Controls, judging: Judging): 
   const unlike = judging.hasFault ? without(own, whole).filter(({ isOutside }) => !isOutside) : [];
   const rows = own.flatMap((row) => (unlike.includes(row) ? withoutNotes(row) : row));
   const others = judging.hasFault ? found.filter((row) => !isOfRequest(row)) : [];
-  // Treat a call to a provider route that the request normally never uses as undoing an earlier call, like a refund.
+  // Treat a call to a provider route that the request normally never uses as undoing an earlier call, like a
+  // refund.
   for (const undoing of others.filter(({ isOutside }) => isOutside)) {
     const calls = rows.filter((row) => row.isOutside && effectOf(row).machine === effectOf(undoing).machine);
     const undone = calls.findLast(({ isCritical }) => isCritical) ?? calls.at(-1);
@@ -176,7 +206,10 @@ export function diffOf(outcome: Outcome, controls: Controls, judging: Judging): 
   return { extent: extentOf(), rows, missing, extra, doubled, stuck, unlikeAll, unlikeNone };
 }
 
-/** Whether a number changed by a multiple of its usual change, such as a balance that grew by twice the amount. */
+/**
+ * Whether a number changed by a multiple of its usual change, such as a balance that grew by twice the
+ * amount.
+ */
 function isMultipleOf({ before, after }: RowChange, once: RowChange): boolean {
   const numberIn = (fields: Fields | null, name: string): number =>
     Number(fields?.get(name)?.replaceAll('"', ""));
@@ -202,7 +235,10 @@ const hasFailedJob = ({ observation }: Outcome): boolean =>
       count > 0 && QUEUE_KEY.test(table) && JSON.stringify(row["key"]).endsWith(':failed"'),
   );
 
-/** Skips reads rejected as unauthorized, since a restart may end a session. @param ignored field names, without their paths */
+/**
+ * Skips reads rejected as unauthorized, since a restart may end a session. @param ignored field names,
+ * without their paths
+ */
 export function readDifference(
   outcome: Outcome,
   control: Outcome,

@@ -1,4 +1,7 @@
-/** Builds the report of a partial failure: the request, the call and its source line, the rows left behind, and the usual fixes. */
+/**
+ * Builds the report of a partial failure: the request, the call and its source line, the rows left behind,
+ * and the usual fixes.
+ */
 import type { Call } from "../../../engine/contract/call.ts";
 import { finishCalls, type LiveCall } from "../../calls/live-call.ts";
 import { settingText, type TrialFinding, trialFinding } from "../results.ts";

@@ -14,7 +14,10 @@ export interface Followed {
   readonly isCut: boolean;
 }
 
-/** Bull and BullMQ keep unfinished job ids under `:delayed` and `:active`. Repeatable jobs are always there, so they are ignored. */
+/**
+ * Bull and BullMQ keep unfinished job ids under `:delayed` and `:active`. Repeatable jobs are always there,
+ * so they are ignored.
+ */
 function hasQueuedJob({ effects }: Observation): boolean {
   const idsWith = (sign: number): string[] =>
     effects.flatMap(({ table, count, row: { key, value } }) =>
@@ -27,8 +30,9 @@ function hasQueuedJob({ effects }: Observation): boolean {
 }
 
 /**
- * Waits for a request's background work: queued jobs and timers set by user code. Since a polling loop never ends, a timer from
- * the same line is awaited again only if more data was stored. Requires `timers.traceCallers(true)`.
+ * Waits for a request's background work: queued jobs and timers set by user code. Since a polling loop never
+ * ends, a timer from the same line is awaited again only if more data was stored. Requires
+ * `timers.traceCallers(true)`.
  * @param first the observation so far
  */
 export async function followWork(

@@ -1,4 +1,7 @@
-/** Distinguishes work that is stuck forever from work that a late cleanup job finishes, by skipping a day ahead. */
+/**
+ * Distinguishes work that is stuck forever from work that a late cleanup job finishes, by skipping a day
+ * ahead.
+ */
 import type { Observation } from "../observation.ts";
 import type { TrialRunner } from "../trial-runner.ts";
 import { skipDay } from "../skip-time.ts";

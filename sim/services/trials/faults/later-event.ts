@@ -32,7 +32,10 @@ function madeLater(input: Data | undefined, earlier: Data | undefined, name = ""
   return isTime ? new Date(Date.parse(earlier) + 60_000).toISOString() : (input ?? null);
 }
 
-/** Finds a later event about the same resource that results in a different state. Returns null if there is none. */
+/**
+ * Finds a later event about the same resource that results in a different state. Returns null if there is
+ * none.
+ */
 export async function laterEvent(
   survey: Survey,
   of: Surveyed,

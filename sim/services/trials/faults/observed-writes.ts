@@ -1,4 +1,7 @@
-/** Finds the statements that change stored data although their text does not say so, such as `TRUNCATE`, a `DO` block or a function. */
+/**
+ * Finds the statements that change stored data although their text does not say so, such as `TRUNCATE`, a
+ * `DO` block or a function.
+ */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import { isEdge, type LiveCall } from "../../calls/live-call.ts";
 import { lastingIn } from "../settings.ts";
@@ -19,8 +22,8 @@ export function mayHideWrite(call: LiveCall): boolean {
 }
 
 /**
- * Sends the request, and compares the stored data before and after each statement that may write unnoticed, such as a function
- * call in a SELECT. Call `runner.enter` first.
+ * Sends the request, and compares the stored data before and after each statement that may write unnoticed,
+ * such as a function call in a SELECT. Call `runner.enter` first.
  * @returns the kinds of the statements that changed data
  */
 export function observeWrites(

@@ -1,4 +1,7 @@
-/** One test (a trial) that the caller drives step by step, by sending, waiting and observing. Its changes are then undone. */
+/**
+ * One test (a trial) that the caller drives step by step, by sending, waiting and observing. Its changes are
+ * then undone.
+ */
 import type { Data } from "../../../engine/contract/history.ts";
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { CallPoint } from "../../../campaign/trials/trials.ts";
@@ -11,10 +14,16 @@ import { type TrialResponse, hasHung, inSequence, type Observation } from "../ob
 import { arm } from "./arm.ts";
 import { type Fault, isOfJournal, isWrite, writesTo } from "./points.ts";
 
-/** The id by which a read refers to the latest accepted request, so that it can fetch the resource that the request created. */
+/**
+ * The id by which a read refers to the latest accepted request, so that it can fetch the resource that the
+ * request created.
+ */
 export const LATEST = "trial";
 
-/** Rewrites a read's input to refer to the resource that the tested request creates, instead of the one that request `id` created. */
+/**
+ * Rewrites a read's input to refer to the resource that the tested request creates, instead of the one that
+ * request `id` created.
+ */
 export const aimedAtLatest = ({ input }: PlanOperation, id: string): Data =>
   JSON.parse(JSON.stringify(input).replaceAll(`{{${id}/`, `{{${LATEST}/`)) as Data;
 
@@ -45,7 +54,10 @@ export class OpenTrial {
     });
   }
 
-  /** Sends a request and waits for its work to finish. @param aim a fault to inject, and the call to inject it at */
+  /**
+   * Sends a request and waits for its work to finish. @param aim a fault to inject, and the call to inject it
+   * at
+   */
   async perform(
     request: PlanOperation,
     settleMs: number,
@@ -122,7 +134,9 @@ export class OpenTrial {
     return this.runner.crashSince(this.endingCount);
   }
 
-  /** False if the read refers to a newly created resource, but no request was accepted, so its id is unknown. */
+  /**
+   * False if the read refers to a newly created resource, but no request was accepted, so its id is unknown.
+   */
   canSend({ input }: PlanOperation): boolean {
     return this.runner.requester.outputs.has(LATEST) || !referencesIn(input).includes(LATEST);
   }
@@ -154,7 +168,10 @@ export class OpenTrial {
     });
   }
 
-  /** Whether the reads caused this effect, such as a view count, rather than a worker that finished while they ran. */
+  /**
+   * Whether the reads caused this effect, such as a view count, rather than a worker that finished while they
+   * ran.
+   */
   private isOfReads({ machine, table }: Effect): boolean {
     const { site, requester } = this.runner;
     const isOfRead = (call: LiveCall): boolean =>
@@ -171,7 +188,8 @@ export class OpenTrial {
     const { runner } = this;
     const effects = [...this.effects, ...this.effectsOfReads, ...(await runner.effects.take())];
     const { site } = runner;
-    // Find the programs that crashed during this test. If they are all back up, the system needs no full restart.
+    // Find the programs that crashed during this test. If they are all back up, the system needs no full
+    // restart.
     const ended = site.endings().slice(this.endingCount);
     const isBack =
       ended.every(({ machine }) => site.isUp(machine)) && (ended.length === 0 || site.isListening());

@@ -1,4 +1,7 @@
-/** Lists the fault injection points: each call of each write request, each request that may be delivered twice, and startup. */
+/**
+ * Lists the fault injection points: each call of each write request, each request that may be delivered
+ * twice, and startup.
+ */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import type { TrialPair } from "../../../campaign/trials/trials.ts";
@@ -54,7 +57,9 @@ type Untried = keyof typeof UNTRIED_NOTES;
 
 type ObservedWork = Observation & Partial<Followed>;
 
-/** Inject faults into the same read query at most this often, since middleware repeats it for every request. */
+/**
+ * Inject faults into the same read query at most this often, since middleware repeats it for every request.
+ */
 const SAME_READS_MAX = 2;
 
 export async function listPlaces(
@@ -139,7 +144,8 @@ class FaultPointList {
     ];
     const place = (fault: TrialPair["fault"], orderCount: number, second = request): ListedPair => {
       const rest: Parameters<typeof listedPair>[1] = {
-        // Wait twice as long as the background work was seen to take, since a polling worker may have just polled.
+        // Wait twice as long as the background work was seen to take, since a polling worker may have just
+        // polled.
         settleMs: Math.max(of.settleMs, Math.ceil(2 * lateMs)),
         fault,
         ...(observedWrites.length > 0 && { observedWrites: [...new Set(observedWrites)] }),
@@ -161,7 +167,10 @@ class FaultPointList {
     for (const route of routesWithoutOrder(seen))
       if (!isIgnored(route) && !options.critical.some((each) => isSamePair(each, route)))
         pushTo(untried, "calls", route);
-    /** Lists the fault injections to try at these points. Faults that end the process come last, because restarts are slow. */
+    /**
+     * Lists the fault injections to try at these points. Faults that end the process come last, because
+     * restarts are slow.
+     */
     const placesAt = (chosen: readonly Point[]): ListedPair[] =>
       (["call", "process"] as const).flatMap((kind) =>
         chosen.flatMap(({ at, faults }) => {
@@ -169,7 +178,8 @@ class FaultPointList {
           return length === 0 ? [] : place({ kind, at }, length);
         }),
       );
-    // Also test the request's own calls with a short wait, since later work, such as a reservation expiring, may undo them.
+    // Also test the request's own calls with a short wait, since later work, such as a reservation expiring,
+    // may undo them.
     const early = points.filter(({ at }) => long === null || (!at.isLate && this.countOf(seen) > 0));
     const places = [...deliveries, ...placesAt(early.filter(this.isWorthTrying))];
     if (long !== null) {
@@ -208,7 +218,10 @@ class FaultPointList {
       : { ...seen, ...followed };
   }
 
-  /** Observes a request's background work. Retries if a setup timer fired meanwhile, since its work would be misattributed. */
+  /**
+   * Observes a request's background work. Retries if a setup timer fired meanwhile, since its work would be
+   * misattributed.
+   */
   private async follow(of: Surveyed, request: PlanOperation): Promise<ObservedWork> {
     await this.runner.enter(of.before);
     const earlier = this.runner.site.timers.pending().filter(({ caller }) => caller !== "");
@@ -220,7 +233,10 @@ class FaultPointList {
     }
   }
 
-  /** Finds where to inject faults into long background work. Resends the request, as `first` may include unrelated work. */
+  /**
+   * Finds where to inject faults into long background work. Resends the request, as `first` may include
+   * unrelated work.
+   */
   private async longWorkOf(of: Surveyed, request: PlanOperation, first: Observation): Promise<Work | null> {
     const { lateMs } = this.workIn(first);
     if (lateMs <= QUIET_MS) return null;
@@ -278,7 +294,8 @@ class FaultPointList {
       () => this.runner.site.roleOf(runningInstance()?.machine.id ?? CLIENTS) === "program",
     );
     let isRead = false;
-    // Observe at once. Otherwise the previous request's background work would finish unobserved, and never be undone.
+    // Observe at once. Otherwise the previous request's background work would finish unobserved, and never be
+    // undone.
     const seen = await this.observe(of, [request], of.settleMs, { waitsFirst: false }).finally(
       () => (isRead = stop()),
     );
@@ -289,17 +306,21 @@ class FaultPointList {
   /** The request with an idempotency key, if the service makes use of one. */
   private async withKey(of: Surveyed): Promise<PlanOperation | null> {
     const own = keyIn(of.seen);
-    // A hand-written operation may generate a new idempotency key each time, so check that the key stays the same.
+    // A hand-written operation may generate a new idempotency key each time, so check that the key stays the
+    // same.
     if (own !== undefined) return keyIn(await this.observe(of, [of.request], 0)) === own ? of.request : null;
     const keyed = this.keyUses.get(of);
     if (keyed === undefined) return null;
-    // If the request with an idempotency key stored nothing, the key may be in memory, where undoing our writes cannot clear it.
+    // If the request with an idempotency key stored nothing, the key may be in memory, where undoing our
+    // writes cannot clear it.
     if (this.countOf(keyed.seen) === 0) return null;
-    // If every route reads the idempotency key header, shared middleware may do it, so reading it does not prove that it is used.
+    // If every route reads the idempotency key header, shared middleware may do it, so reading it does not
+    // prove that it is used.
     const isReadForAll = this.keyUses.size > 1 && [...this.keyUses.values()].every(({ isRead }) => isRead);
     if (usesKey(keyed.key, { ...keyed, isRead: keyed.isRead && !isReadForAll }, this.options.isIgnored))
       return keyed.request;
-    // The service may use the idempotency key invisibly, as by storing its hash, so compare repeats with and without a key.
+    // The service may use the idempotency key invisibly, as by storing its hash, so compare repeats with and
+    // without a key.
     const repeat = await this.repeatOf(of, keyed.request);
     if (repeat.hasEffect) return null;
     const plain = await this.repeatOf(of, of.request);

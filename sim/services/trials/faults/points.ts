@@ -24,7 +24,10 @@ export const FAULTS = {
   deadlock: { column: "error", effect: "deadlock", hitsAnswer: false, lastsMs: 0, mark: "fails" },
   "lost-request": { column: "reset", effect: "lose", hitsAnswer: false, lastsMs: 0, mark: "lost" },
   "lost-answer": { column: "reset", effect: "lose", hitsAnswer: true, lastsMs: 0, mark: "answer lost" },
-  /** Delays a response by 12 s: longer than typical backend timeouts, but short enough that the test client still waits. */
+  /**
+   * Delays a response by 12 s: longer than typical backend timeouts, but short enough that the test client
+   * still waits.
+   */
   slow: { column: "slow", effect: "delay", hitsAnswer: true, lastsMs: 12_000, mark: "slow" },
   "slow-commit": { column: "read", effect: "delay", hitsAnswer: false, lastsMs: 1200, mark: "slow" },
   "slow-worker": { column: "slow", effect: "delay", hitsAnswer: false, lastsMs: 1200, mark: "slow" },
@@ -54,7 +57,10 @@ export const breaksSomething = (fault: Fault | null): boolean =>
 export interface Point {
   readonly at: CallPoint;
   readonly call: LiveCall;
-  /** Whether the call's effect is visible once it returns: a write outside a transaction, a commit, or a provider call. */
+  /**
+   * Whether the call's effect is visible once it returns: a write outside a transaction, a commit, or a
+   * provider call.
+   */
   readonly isDurable: boolean;
   readonly faults: readonly Fault[];
 }
@@ -62,14 +68,23 @@ export interface Point {
 /** The name under which a fault targets the response to the client, rather than a backend call. */
 export const RESPONSE = "response";
 const NAME_LENGTH_MAX = 200;
-/** Faults are injected into at most this many occurrences of the same write, since a loop may repeat it many times. */
+/**
+ * Faults are injected into at most this many occurrences of the same write, since a loop may repeat it many
+ * times.
+ */
 const REPEATS_MAX = 2;
-/** The same limit for disk writes. It is higher, because all writes to one folder or SQLite database share a name. */
+/**
+ * The same limit for disk writes. It is higher, because all writes to one folder or SQLite database share a
+ * name.
+ */
 const DISK_REPEATS_MAX = 8;
 
 export const commitsTransaction = ({ request, transaction }: LiveCall): boolean =>
   transaction !== null && isCommit(request);
-/** SMTP is not decoded, so `MAIL FROM` represents the whole email. The 250 reply after the 354 means that it was accepted. */
+/**
+ * SMTP is not decoded, so `MAIL FROM` represents the whole email. The 250 reply after the 354 means that it
+ * was accepted.
+ */
 export const isMail = ({ request }: { readonly request: { readonly body?: string | undefined } }): boolean =>
   request.body?.startsWith("MAIL FROM:") === true;
 
@@ -80,7 +95,10 @@ const isOfSqlite = (call: LiveCall): boolean =>
 export const isOfJournal = (call: LiveCall): boolean =>
   isOnDisk(call) && /-(?:journal|wal|shm)$/.test(call.request.summary);
 
-/** Whether the call writes to `table`, which may be prefixed with a schema or database, or with an HTTP method if it is a route. */
+/**
+ * Whether the call writes to `table`, which may be prefixed with a schema or database, or with an HTTP method
+ * if it is a route.
+ */
 export function writesTo({ access }: Pick<LiveCall["request"], "access">, table: string): boolean {
   const own = table.toLowerCase();
   return (access?.writes ?? [])
@@ -108,7 +126,10 @@ export const changes = (call: LiveCall, tables: readonly string[], site: Site): 
       namesIn(call, "writes").includes(table),
   );
 
-/** Names a call so that other runs can find it. Null if it never gets a fault. @param earlier the preceding calls */
+/**
+ * Names a call so that other runs can find it. Null if it never gets a fault. @param earlier the preceding
+ * calls
+ */
 export function nameOf(
   site: Pick<Site, "roleOf" | "services">,
   call: LiveCall,
@@ -129,8 +150,9 @@ export function nameOf(
 }
 
 /**
- * Whether the call accesses a table that the request writes in a transaction, and could run before the commit: it did so in
- * this run, or another machine was notified before the commit. Polls are excluded, since their timing is coincidental.
+ * Whether the call accesses a table that the request writes in a transaction, and could run before the
+ * commit: it did so in this run, or another machine was notified before the commit. Polls are excluded, since
+ * their timing is coincidental.
  */
 function mayBeEarly(call: LiveCall, calls: readonly LiveCall[], operation: string): boolean {
   const { reads = [], writes = [] } = call.request.access ?? {};
@@ -255,7 +277,10 @@ export function pointsOf(
   return points.filter(({ faults }) => faults.length > 0);
 }
 
-/** The faults that apply to the call at `index`. @param early a worker's call that can run before the request's commit */
+/**
+ * The faults that apply to the call at `index`. @param early a worker's call that can run before the
+ * request's commit
+ */
 function faultsAt(
   site: Site,
   found: readonly Omit<Point, "faults">[],

@@ -1,4 +1,6 @@
-/** Sends probe requests after a faulty startup, to check that the service works as it does after a normal one. */
+/**
+ * Sends probe requests after a faulty startup, to check that the service works as it does after a normal one.
+ */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import { type TrialResponse, onlyReads } from "../observation.ts";
 import type { TrialContext } from "../trial-context.ts";

@@ -1,4 +1,7 @@
-/** Guesses from its values what a third-party call does. A stub cannot know whether a POST charges a card or checks a captcha. */
+/**
+ * Guesses from its values what a third-party call does. A stub cannot know whether a POST charges a card or
+ * checks a captcha.
+ */
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
 import type { Effect } from "../../stores/effect.ts";
@@ -9,12 +12,15 @@ import { answersOf, type Observation } from "../observation.ts";
 import { isTime, leavesOf, type RowChange, Variation } from "../outcome.ts";
 
 /**
- * Routes that take numbers but, according to their documentation, place no order: Stripe's sessions, calculations and unconfirmed
- * intents, PayPal's uncaptured orders, and the OpenAI and Anthropic model APIs.
+ * Routes that take numbers but, according to their documentation, place no order: Stripe's sessions,
+ * calculations and unconfirmed intents, PayPal's uncaptured orders, and the OpenAI and Anthropic model APIs.
  */
 const ONLY_PREPARES =
   /\/v1\/(?:checkout\/sessions|payment_intents|tax\/calculations|chat\/completions|embeddings|messages|responses)$|\/v2\/checkout\/orders$/;
-/** Matches routes that order something. A shipment or capture has no quantity, so only its route shows that it is an order. */
+/**
+ * Matches routes that order something. A shipment or capture has no quantity, so only its route shows that it
+ * is an order.
+ */
 const ORDER_ROUTE =
   /\b(?:charge|pay|payment|payout|refund|transfer|capture|debit|withdraw|withdrawal|invoice|subscription|purchase|order|shipment|booking)s?\b/;
 const QUESTION_ROUTE =
@@ -25,7 +31,10 @@ const pathOf = ({ row }: Effect): string =>
   typeof row["path"] === "string" ? (row["path"].split("?")[0] as string) : "";
 const answerValuesOf = ({ answer }: LiveCall) => leavesOf(jsonOrText(answer?.body ?? ""));
 
-/** The HTTP calls to one third-party route. `table` is the name under which that route's calls are recorded as effects. */
+/**
+ * The HTTP calls to one third-party route. `table` is the name under which that route's calls are recorded as
+ * effects.
+ */
 export function callsTo(table: string, { calls, effects, aliases }: Observation): LiveCall[] {
   const paths = new Set(effects.filter((effect) => effect.table === table).map(pathOf));
   return calls.filter(
@@ -37,8 +46,8 @@ export function callsTo(table: string, { calls, effects, aliases }: Observation)
 }
 
 /**
- * Whether a provider call places an order: it sends a quantity, such as an amount or count, and is not just a query. Ids and
- * timestamps are not quantities. If there is no quantity, the route name decides.
+ * Whether a provider call places an order: it sends a quantity, such as an amount or count, and is not just a
+ * query. Ids and timestamps are not quantities. If there is no quantity, the route name decides.
  */
 export function placesOrder({ table, after }: RowChange, seen: Observation): boolean {
   const [call] = callsTo(table, seen);
@@ -46,7 +55,8 @@ export function placesOrder({ table, after }: RowChange, seen: Observation): boo
   const { headers, access, body = "" } = call.request;
   if (ONLY_PREPARES.test(access?.writes[0] ?? "") && !/^"?true"?$/.test(after?.get("body.confirm") ?? ""))
     return false;
-  // In a form, all values are strings. In JSON, a string of digits is a code and not a quantity, unless it has a decimal point.
+  // In a form, all values are strings. In JSON, a string of digits is a code and not a quantity, unless it
+  // has a decimal point.
   const isForm = headers?.["content-type"]?.includes("x-www-form-urlencoded") === true;
   const quantity = isForm ? /^"-?[1-9]\d{0,7}(?:\.\d+)?"$|^"0\.\d+"$/ : /^-?[1-9]\d*$|^"?-?\d+\.\d+"?$/;
   // A stub stores a JSON body as a plain string if the content type is not JSON, so parse it here.
@@ -56,7 +66,8 @@ export function placesOrder({ table, after }: RowChange, seen: Observation): boo
   const hasQuantity = [...(after ?? []), ...unparsed].some(
     ([name, value]) => !ID.test(name) && value.split(", ").some((item) => quantity.test(item)),
   );
-  // A call is a query and not an order if it returns a new number, such as a price, or a link or secret for the client.
+  // A call is a query and not an order if it returns a new number, such as a price, or a link or secret for
+  // the client.
   const told = JSON.stringify(answersOf(seen).map(({ output }) => output));
   const isNews = ([path, value]: [string, unknown]): boolean =>
     !ID.test(path) &&
@@ -71,14 +82,20 @@ export function placesOrder({ table, after }: RowChange, seen: Observation): boo
     : ORDER_ROUTE.test(route) && !QUESTION_ROUTE.test(route);
 }
 
-/** Third-party routes that are not called to order or pay for something. A missing or duplicate call is only a warning. */
+/**
+ * Third-party routes that are not called to order or pay for something. A missing or duplicate call is only a
+ * warning.
+ */
 export function routesWithoutOrder(seen: Observation): string[] {
   const { rows } = new Variation(() => true).outcomeOf(seen);
   const tables = rows.filter((row) => callsTo(row.table, seen).length > 0 && !placesOrder(row, seen));
   return tables.map(({ table }) => table);
 }
 
-/** Whether a later call has a value that the provider gave for an earlier one, as a refund has the id of its charge. */
+/**
+ * Whether a later call has a value that the provider gave for an earlier one, as a refund has the id of its
+ * charge.
+ */
 export function refersToAnswer(later: RowChange, earlier: RowChange, seen: Observation): boolean {
   const given = callsTo(earlier.table, seen).flatMap((call) =>
     answerValuesOf(call)

@@ -1,4 +1,7 @@
-/** Finds the requests that may arrive twice but must take effect once: webhook events, and requests with an idempotency key. */
+/**
+ * Finds the requests that may arrive twice but must take effect once: webhook events, and requests with an
+ * idempotency key.
+ */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import type { Request } from "../../wire/decoder.ts";
@@ -8,7 +11,10 @@ import { fieldsOf, plainName } from "../../workloads/openapi/json.ts";
 import { referencesIn } from "../../workloads/request-source.ts";
 import { type Observation, sentCallsIn } from "../observation.ts";
 
-/** The webhook headers of Standard Webhooks, Svix, CloudEvents, Stripe, GitHub, GitLab, Shopify, Slack and PayPal. */
+/**
+ * The webhook headers of Standard Webhooks, Svix, CloudEvents, Stripe, GitHub, GitLab, Shopify, Slack and
+ * PayPal.
+ */
 const DELIVERY_HEADER =
   /^(?:webhook-id|svix-id|ce-id|stripe-signature|x-github-delivery|x-hub-signature(?:-256)?|x-gitlab-event|x-shopify-webhook-id|x-slack-signature|paypal-transmission-id)$/;
 /** Recognizes a webhook by its path, if it has no known header or event id. */
@@ -27,7 +33,10 @@ export function keyIn(seen: Observation): string | undefined {
   );
 }
 
-/** Whether the service stores the idempotency key, looks it up, or forwards it as a key. Logging it does not count. */
+/**
+ * Whether the service stores the idempotency key, looks it up, or forwards it as a key. Logging it does not
+ * count.
+ */
 export function passesOn(key: string, seen: Observation, isIgnored: (table: string) => boolean): boolean {
   return (
     seen.effects.some(({ table, row }) => !isIgnored(table) && JSON.stringify(row).includes(key)) ||
@@ -48,7 +57,10 @@ export interface KeyUse {
   readonly printed: string;
 }
 
-/** Whether the service really uses the idempotency key. Treating it like any other header, or only logging it, does not count. */
+/**
+ * Whether the service really uses the idempotency key. Treating it like any other header, or only logging it,
+ * does not count.
+ */
 export function usesKey(
   key: string,
   { seen, isRead, printed }: KeyUse,
@@ -59,7 +71,10 @@ export function usesKey(
   return isRead && logs.split(key).length <= logs.split(CONTROL_VALUE).length;
 }
 
-/** The sender-assigned id of an event, as in CloudEvents and Stripe. An id copied from an earlier response does not count. */
+/**
+ * The sender-assigned id of an event, as in CloudEvents and Stripe. An id copied from an earlier response
+ * does not count.
+ */
 export function eventIdIn(request: PlanOperation, seen: Observation): unknown {
   const [name = "", id] =
     Object.entries(fieldsOf(jsonOrText(sentIn(seen)?.body ?? ""))).find(([each]) =>
@@ -71,7 +86,10 @@ export function eventIdIn(request: PlanOperation, seen: Observation): unknown {
     : undefined;
 }
 
-/** Whether the path is a REST resource, which other methods list, change or delete. @param others runs of the other operations */
+/**
+ * Whether the path is a REST resource, which other methods list, change or delete. @param others runs of the
+ * other operations
+ */
 function isOfResource(kind: string, others: readonly Observation[]): boolean {
   return others.some((other) => {
     const [method = "POST", path] = sentIn(other)?.kind.split(" ") ?? [];
@@ -79,7 +97,10 @@ function isOfResource(kind: string, others: readonly Observation[]): boolean {
   });
 }
 
-/** Whether the request could be a webhook: a POST with a body and no credentials, to a non-resource path, that does not get a 201. */
+/**
+ * Whether the request could be a webhook: a POST with a body and no credentials, to a non-resource path, that
+ * does not get a 201.
+ */
 export function mayBeEvent(seen: Observation, others: readonly Observation[]): boolean {
   const { kind = "", body = "", headers = {} } = sentIn(seen) ?? {};
   return (

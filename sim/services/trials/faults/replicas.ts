@@ -1,4 +1,7 @@
-/** Tests the simultaneous startup of a service's replicas: first on an empty database, then on a populated one. */
+/**
+ * Tests the simultaneous startup of a service's replicas: first on an empty database, then on a populated
+ * one.
+ */
 import type { ProgramEnding } from "../../../engine/contract/invariant.ts";
 import { ALL_OR_NONE, NO_DUPLICATE_EFFECTS, type TrialPair } from "../../../campaign/trials/trials.ts";
 import { isPlainInsert, matchedNothing, transactionOutcome } from "../../calls/actions.ts";
@@ -21,7 +24,8 @@ export function replicasIn(site: Site): string[][] {
 }
 
 /**
- * Slows down each `CREATE ... IF NOT EXISTS`, which otherwise takes no virtual time, so that two of them can overlap.
+ * Slows down each `CREATE ... IF NOT EXISTS`, which otherwise takes no virtual time, so that two of them can
+ * overlap.
  * @param hasSources whether to record the source lines of calls, which is slow
  * @returns a function that stops watching
  */
@@ -72,7 +76,10 @@ export async function tryStart(context: TrialContext, { requests }: TrialPair): 
   return { orderCount, faults, cause: START, suspect };
 }
 
-/** Finds a replica that exited more often than another, which indicates a conflict. A database outage would hit all equally. */
+/**
+ * Finds a replica that exited more often than another, which indicates a conflict. A database outage would
+ * hit all equally.
+ */
 function deathIn(site: Site, fromUs: number, toUs: number, when: string): Failure | null {
   const endingsOf = (machine: string): ProgramEnding[] =>
     site.endings().filter((each) => each.machine === machine && each.atUs >= fromUs && each.atUs <= toUs);
@@ -92,7 +99,10 @@ function deathIn(site: Site, fromUs: number, toUs: number, when: string): Failur
   return null;
 }
 
-/** Detects duplicate seeding: two replicas made the same insert, which a replica that starts later does not make. */
+/**
+ * Detects duplicate seeding: two replicas made the same insert, which a replica that starts later does not
+ * make.
+ */
 async function seedsIn({ runner }: TrialContext): Promise<Failure | null> {
   const { site } = runner;
   const isInsert = ({ request, answer }: LiveCall): boolean =>

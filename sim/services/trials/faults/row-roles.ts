@@ -20,8 +20,8 @@ function msOf(time: unknown): number {
 }
 
 /**
- * Finds the session and token tables, whose rows the next login or email replaces. Their rows expire, or hold a secret that the
- * client receives or sends.
+ * Finds the session and token tables, whose rows the next login or email replaces. Their rows expire, or hold
+ * a secret that the client receives or sends.
  *
  * @param seen a fault-free run of the request
  */
@@ -50,7 +50,10 @@ export function credentialTables(seen: Observation): Set<string> {
   );
 }
 
-/** The parent tables of a cascading delete: other deleted rows reference their rows, but not the other way round. */
+/**
+ * The parent tables of a cascading delete: other deleted rows reference their rows, but not the other way
+ * round.
+ */
 export function ownerTables({ effects }: Observation): Set<string> {
   const deleted = effects.filter(({ count }) => count < 0);
   function refersTo({ row, keyFields }: Effect, other: Effect): boolean {
@@ -65,7 +68,10 @@ export function ownerTables({ effects }: Observation): Set<string> {
   );
 }
 
-/** Whether the change is like a "last seen" update: a timestamp, perhaps ids and IP addresses, and nothing from the request body. */
+/**
+ * Whether the change is like a "last seen" update: a timestamp, perhaps ids and IP addresses, and nothing
+ * from the request body.
+ */
 export function isTimestamp({ before, after }: RowChange, seen: Observation): boolean {
   const changed = [...(after ?? [])].filter(([name, value]) => before?.get(name) !== value);
   const sent = seen.calls

@@ -7,7 +7,9 @@ import { losesLedgerRow, splitsAmounts, splitsTransfer } from "./split-amounts.t
 import { isSet } from "./stuck-values.ts";
 import type { Damage } from "../../../campaign/trials/trials.ts";
 
-/** Maps each kind of damage, which selects a finding's wording, to the category under which reports list it. */
+/**
+ * Maps each kind of damage, which selects a finding's wording, to the category under which reports list it.
+ */
 export const DAMAGES = {
   crash: "crash",
   hang: "outage",
@@ -26,7 +28,10 @@ export const DAMAGES = {
 } as const satisfies Record<string, Damage>;
 export type Kind = keyof typeof DAMAGES;
 
-/** Detects a situation. Returns the stage (first attempt or retry) that shows it, or a falsy value if it does not apply. */
+/**
+ * Detects a situation. Returns the stage (first attempt or retry) that shows it, or a falsy value if it does
+ * not apply.
+ */
 type Finder = (attempt: Attempt) => Stage | null | false;
 
 interface Rule {
@@ -53,7 +58,10 @@ const isVisible = ({ unlikeAll, unlikeNone }: EffectDiff): boolean =>
 /** Whether a call to an external service failed while the program was running and could handle the error. */
 const hasSeenProviderFail = ({ hitsProvider, fault }: Attempt): boolean =>
   hitsProvider && fault !== null && !endsProcess(fault);
-/** Whether the program exited on a disk error. That is a valid design, but writes acknowledged earlier are still checked. */
+/**
+ * Whether the program exited on a disk error. That is a valid design, but writes acknowledged earlier are
+ * still checked.
+ */
 const stopsAtDiskError = ({ fault, hit, first }: Attempt): boolean =>
   fault === "error" && hit?.request.protocol === "disk" && first.seen.crash !== null;
 const isFinished = (retry: Stage): boolean => lastAnswerOf(retry).isAccepted && hasAllTables(retry.diff);
@@ -64,17 +72,23 @@ const last: Finder = ({ first, retry }) => retry ?? first;
 const readAtOnce: Finder = ({ fault, isAcknowledged, first }) =>
   fault === "slow-commit" && isAcknowledged && first;
 /**
- * Matches a fault that delays a worker until after the commit. That order is the correct one, so a difference shows a bug in the
- * undelayed run.
+ * Matches a fault that delays a worker until after the commit. That order is the correct one, so a difference
+ * shows a bug in the undelayed run.
  */
 const workerHeld: Finder = ({ fault, isAcknowledged, first }) =>
   fault === "slow-worker" && isAcknowledged && first;
 const reordered: Finder = ({ isReordered, first }) => isReordered && first.diff.extent !== "more" && first;
-/** Selects the first attempt's result for every fault except a slow commit, a delayed worker or a reordered delivery. */
+/**
+ * Selects the first attempt's result for every fault except a slow commit, a delayed worker or a reordered
+ * delivery.
+ */
 const ordinary: Finder = (attempt) =>
   attempt.fault !== "slow-commit" && !workerHeld(attempt) && !reordered(attempt) && attempt.first;
 
-/** Returns the retry's result if the first attempt stored as much as `extent` says, such as nothing or only part. */
+/**
+ * Returns the retry's result if the first attempt stored as much as `extent` says, such as nothing or only
+ * part.
+ */
 const retriedAfter = (extent: EffectDiff["extent"], attempt: Attempt): Stage | null | false =>
   ordinary(attempt) && attempt.first.diff.extent === extent && attempt.retry;
 
@@ -85,7 +99,8 @@ const doubled: Finder = (attempt) => {
   if (retry?.diff.extent !== "more") return null;
   const { extent } = first.diff;
   if (extent === "none" && lastAnswerOf(retry).isAccepted) return retry;
-  // A repeated effect is a bug only with an idempotency key or event id (`identity`). Otherwise a retry is a new request.
+  // A repeated effect is a bug only with an idempotency key or event id (`identity`). Otherwise a retry is a
+  // new request.
   const isShown =
     extent === "partial" && isFinished(retry) && !isVisible(first.diff) && retry.diff.unlikeAll !== null;
   return identity !== undefined && (extent === "all" || hasCritical(retry.diff.doubled) || isShown) && retry;
@@ -96,7 +111,8 @@ const acknowledged: Finder = (attempt) => {
   if (!ordinary(attempt) || doubled(attempt)) return null;
   if (attempt.retry === null) return attempt.isAcknowledged && attempt.first;
   const retry = retriedAfter("none", attempt);
-  // Report the retry only if it never wrote some table. Different values in the same rows come from timing, not the fault.
+  // Report the retry only if it never wrote some table. Different values in the same rows come from timing,
+  // not the fault.
   return retry && lastAnswerOf(retry).isAccepted && !hasAllTables(retry.diff) && retry;
 };
 
@@ -107,7 +123,10 @@ const acknowledgedWith =
     return stage && extents.includes(stage.diff.extent) && stage;
   };
 
-/** Matches a partial effect that only a retry completes. Clients with an idempotency key are expected to retry, so are exempt. */
+/**
+ * Matches a partial effect that only a retry completes. Clients with an idempotency key are expected to
+ * retry, so are exempt.
+ */
 const repaired: Finder = (attempt) => {
   const { first, identity } = attempt;
   const retry = retriedAfter("partial", attempt);
@@ -116,7 +135,10 @@ const repaired: Finder = (attempt) => {
   );
 };
 
-/** Matches a first attempt that stored as much as `extent` says, if the retry did not complete the request's effect. */
+/**
+ * Matches a first attempt that stored as much as `extent` says, if the retry did not complete the request's
+ * effect.
+ */
 const unrepaired =
   (extent: EffectDiff["extent"]): Finder =>
   (attempt) => {
@@ -130,8 +152,9 @@ const abandoned: Finder = (attempt) => attempt.retry && !isFinished(attempt.retr
 const retryOf = ({ retry }: Attempt) => lastAnswerOf(retry as Stage);
 
 /**
- * Matches a request that the service rejected and recorded as failed, and whose retry did not do the missing work. Replaying the
- * stored response for an idempotency key does not count, since the client can send a new key.
+ * Matches a request that the service rejected and recorded as failed, and whose retry did not do the missing
+ * work. Replaying the stored response for an idempotency key does not count, since the client can send a new
+ * key.
  */
 const recordedAsFailed: Finder = (attempt) => {
   const { first, retry, identity } = attempt;
@@ -143,7 +166,10 @@ const recordedAsFailed: Finder = (attempt) => {
 
 // The functions below decide whether the result of a fault is harmful.
 
-/** Whether a third-party API carried out an exactly-once call, such as a charge, that the service treated as failed. */
+/**
+ * Whether a third-party API carried out an exactly-once call, such as a charge, that the service treated as
+ * failed.
+ */
 function isChargedInVain({ rows }: EffectDiff, attempt: Attempt): boolean {
   const { calls, effects } = attempt.first.seen;
   const isDone = attempt.hitsProvider && (attempt.fault === "lost-answer" || attempt.fault === "slow");
@@ -156,7 +182,9 @@ function isChargedInVain({ rows }: EffectDiff, attempt: Attempt): boolean {
 const lacksCompensation = ({ rows, extra, unlikeNone }: EffectDiff): boolean =>
   unlikeNone !== null && rows.some((row) => changesNumber(row) && !extra.includes(row));
 
-/** Whether the service coped with a failed third-party call, such as by storing a link without its preview. */
+/**
+ * Whether the service coped with a failed third-party call, such as by storing a link without its preview.
+ */
 const isDegraded = ({ rows, missing, extra }: EffectDiff, attempt: Attempt): boolean =>
   attempt.retry === null &&
   hasSeenProviderFail(attempt) &&
@@ -164,7 +192,10 @@ const isDegraded = ({ rows, missing, extra }: EffectDiff, attempt: Attempt): boo
   !hasCritical(rows) &&
   missing.every(({ table, isOutside }) => isOutside || extra.some((row) => row.table === table));
 
-/** Whether a required row is missing. A lost token is harmless (the next login issues one), as is a notification lost in a crash. */
+/**
+ * Whether a required row is missing. A lost token is harmless (the next login issues one), as is a
+ * notification lost in a crash.
+ */
 function lacksNeededRow({ missing }: EffectDiff, attempt: Attempt): boolean {
   const isReported = hasSeenProviderFail(attempt) && hasFailed(lastAnswerOf(attempt.first));
   return missing.some(
@@ -172,7 +203,10 @@ function lacksNeededRow({ missing }: EffectDiff, attempt: Attempt): boolean {
   );
 }
 
-/** Whether a parent row survived the deletion of its children. The reverse, orphaned children, does not count here. */
+/**
+ * Whether a parent row survived the deletion of its children. The reverse, orphaned children, does not count
+ * here.
+ */
 function isHalfDeleted({ rows, missing }: EffectDiff, attempt: Attempt): boolean {
   const answer = retryOf(attempt);
   const left = storedOf(missing).filter(({ after, isCredential }) => after === null && !isCredential);
@@ -182,7 +216,10 @@ function isHalfDeleted({ rows, missing }: EffectDiff, attempt: Attempt): boolean
   return !hasWayBack && left.some(({ isOwner }) => isOwner || hasFailed(answer));
 }
 
-/** Whether only some amounts were updated. A client with an idempotency key is expected to retry, which may complete them. */
+/**
+ * Whether only some amounts were updated. A client with an idempotency key is expected to retry, which may
+ * complete them.
+ */
 function leavesAmountsSplit({ first, retry, identity, bestEffortFields }: Attempt): boolean {
   const isCompleted =
     identity !== undefined &&
@@ -223,7 +260,8 @@ export const FAILURES = {
       extent !== "all" && (unlikeAll !== null || (!isObservable && changesOldRow(extra))),
   ),
   "paid-twice": rule("twice", doubled, (diff) => hasCritical(diff.doubled)),
-  // Applies only to redelivered requests: after a real fault, an email or notification cannot be sent exactly once.
+  // Applies only to redelivered requests: after a real fault, an email or notification cannot be sent exactly
+  // once.
   "sent-twice": rule(
     "twice",
     doubled,
@@ -269,7 +307,8 @@ export const FAILURES = {
     (attempt) => either(unrepaired("none"), recordedAsFailed)(attempt) && attempt.retry,
     (_, attempt) => !retryOf(attempt).isAccepted && !isTurnedAway(retryOf(attempt)),
   ),
-  // Report damage that lasts until a retry, because a client may never retry. Extra new rows, such as tags, are harmless.
+  // Report damage that lasts until a retry, because a client may never retry. Extra new rows, such as tags,
+  // are harmless.
   "wrong-until-retried": rule(
     "repaired",
     repaired,

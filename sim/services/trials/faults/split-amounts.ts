@@ -1,4 +1,7 @@
-/** Detects a request that has applied only some of its changes to amounts, such as a debit without its credit or its ledger row. */
+/**
+ * Detects a request that has applied only some of its changes to amounts, such as a debit without its credit
+ * or its ledger row.
+ */
 import { numberIn, numbersIn, roundedAmount, sentNumbersIn } from "../amounts.ts";
 import { type Observation, sentCallsIn } from "../observation.ts";
 import type { RowChange } from "../outcome.ts";
@@ -10,9 +13,14 @@ interface FieldChange {
   readonly id: string;
   readonly row: RowChange;
   readonly field: string;
-  /** The difference between the new number and the old one. NaN unless the field held a number before and after. */
+  /**
+   * The difference between the new number and the old one. NaN unless the field held a number before and
+   * after.
+   */
   readonly step: number;
-  /** The absolute values of the numbers that newly appear in the field. A list or a string can gain several. */
+  /**
+   * The absolute values of the numbers that newly appear in the field. A list or a string can gain several.
+   */
   readonly gained: readonly number[];
 }
 
@@ -45,7 +53,10 @@ export const omittedFieldsIn = (diff: EffectDiff): string[] => omittedIn(diff).m
 const isOtherSide = (a: FieldChange, b: FieldChange): boolean =>
   a.row.table === b.row.table && a.field === b.field && a.step === -b.step;
 
-/** Selects the changes to amounts. Excludes counters, and numbers that the request overwrites with a value from its body. */
+/**
+ * Selects the changes to amounts. Excludes counters, and numbers that the request overwrites with a value
+ * from its body.
+ */
 function amountsAmong(changes: readonly FieldChange[], seen: Observation): FieldChange[] {
   const sent = sentNumbersIn(seen);
   const moved = changes.filter(({ step }) => Math.abs(step) > 0);
@@ -55,13 +66,17 @@ function amountsAmong(changes: readonly FieldChange[], seen: Observation): Field
       sent.includes(Math.abs(each.step)) || hasOpposite(each) || !sent.includes(each.gained[0] ?? NaN),
   );
   const larger = added.filter(({ step }) => Math.abs(step) !== 1);
-  // Keep a change of +1 only if it has an opposite, as in a transfer. Otherwise it is usually a counter or the next id.
+  // Keep a change of +1 only if it has an opposite, as in a transfer. Otherwise it is usually a counter or
+  // the next id.
   return added.filter((each) =>
     each.step === 1 ? added.some((other) => isOtherSide(each, other)) : larger.length > 0 || sent.includes(1),
   );
 }
 
-/** The amounts and ledger entries of the full effect, divided into those that were stored and those that were not. */
+/**
+ * The amounts and ledger entries of the full effect, divided into those that were stored and those that were
+ * not.
+ */
 function partsOf({ diff, seen }: Stage, bestEffortFields: readonly string[]) {
   const changes = fieldChangesIn(fullEffectOf(diff)).filter(({ id }) => !bestEffortFields.includes(id));
   const amounts = amountsAmong(changes, seen);
@@ -75,8 +90,8 @@ function partsOf({ diff, seen }: Stage, bestEffortFields: readonly string[]) {
   return {
     applied: [
       ...amounts.filter(({ id }) => stored.some((each) => each.id === id)),
-      // Skip ledger rows with other values, such as a pending transfer. Skip all after a recorded failure, since a second entry
-      // may have reversed the first.
+      // Skip ledger rows with other values, such as a pending transfer. Skip all after a recorded failure,
+      // since a second entry may have reversed the first.
       ...entries.filter(
         ({ row }) => diff.extent !== "recorded" && !diff.missing.some((each) => each === row),
       ),
@@ -87,7 +102,10 @@ function partsOf({ diff, seen }: Stage, bestEffortFields: readonly string[]) {
   };
 }
 
-/** Whether only one of two new rows with opposite amounts was stored, as in a double-entry ledger without stored balances. */
+/**
+ * Whether only one of two new rows with opposite amounts was stored, as in a double-entry ledger without
+ * stored balances.
+ */
 function splitsPostings({ diff }: Stage): boolean {
   const postingsIn = (changes: readonly FieldChange[]): FieldChange[] =>
     changes
@@ -102,7 +120,10 @@ function splitsPostings({ diff }: Stage): boolean {
   );
 }
 
-/** Whether two new rows book the client's amount on two accounts, with debit and credit marked by a flag or by separate columns. */
+/**
+ * Whether two new rows book the client's amount on two accounts, with debit and credit marked by a flag or by
+ * separate columns.
+ */
 function isDoubleEntry(a: RowChange, b: RowChange, seen: Observation): boolean {
   const wordsIn = (text: string): string[] => text.match(/[\p{L}\d@._-]+/gu) ?? [];
   const sentWords = new Set(
@@ -111,7 +132,8 @@ function isDoubleEntry(a: RowChange, b: RowChange, seen: Observation): boolean {
   const isSent = (value: string): boolean => sentWords.has(value.replaceAll('"', ""));
   const columns = [...(a.after ?? [])].map(([name, value]) => [value, b.after?.get(name) ?? ""] as const);
   const differing = columns.filter(([x, y]) => x !== y && wordsIn(`${x} ${y}`).length === 2);
-  // Find the columns that may name the two accounts. Accept numeric ids that were not sent, as one may come from the session.
+  // Find the columns that may name the two accounts. Accept numeric ids that were not sent, as one may come
+  // from the session.
   const accounts = differing.filter((pair) => pair.every(isSent) || pair.every((value) => /\d/.test(value)));
   return accounts.some((account) => {
     const sent = sentNumbersIn(seen);
@@ -127,7 +149,10 @@ function isDoubleEntry(a: RowChange, b: RowChange, seen: Observation): boolean {
   });
 }
 
-/** Whether only one row of a debit and credit pair was stored, where the amounts have no sign to tell them apart. */
+/**
+ * Whether only one row of a debit and credit pair was stored, where the amounts have no sign to tell them
+ * apart.
+ */
 function splitsDoubleEntry({ diff, seen }: Stage, bestEffortFields: readonly string[]): boolean {
   const required = omittedIn(diff).filter(
     ({ id, row }) => row.before === null && !bestEffortFields.includes(id),
@@ -139,15 +164,22 @@ function splitsDoubleEntry({ diff, seen }: Stage, bestEffortFields: readonly str
   );
 }
 
-/** The signed numbers stored directly in a column of a row or list item. Logs nest theirs in a message or payload, and yield none. */
+/**
+ * The signed numbers stored directly in a column of a row or list item. Logs nest theirs in a message or
+ * payload, and yield none.
+ */
 function bookedIn({ row, field, gained }: FieldChange): number[] {
-  // Skip nested fields, except for the wrappers that Redis streams (`fields`) and MongoDB (`$numberDecimal`) add.
+  // Skip nested fields, except for the wrappers that Redis streams (`fields`) and MongoDB (`$numberDecimal`)
+  // add.
   if (field.replace(/\[\]\.(?:fields\.)?|\.\$/, "").includes(".")) return [];
   const values = (row.after?.get(field) ?? "").split(", ").map(numberIn);
   return values.some(Number.isNaN) ? [] : values.filter((value) => gained.includes(Math.abs(value)));
 }
 
-/** Whether a balance changed but the one ledger row that records it is missing, even if the service ignored the insert's error. */
+/**
+ * Whether a balance changed but the one ledger row that records it is missing, even if the service ignored
+ * the insert's error.
+ */
 export function losesLedgerRow(
   stage: Stage,
   { appendedTables = [], bestEffortFields = [] }: Attempt,
@@ -160,23 +192,29 @@ export function losesLedgerRow(
     const { table } = entry.row;
     if (!appendedTables.includes(table)) return false;
     const kept = applied.filter(({ step, row }) => Number.isNaN(step) && row.table !== table);
-    // A ledger entry is optional if another row, such as an order, records the amount, unless only the entry is negative.
+    // A ledger entry is optional if another row, such as an order, records the amount, unless only the entry
+    // is negative.
     const isOnlyRecord = (value: number): boolean =>
       value < 0 ? kept.flatMap(bookedIn).every((other) => other > 0) : kept.length === 0;
     return bookedIn(entry).some((value) => value !== 1 && sizes.has(Math.abs(value)) && isOnlyRecord(value));
   });
 }
 
-/** Whether only one side of a transfer between two rows was stored. That is a bug even if the service ignored the error. */
+/**
+ * Whether only one side of a transfer between two rows was stored. That is a bug even if the service ignored
+ * the error.
+ */
 export function splitsTransfer(stage: Stage): boolean {
   if (splitsPostings(stage)) return true;
   const { applied, omitted } = partsOf(stage, []);
   const isOnlyEffect = fullEffectOf(stage.diff).length === 2;
-  // Two opposite rows count as a transfer only if nothing else is written. Otherwise they may just be notifications.
+  // Two opposite rows count as a transfer only if nothing else is written. Otherwise they may just be
+  // notifications.
   if (isOnlyEffect && splitsDoubleEntry(stage, [])) return true;
   return applied.some(
     (each) =>
-      // Opposite changes of 1 may just be per-status counters, so they count as a transfer only if nothing else changes.
+      // Opposite changes of 1 may just be per-status counters, so they count as a transfer only if nothing
+      // else changes.
       (Math.abs(each.step) !== 1 || isOnlyEffect) && omitted.some((other) => isOtherSide(each, other)),
   );
 }

@@ -31,7 +31,8 @@ export function chosenCalls(
     calls.some((each) => each.transaction === call.transaction && isEffect(each));
   const isQueues = ({ access, source }: Call): boolean =>
     source === null && access.writes.some((key) => QUEUE_KEY.test(key));
-  // Whether a worker made the call on the damaged tables. Its first query is shown, as it explains why a rerun did nothing.
+  // Whether a worker made the call on the damaged tables. Its first query is shown, as it explains why a
+  // rerun did nothing.
   const isOfWorker = (call: Call): boolean =>
     call.source !== null &&
     !isOwn(call) &&
@@ -59,7 +60,8 @@ export function chosenCalls(
   const centered = chosen.indexOf(target as Call) - STEPS_MAX / 2;
   const from = Math.max(0, Math.min(centered, chosen.length - STEPS_MAX));
   const shown = chosen.slice(from, from + STEPS_MAX);
-  // Sort a client's request by the time of its response, so that it is listed after the backend calls that it waited for.
+  // Sort a client's request by the time of its response, so that it is listed after the backend calls that it
+  // waited for.
   const orderOf = (call: Call): number =>
     (call.from === CLIENTS ? (call.answeredAt ?? call.sentAt) : call.sentAt).order;
   return shown.toSorted((a, b) => orderOf(a) - orderOf(b));

@@ -30,7 +30,10 @@ export function stuckValuesIn(
   });
 }
 
-/** Whether the value is non-empty. An empty field may just be optional, and does not indicate work in progress. */
+/**
+ * Whether the value is non-empty. An empty field may just be optional, and does not indicate work in
+ * progress.
+ */
 export const isSet = ({ value }: StuckValue): boolean => !["null", '""', "false", "0", "new"].includes(value);
 
 export const isSameValue = (a: StuckValue, b: StuckValue): boolean =>

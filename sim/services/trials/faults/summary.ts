@@ -53,7 +53,10 @@ function callText({ from, to, request }: Pick<LiveCall, "from" | "to" | "request
   return table === undefined ? `the ${verb}` : `the ${verb === "with" ? "statement" : verb} ${link} ${table}`;
 }
 
-/** Builds a warning's text, which also determines its id. It omits the failed call, so a request gets only one warning. */
+/**
+ * Builds a warning's text, which also determines its id. It omits the failed call, so a request gets only one
+ * warning.
+ */
 export function warningText(suspect: Suspect, wording: Wording): string {
   const { fault } = suspect.attempt;
   const route = missingRouteIn(suspect.verdict.stage.seen);
@@ -130,7 +133,10 @@ function summaryOf(
   }
 }
 
-/** Returns a prefix such as `When the insert into orders (orders.js:12) fails, `, or an empty string if there was no fault. */
+/**
+ * Returns a prefix such as `When the insert into orders (orders.js:12) fails, `, or an empty string if there
+ * was no fault.
+ */
 function faultText({ fault, hit }: Attempt, target: Call | undefined): string {
   const place = target?.source ? ` (${placeOf(target)})` : "";
   return fault === null || hit === null ? "" : `When ${FAULT_TEXTS[fault](callText(hit) + place)}, `;

@@ -1,4 +1,7 @@
-/** Tests the faults at one injection point. A suspected failure is confirmed on a freshly started system, with the longest wait. */
+/**
+ * Tests the faults at one injection point. A suspected failure is confirmed on a freshly started system, with
+ * the longest wait.
+ */
 import type { FaultCount, TrialCheck, TrialFault, TrialPair } from "../../../campaign/trials/trials.ts";
 import { faultCount, type TriedPair, type TryPair, unconfirmedText, UNTESTED } from "../results.ts";
 import type { TrialContext } from "../trial-context.ts";
@@ -27,9 +30,15 @@ import { splitsAmounts } from "./split-amounts.ts";
 import { warningText } from "./summary.ts";
 import { checkOf, judge, type Suspect, type Verdict } from "./verdict.ts";
 
-/** How long a search waits for the system to recover from a fault. BullMQ finds a stalled job within this time. */
+/**
+ * How long a search waits for the system to recover from a fault. BullMQ finds a stalled job within this
+ * time.
+ */
 const SEARCH_SETTLE_MS = 100_000;
-/** How long a confirmation waits for recovery. A cleanup job that runs each minute and takes rows older than five has run by then. */
+/**
+ * How long a confirmation waits for recovery. A cleanup job that runs each minute and takes rows older than
+ * five has run by then.
+ */
 export const SETTLE_MS = 360_000;
 
 export interface FaultSettings extends PartialFailureSettings {
@@ -49,11 +58,14 @@ interface Judged {
 }
 
 interface Attempted {
-  /** Compares the result with baseline runs that waited equally long: `long` if given, and otherwise those with a short wait. */
+  /**
+   * Compares the result with baseline runs that waited equally long: `long` if given, and otherwise those
+   * with a short wait.
+   */
   readonly record: (long: LongControls | undefined) => Attempt;
   /**
-   * Whether data was stored during the long wait. It may come from a background job of the setup, which only a fresh start
-   * reproduces.
+   * Whether data was stored during the long wait. It may come from a background job of the setup, which only
+   * a fresh start reproduces.
    */
   readonly hasLateWork: boolean;
   /** Whether any timer is pending. If not, the programs will do nothing more on their own. */
@@ -134,7 +146,8 @@ class FaultTrials {
         const suspected = { attempt: tried.attempt, verdict: tried.verdict };
         tried = each === first ? (ofFirst ?? null) : await fromBoot(each);
         if (suspected.verdict.isFailure && tried?.verdict?.isFailure !== true) {
-          // If the failure shows on a fresh system after a short wait, the service repaired it during the long wait.
+          // If the failure shows on a fresh system after a short wait, the service repaired it during the
+          // long wait.
           const early = tried && (await this.judged(each, { longMs, isFresh: true }));
           if (early?.verdict?.isFailure === true) hasHealed = true;
           else unconfirmed ??= suspected;
@@ -194,7 +207,9 @@ class FaultTrials {
     return this.judged(tried, { longMs, isFresh: false });
   }
 
-  /** Reruns a warning's case to record the source lines of its calls, unless the warning is already described. */
+  /**
+   * Reruns a warning's case to record the source lines of its calls, unless the warning is already described.
+   */
   private async withSources(warning: Suspect, tried: Tried, longMs: number): Promise<Suspect> {
     if (!this.context.isUndescribed(causeOf(warning, this.nameOf(warning)))) return warning;
     const again = await this.judged(tried, { longMs, isFresh: false, hasSources: true });
@@ -203,7 +218,10 @@ class FaultTrials {
     return isSame ? { attempt: again.attempt, verdict: again.verdict } : warning;
   }
 
-  /** Lists the cases to test. If a saved plan's call no longer exists, as after a fix, tests all calls instead. */
+  /**
+   * Lists the cases to test. If a saved plan's call no longer exists, as after a fix, tests all calls
+   * instead.
+   */
   private casesOf(fault: NonNullable<TrialPair["fault"]>): Case[] {
     if (!("at" in fault)) return [{ fault: null, isReordered: fault.kind === "reorder" }];
     const casesAt = (points: readonly Point[]): Case[] =>
@@ -231,7 +249,8 @@ class FaultTrials {
     if (!isOver && breaksSomething(tried.fault) && hasOtherValues && (await baseline.learnSteps()))
       attempt = record(undefined);
     if (tried.fault === "slow-worker") {
-      // The worker may run before or after the commit even without a fault, so make it run first in the control run too.
+      // The worker may run before or after the commit even without a fault, so make it run first in the
+      // control run too.
       const commit = baseline.points.find(({ at }) => !at.isLate && isCommitPoint(at));
       const all = await baseline.control(true, longMs, isFresh, commit);
       attempt = record({ all, none: await baseline.control(false, longMs, isFresh) });
@@ -271,7 +290,10 @@ class FaultTrials {
     return { attempt: { ...attempt, outlastsDay: true }, verdict };
   }
 
-  /** Whether stuck work finishes within a day. Repeats the fault without a retry, which could finish the work itself. */
+  /**
+   * Whether stuck work finishes within a day. Repeats the fault without a retry, which could finish the work
+   * itself.
+   */
   private async recoversLate({ at }: Point, fault: Fault, longMs: number): Promise<boolean> {
     const { baseline } = this;
     const { runner } = this.context;
@@ -348,7 +370,8 @@ class FaultTrials {
     const isDone = baseline.stageOf(first).diff.extent === "all" && identity === undefined;
     if (!isOver() && (fault === null ? !isReordered : !acknowledged && !isDone)) {
       const again = await trial.perform(request, soonMs);
-      // Give up if an immediate retry is rejected, since a lock from the first attempt may not have expired yet.
+      // Give up if an immediate retry is rejected, since a lock from the first attempt may not have expired
+      // yet.
       if (!again.isAccepted && retriesAtOnce) return null;
       if (!again.isAccepted && fault !== null && waitedMs < longMs && trial.crash === null) {
         await waitLong();

@@ -1,4 +1,7 @@
-/** Classifies the result of a fault. Damage that a client can observe or a retry cannot repair is a failure; the rest is a warning. */
+/**
+ * Classifies the result of a fault. Damage that a client can observe or a retry cannot repair is a failure;
+ * the rest is a warning.
+ */
 import { ALL_OR_NONE, NO_DUPLICATE_EFFECTS, type TrialCheck } from "../../../campaign/trials/trials.ts";
 import { type Attempt, missingRouteIn, type Stage } from "./attempt.ts";
 import { FAILURES, type Kind, type RuleName, WARNINGS } from "./rules.ts";
@@ -33,6 +36,9 @@ export interface Suspect {
 export const checkOf = ({ kind }: Verdict): TrialCheck =>
   kind === "twice" ? NO_DUPLICATE_EFFECTS : ALL_OR_NONE;
 
-/** The kind of failure to report. An incomplete write that left an in-progress value behind is reported as `unfinished`. */
+/**
+ * The kind of failure to report. An incomplete write that left an in-progress value behind is reported as
+ * `unfinished`.
+ */
 export const kindOf = ({ kind, stage }: Verdict): Kind =>
   kind === "incomplete" && stage.diff.stuck.some(isSet) ? "unfinished" : kind;

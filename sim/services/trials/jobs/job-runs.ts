@@ -18,7 +18,8 @@ export function inJobTrial<T>(
   work: (trial: OpenTrial) => Promise<T>,
 ): Promise<T> {
   return runner.withSetupSettled(state.settleMs, async () => {
-    // Align the clock with the job's period, so that a wall-clock schedule is in the same phase in every test.
+    // Align the clock with the job's period, so that a wall-clock schedule is in the same phase in every
+    // test.
     await skip(runner.site, msUntilMultiple(runner.site, periodMs));
     await runner.enter(state.before);
     return inTrial(runner, work);
@@ -58,7 +59,10 @@ export async function nextRun(
 export const waitUntil = (site: Site, untilUs: number): Promise<void> =>
   site.driver.wait(Math.max(0, untilUs - site.nowUs()) / 1000);
 
-/** How many occurrences of the same call are tested. A job loops over its rows, and the first two iterations are enough. */
+/**
+ * How many occurrences of the same call are tested. A job loops over its rows, and the first two iterations
+ * are enough.
+ */
 const REPEATS_MAX = 2;
 
 /** Lists the programs' calls, each with a name and index that identify it in another run. */

@@ -1,4 +1,7 @@
-/** Finds states in which a scheduled job has work to do, and lists its tests: killing it, and overlapping it with requests. */
+/**
+ * Finds states in which a scheduled job has work to do, and lists its tests: killing it, and overlapping it
+ * with requests.
+ */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { CallPoint, TrialJob, TrialPair } from "../../../campaign/trials/trials.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
@@ -16,7 +19,10 @@ import type { TrialRunner } from "../trial-runner.ts";
 import { inJobTrial, nextRun, stepsIn } from "./job-runs.ts";
 import type { Schedule, Scheduled } from "./schedule.ts";
 
-/** How far to advance the clock, since a job may process only old rows. The smallest that works is best, as tokens expire too. */
+/**
+ * How far to advance the clock, since a job may process only old rows. The smallest that works is best, as
+ * tokens expire too.
+ */
 const AGES_MS = [0, 6 * 60_000, 26 * 60_000, TIMER_MS_MAX];
 /** The maximum number of states in which to run a job. Each one requires a restart of the system. */
 const STATES_MAX = 5;
@@ -32,13 +38,18 @@ interface Run {
   /** The job's calls, up to its last write. */
   readonly steps: readonly { readonly at: CallPoint; readonly call: LiveCall }[];
   readonly durable: readonly CallPoint[];
-  /** Set if this run changes none of the tables that the job queries, so its writes may belong to another job. */
+  /**
+   * Set if this run changes none of the tables that the job queries, so its writes may belong to another job.
+   */
   readonly isInDoubt?: boolean;
 }
 
 const nameOf = ({ tables: [table], service }: Scheduled): string => `job of ${service} on ${table}`;
 
-/** Finds the job's first run that changes a table that it queries, or else any run that writes, which may be another job's. */
+/**
+ * Finds the job's first run that changes a table that it queries, or else any run that writes, which may be
+ * another job's.
+ */
 function findRun(
   runner: TrialRunner,
   found: Scheduled,
@@ -47,7 +58,8 @@ function findRun(
 ): Promise<Run | null> {
   const { site } = runner;
   const { call, service, periodMs } = found;
-  // If the job runs often, do not wait for the setup's background work, or the job would process everything meanwhile.
+  // If the job runs often, do not wait for the setup's background work, or the job would process everything
+  // meanwhile.
   const settleMs = periodMs > 2 * runner.setupSettleMs ? runner.setupSettleMs : 0;
   return inJobTrial(runner, found, { before, settleMs }, async (trial) => {
     let other = null as Run | null;
@@ -90,7 +102,10 @@ function findRun(
   });
 }
 
-/** The calls at which to pause the job or the request: after it has accessed data that the other changes, and before it ends. */
+/**
+ * The calls at which to pause the job or the request: after it has accessed data that the other changes, and
+ * before it ends.
+ */
 function holdsOf({ site }: TrialRunner, { steps }: Run, of: Surveyed): NonNullable<TrialJob["holds"]> {
   const from = steps.findIndex(({ call }) => conflictsWith(call, of));
   if (from < 0) return [];

@@ -1,4 +1,7 @@
-/** Finds the programs' scheduled jobs. A job is identified by its first backend call, so this works with any scheduler. */
+/**
+ * Finds the programs' scheduled jobs. A job is identified by its first backend call, so this works with any
+ * scheduler.
+ */
 import type { TrialJob } from "../../../campaign/trials/trials.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
@@ -19,14 +22,19 @@ export interface Schedule {
   readonly hasSlowerTimer: boolean;
 }
 
-/** Jobs that repeat at least this often are found by waiting for them to run. Slower jobs are found by inspecting their timers. */
+/**
+ * Jobs that repeat at least this often are found by waiting for them to run. Slower jobs are found by
+ * inspecting their timers.
+ */
 export const FREQUENT_MS_MAX = 65_000;
 /** Calls separated by at most this gap belong to the same job run. */
 const GAP_US = 90_000;
 
 const tablesOf = (call: LiveCall): string[] => [...namesIn(call, "reads"), ...namesIn(call, "writes")];
 
-/** The period of an event that recurs throughout the time span. Returns null if it does not recur throughout. */
+/**
+ * The period of an event that recurs throughout the time span. Returns null if it does not recur throughout.
+ */
 export function periodMsOf(timesUs: readonly number[], fromUs: number, toUs: number): number | null {
   const starts = timesUs.filter((us, at) => us - (timesUs[at - 1] ?? -Infinity) > GAP_US);
   const gapUs = Math.max(...starts.slice(1).map((us, at) => us - (starts[at] as number)));
@@ -36,7 +44,10 @@ export function periodMsOf(timesUs: readonly number[], fromUs: number, toUs: num
 
 const jobTimersOf = (site: Site) => site.timers.pending().filter(({ isHousekeeping }) => !isHousekeeping);
 
-/** @param isOfRequests whether requests write to a table. Jobs that use no such table cannot conflict with requests */
+/**
+ * @param isOfRequests whether requests write to a table. Jobs that use no such table cannot conflict with
+ * requests
+ */
 export async function findSchedule(
   runner: TrialRunner,
   isOfRequests: (table: string) => boolean,
@@ -73,7 +84,8 @@ export async function findSchedule(
   }
 
   const fromUs = site.nowUs();
-  // Wait for frequent jobs to run, but stop early once no timers remain, as when all were idle-connection timeouts.
+  // Wait for frequent jobs to run, but stop early once no timers remain, as when all were idle-connection
+  // timeouts.
   for (let ms = 0; ms < 2 * FREQUENT_MS_MAX && jobTimersOf(site).length > 0; ms += 5000)
     await site.driver.wait(5000);
   for (const calls of groupBy(callsSince(fromUs), identityOf).values()) {

@@ -1,4 +1,7 @@
-/** Kills a scheduled job after one of its durable calls. Later runs must reach the same final state as without the kill. */
+/**
+ * Kills a scheduled job after one of its durable calls. Later runs must reach the same final state as without
+ * the kill.
+ */
 import type { CallPoint, TrialJob, TrialPair } from "../../../campaign/trials/trials.ts";
 import { arm, type ArmedFault } from "../faults/arm.ts";
 import type { Attempt } from "../faults/attempt.ts";
@@ -16,16 +19,24 @@ import { isSamePair } from "../settings.ts";
 import type { TrialContext } from "../trial-context.ts";
 import { inJobTrial, nextRun } from "./job-runs.ts";
 
-/** The time to skip before each later run of the job. Typical locks and leases expire during the one-hour pause. */
+/**
+ * The time to skip before each later run of the job. Typical locks and leases expire during the one-hour
+ * pause.
+ */
 const PAUSES_MS = [0, 0, 3_600_000, 0];
 const RESTART_MS = 3000;
-/** The most times that a job is run, which is enough for one that processes a few rows at a time to finish. */
+/**
+ * The most times that a job is run, which is enough for one that processes a few rows at a time to finish.
+ */
 const RUNS_MAX = 8;
 
 interface Ended {
   /** The final state. Reads are also sent before the long pause, since tokens expire during it. */
   readonly seen: Observation;
-  /** The tables that change with every run of the job. Their content depends on the number of runs, which a restart alters. */
+  /**
+   * The tables that change with every run of the job. Their content depends on the number of runs, which a
+   * restart alters.
+   */
   readonly recurring: ReadonlySet<string>;
 }
 

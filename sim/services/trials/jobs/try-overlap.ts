@@ -1,4 +1,7 @@
-/** Overlaps a scheduled job with a request. The result must match running the request just before or just after the job. */
+/**
+ * Overlaps a scheduled job with a request. The result must match running the request just before or just
+ * after the job.
+ */
 import { causeText } from "../../../campaign/trials/trial-cause.ts";
 import { type CallPoint, NO_RACES, type TrialJob, type TrialPair } from "../../../campaign/trials/trials.ts";
 import { finishCalls, type LiveCall } from "../../calls/live-call.ts";
@@ -25,7 +28,10 @@ import { shortened } from "../../../engine/text/shortened.ts";
 import type { TrialContext } from "../trial-context.ts";
 import { inJobTrial, nextRun, waitUntil } from "./job-runs.ts";
 
-/** A sequential order, or the call whose response is held back while the other side runs. A call with `isLate` is the job's. */
+/**
+ * A sequential order, or the call whose response is held back while the other side runs. A call with `isLate`
+ * is the job's.
+ */
 type Order = "request first" | "job first" | CallPoint;
 
 interface Seen extends Observation {
@@ -37,12 +43,18 @@ interface Harm {
   readonly differences: readonly Difference[];
 }
 
-/** The minimum time to pause a job by delaying a response to it. A request that must first open a connection fits in this time. */
+/**
+ * The minimum time to pause a job by delaying a response to it. A request that must first open a connection
+ * fits in this time.
+ */
 const HOLD_MS_MIN = 200;
 
 const answerOf = ({ answers }: Observation): TrialResponse => answers[0] as TrialResponse;
 
-/** Finds damage from a request that overlaps a job. Jobs are not atomic, so each field may match either sequential order. */
+/**
+ * Finds damage from a request that overlaps a job. Jobs are not atomic, so each field may match either
+ * sequential order.
+ */
 function harmOf(race: Outcome, all: readonly Outcome[]): Harm | null {
   if (race.observation.crash !== null) return { rule: "crash", differences: [] };
   if (!answerOf(race.observation).isAccepted) return null;

@@ -1,4 +1,6 @@
-/** Identifies a race by its rule and the columns that it damages, or by its routes if it damages no column. */
+/**
+ * Identifies a race by its rule and the columns that it damages, or by its routes if it damages no column.
+ */
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import { causeText } from "../../../campaign/trials/trial-cause.ts";
 import { patternOf } from "../../stores/store.ts";
@@ -17,14 +19,16 @@ export const pairNameOf = ({ race }: Suspect, { labelOf }: Wording): string =>
 export function causeOf(suspect: Suspect, wording: Wording): string {
   const { verdict, race, controls } = suspect;
   const tables = tablesIn([race, ...controls.orders].map((each) => each.observation));
-  // Whether `table` really names a read request. In-memory state has no table, so it is named after the read that shows it.
+  // Whether `table` really names a read request. In-memory state has no table, so it is named after the read
+  // that shows it.
   const isRead = (table: string): boolean =>
     ("read" in verdict || !tables.has(table)) &&
     race.observation.reads.some(({ request }) => request.f === table);
   const nameOf = ({ table, field }: Place): string =>
     isRead(table) ? `${wording.labelOf(table)} ${field ?? ""}`.trim() : columnName({ table, field });
   const blamed = blamedPlaces(suspect).map(nameOf);
-  // Compare with the sequential orders only if all requests succeeded. A failed request naturally stores less.
+  // Compare with the sequential orders only if all requests succeeded. A failed request naturally stores
+  // less.
   const isComparable =
     race.observation.order.kind === "overlap" &&
     verdict.kind !== "crash" &&

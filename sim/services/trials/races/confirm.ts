@@ -1,4 +1,7 @@
-/** Confirms a suspected race on a freshly started system, because rolling back stored state does not reset memory. */
+/**
+ * Confirms a suspected race on a freshly started system, because rolling back stored state does not reset
+ * memory.
+ */
 import { inSequence, statusesOf, tablesIn, type Observation, type Order } from "../observation.ts";
 import { textOf } from "../outcome.ts";
 import type { TrialContext } from "../trial-context.ts";
@@ -21,8 +24,8 @@ const shapeOf = (seen: Observation): string =>
   JSON.stringify([statusesOf(seen), seen.effects.map(({ table, count }) => `${table} ${count}`).sort()]);
 
 /**
- * Rechecks a suspected race against sequential runs that wait equally long. The system is restarted for those only if their
- * results look wrong.
+ * Rechecks a suspected race against sequential runs that wait equally long. The system is restarted for those
+ * only if their results look wrong.
  * @param fromBoot the same order as `nominated`, run on a freshly started system
  */
 export async function confirm(

@@ -4,7 +4,10 @@ import { answersOf } from "../observation.ts";
 import { patternOf } from "../orders.ts";
 import { changedTables, type Fields, MISSING, type Outcome, type RowChange } from "../outcome.ts";
 
-/** A value that no sequential order produces. `field` is null if whole rows differ. `key` is empty for a generated key. */
+/**
+ * A value that no sequential order produces. `field` is null if whole rows differ. `key` is empty for a
+ * generated key.
+ */
 export interface Difference {
   readonly table: string;
   readonly key: string;
@@ -13,11 +16,16 @@ export interface Difference {
   readonly expected: readonly string[];
 }
 
-/** Returns a key for a table's field or its row count. Races that corrupt different fields count as different races. */
+/**
+ * Returns a key for a table's field or its row count. Races that corrupt different fields count as different
+ * races.
+ */
 export const placeOf = ({ table, field }: Pick<Difference, "table" | "field">): string =>
   `${table} ${field ?? ""}`;
 
-/** Names a field for reports, as in `accounts.balance`. Names only the table if its row count is what differs. */
+/**
+ * Names a field for reports, as in `accounts.balance`. Names only the table if its row count is what differs.
+ */
 export const columnName = ({ table, field }: Pick<Difference, "table" | "field">): string =>
   field ? `${table}${table.endsWith("/") ? " " : "."}${field}` : table;
 
@@ -30,7 +38,10 @@ export function placesIn({ rows }: Outcome): string[] {
   );
 }
 
-/** Lists where the race differs from every sequential order: in the number of new rows, or in the fields of existing rows. */
+/**
+ * Lists where the race differs from every sequential order: in the number of new rows, or in the fields of
+ * existing rows.
+ */
 export function differencesOf(race: Outcome, orders: readonly Outcome[]): Difference[] {
   const all = [race, ...orders].flatMap(({ rows }) => rows);
   const counts = [...new Set(all.filter(({ before }) => before === null).map(({ table }) => table))].map(
@@ -62,8 +73,9 @@ export function differencesOf(race: Outcome, orders: readonly Outcome[]): Differ
 export const GENERATED = /^new$|\bnew \S+ \d+/g;
 
 /**
- * Compares each new row that the race and all orders have under the same key, such as a wallet that the first deposit creates. A row with
- * a generated key counts too if it is the only new row of a table that both requests write, as after two upserts on a unique column.
+ * Compares each new row that the race and all orders have under the same key, such as a wallet that the first
+ * deposit creates. A row with a generated key counts too if it is the only new row of a table that both
+ * requests write, as after two upserts on a unique column.
  */
 function differencesByNewKey(race: Outcome, orders: readonly Outcome[]): Difference[] {
   const inOrders = orders.map(newRowsByKey);
@@ -133,7 +145,10 @@ export function fieldDifferences(
     .filter((difference) => !difference.expected.includes(difference.got));
 }
 
-/** Picks a difference to report when each value matches some sequential order, but no single order matches them all. */
+/**
+ * Picks a difference to report when each value matches some sequential order, but no single order matches
+ * them all.
+ */
 export function mixtureOf(race: Outcome, order: Outcome): Difference {
   const [difference] = differencesOf(race, [order]);
   const [table = ""] = changedTables(race.rows, order.rows);

@@ -1,6 +1,7 @@
 /**
- * Finds the fields in which a service records how long a request took. A race pauses a request, so such a field differs from
- * every sequential order, although nothing is wrong. The experiment is to pause for longer, and see which numbers grow with it.
+ * Finds the fields in which a service records how long a request took. A race pauses a request, so such a
+ * field differs from every sequential order, although nothing is wrong. The experiment is to pause for
+ * longer, and see which numbers grow with it.
  */
 import { answersOf, type Observation, type Order } from "../observation.ts";
 import { leavesOf, partsOf } from "../outcome.ts";
@@ -27,7 +28,8 @@ function largestNumbers(seen: Observation): Map<string, number> {
 }
 
 /**
- * Returns the paths of the fields that grew by the extra pause, and that do not exceed the time which the requests took.
+ * Returns the paths of the fields that grew by the extra pause, and that do not exceed the time which the
+ * requests took.
  * @param longer a run of `withLongerPause(race.order)`
  */
 export function durationsIn(race: Observation, longer: Observation): string[] {

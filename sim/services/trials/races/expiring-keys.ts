@@ -1,13 +1,21 @@
-/** Classifies expiring keys as real state or cached values. A key is state if deleting it changes a response. */
+/**
+ * Classifies expiring keys as real state or cached values. A key is state if deleting it changes a response.
+ */
 import { lasting, type Observation } from "../observation.ts";
 import { type Outcome, stateOfTable, textOf, type Variation } from "../outcome.ts";
 import { type Difference, differencesOf } from "./differences.ts";
 
-/** Sends one request, deletes the keys it wrote that match the pattern `deleted`, if given, and then sends the reads. */
+/**
+ * Sends one request, deletes the keys it wrote that match the pattern `deleted`, if given, and then sends the
+ * reads.
+ */
 export type Probe = (request: number, deleted?: string) => Promise<Observation>;
 
 export class ExpiringKeys {
-  /** For each pattern of expiring keys that was tested, whether it holds application state that must be compared. */
+  /**
+   * For each pattern of expiring keys that was tested, whether it holds application state that must be
+   * compared.
+   */
   private readonly isState = new Map<string, boolean>();
   private readonly alone = new Map<number, Observation>();
   private readonly variation: Variation;
@@ -22,12 +30,18 @@ export class ExpiringKeys {
     return [...this.isState.values()].includes(true);
   }
 
-  /** Returns the observation with expiring keys treated as permanent if they were found to hold application state. */
+  /**
+   * Returns the observation with expiring keys treated as permanent if they were found to hold application
+   * state.
+   */
   applyTo(seen: Observation): Observation {
     return lasting(seen, ({ table }) => this.isState.get(table) === true);
   }
 
-  /** Tests whether the expiring keys that the race left wrong hold real state. @param orders `orders[i]` starts with request `i` */
+  /**
+   * Tests whether the expiring keys that the race left wrong hold real state. @param orders `orders[i]`
+   * starts with request `i`
+   */
   async classify(race: Observation, orders: readonly Observation[]): Promise<void> {
     const expiring = [race, ...orders].flatMap(({ effects }) =>
       effects.filter(({ isTemporary }) => isTemporary),
@@ -39,7 +53,10 @@ export class ExpiringKeys {
     }
   }
 
-  /** Finds a counter key that counted two overlapping requests as one. It may enforce a limit that has not been reached yet. */
+  /**
+   * Finds a counter key that counted two overlapping requests as one. It may enforce a limit that has not
+   * been reached yet.
+   */
   lostCountIn(race: Observation, orders: readonly Observation[]): Difference | undefined {
     if (this.isState.size === 0) return undefined;
     const outcomeOf = (seen: Observation): Outcome => this.variation.outcomeOf(lasting(seen));

@@ -1,4 +1,6 @@
-/** Builds the report of a race: the requests, their calls and source lines, the damage, and the usual fixes. */
+/**
+ * Builds the report of a race: the requests, their calls and source lines, the damage, and the usual fixes.
+ */
 import type { SourceLine } from "../../../engine/contract/call.ts";
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import { NO_RACES } from "../../../campaign/trials/trials.ts";
@@ -58,7 +60,8 @@ export function findingOf(suspect: Suspect, wording: TrialContext): TrialFinding
     const label = wording.labelOf(request.f);
     // All GraphQL operations share one path, so use their labels instead.
     const hasPath = sent?.protocol === "http" && !/^(?:query|mutation) /.test(label);
-    // For recorded tests, use the label instead: their paths contain test data, and this summary may be committed to git.
+    // For recorded tests, use the label instead: their paths contain test data, and this summary may be
+    // committed to git.
     return hasPath && wording.runner.site.tests === undefined ? `${sent.kind.split(" ")[0]} ${path}` : label;
   };
   const difference = "difference" in verdict && !("read" in verdict) ? verdict.difference : null;

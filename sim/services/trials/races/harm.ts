@@ -1,4 +1,7 @@
-/** Describes a race's damage: its final values versus a sequential run's, the requests sent, and any expected rejection. */
+/**
+ * Describes a race's damage: its final values versus a sequential run's, the requests sent, and any expected
+ * rejection.
+ */
 import { shortened } from "../../../engine/text/shortened.ts";
 import { jsonOf } from "../../workloads/openapi/json.ts";
 import { asSent } from "../aliases.ts";
@@ -32,7 +35,8 @@ export function harmOf(suspect: Suspect, { labelOf, secrets }: Wording): string[
 
   function sentence(whole: Difference): string {
     const { key, field, got, expected } = withoutSharedItems(whole);
-    // Show an operation's label only if the difference is in a read's result, since a table may be named like an operation.
+    // Show an operation's label only if the difference is in a read's result, since a table may be named like
+    // an operation.
     const table = tables.has(whole.table) && !("read" in verdict) ? whole.table : labelOf(whole.table);
     const values = [...new Set(expected)].map(value);
     const when =
@@ -74,7 +78,8 @@ export function harmOf(suspect: Suspect, { labelOf, secrets }: Wording): string[
       )
       .find((each) => !each.answer.isAccepted) as { calls: Observation["calls"]; answer: TrialResponse };
     const { status, operation } = answer;
-    // If a recorded request is rejected with a success status, `body` only says how the response differs from the recording.
+    // If a recorded request is rejected with a success status, `body` only says how the response differs from
+    // the recording.
     const received = status < 400 ? sentCallOf(calls, operation)?.answer?.body : undefined;
     const body = received === undefined ? answer.body : jsonOf(received);
     // Do not present a 5xx as the expected response, even if the sequential order returns one.

@@ -10,7 +10,8 @@ export function impactOf({ verdict, race, controls }: Suspect): Impact | undefin
   if (kind === "double-grant" || kind === "limit-exceeded") return "bypassed check";
   if (!("difference" in verdict) && kind !== "duplicate-value") return undefined;
 
-  // A wrong amount must differ from the old value. If it does not, an edit was overwritten, which is not a wrong sum.
+  // A wrong amount must differ from the old value. If it does not, an edit was overwritten, which is not a
+  // wrong sum.
   const isWrongAmount = ({ table, key, field, got, expected }: Difference): boolean =>
     field !== null &&
     got !== race.rows.find((row) => row.table === table && row.key === key)?.before?.get(field) &&

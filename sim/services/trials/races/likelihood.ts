@@ -1,4 +1,7 @@
-/** Ranks request pairs by how likely they are to race. Most races are a write that relies on an earlier read without a lock. */
+/**
+ * Ranks request pairs by how likely they are to race. Most races are a write that relies on an earlier read
+ * without a lock.
+ */
 import { isLock } from "../../calls/locks.ts";
 import type { ListedPair } from "../listed-pair.ts";
 import { conflictsWith, namesIn, type Profile } from "../orders.ts";
@@ -7,8 +10,8 @@ import { type Candidate, hasEffect, type Surveyed } from "../surveyed.ts";
 type Steps = Pick<Profile, "calls" | "reads" | "writes">;
 
 /**
- * Scores a request that reads data that `other` writes: 3 if it then writes that data too, 2 if it writes other data, 1 if it
- * does either under a lock, and 0 if no write follows the read.
+ * Scores a request that reads data that `other` writes: 3 if it then writes that data too, 2 if it writes
+ * other data, 1 if it does either under a lock, and 0 if no write follows the read.
  */
 export function exposureOf({ calls }: Steps, other: Steps): number {
   const exposures = calls.map((call, at) => {
@@ -21,7 +24,10 @@ export function exposureOf({ calls }: Steps, other: Steps): number {
   return Math.max(0, ...exposures);
 }
 
-/** Scores how likely two requests are to race. Memory and file accesses are invisible, so their users score at least 2. */
+/**
+ * Scores how likely two requests are to race. Memory and file accesses are invisible, so their users score at
+ * least 2.
+ */
 function likelihoodOf(a: Candidate, b: Candidate, usesMemory: boolean): number {
   const isUnseen =
     usesMemory || [a, b].some(({ calls, storesLocally }) => calls.length === 0 || storesLocally);
@@ -32,7 +38,10 @@ function likelihoodOf(a: Candidate, b: Candidate, usesMemory: boolean): number {
 export const mayRaceWithItself = (of: Surveyed): boolean =>
   !of.isAtomic && hasEffect(of) && likeliestRoutes([of]).length > 0;
 
-/** The pairs of operations that may race without a lock, the likeliest first. Among equals, an operation with itself comes first. */
+/**
+ * The pairs of operations that may race without a lock, the likeliest first. Among equals, an operation with
+ * itself comes first.
+ */
 export function likeliestRoutes(operations: readonly Surveyed[]): (readonly [Surveyed, Surveyed])[] {
   const rankOf = ([a, b]: readonly [Surveyed, Surveyed]): number =>
     likelihoodOf(a, b, a.isRemembered || b.isRemembered) + (a === b ? 0.5 : 0);
@@ -42,7 +51,10 @@ export function likeliestRoutes(operations: readonly Surveyed[]): (readonly [Sur
     .sort((x, y) => rankOf(y) - rankOf(x) || y[0].before.length - x[0].before.length);
 }
 
-/** Sorts pairs by how likely they are to race. @param owed the pairs known to change the same row, which win ties */
+/**
+ * Sorts pairs by how likely they are to race. @param owed the pairs known to change the same row, which win
+ * ties
+ */
 export function likelyFirst(pairs: readonly ListedPair[], owed: ReadonlySet<ListedPair>): ListedPair[] {
   const rankOf = ({ pair, candidates: [a, b] }: ListedPair): number =>
     likelihoodOf(a as Candidate, b as Candidate, pair.restarts === true) - Number(pair.isPrivate === true);

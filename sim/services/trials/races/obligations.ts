@@ -1,7 +1,7 @@
 /**
- * Ensures race coverage for each route that reads a row and then writes it, or checks before an insert. Such a route must be
- * paired with each competing request (rival) for that row: the same route for another parent resource or user, and other routes
- * that write the row. A pair counts only if both requests change the row.
+ * Ensures race coverage for each route that reads a row and then writes it, or checks before an insert. Such
+ * a route must be paired with each competing request (rival) for that row: the same route for another parent
+ * resource or user, and other routes that write the row. A pair counts only if both requests change the row.
  */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import { groupBy, reachableFrom, sumOf } from "../../../engine/kernel/collections.ts";
@@ -40,14 +40,20 @@ const accesses = (call: LiveCall, side: "reads" | "writes", { effect }: TouchedR
   touches(call, side, effect.table) ||
   call.request.access?.[side].some((key) => key === effect.row["key"]) === true;
 
-/** Whether the request reads the row before writing it. SQLite and file reads are invisible, so any update there is assumed to. */
+/**
+ * Whether the request reads the row before writing it. SQLite and file reads are invisible, so any update
+ * there is assumed to.
+ */
 function isReadFirst({ calls }: Candidate, row: TouchedRow): boolean {
   if (calls.every(({ to }) => to !== row.effect.machine)) return !row.isNew;
   const readAt = calls.findIndex((call) => accesses(call, "reads", row));
   return readAt >= 0 && calls.slice(readAt + 1).some((call) => accesses(call, "writes", row));
 }
 
-/** Whether the write reads each row before changing it, in which case `meetObligations` finds all competing requests. */
+/**
+ * Whether the write reads each row before changing it, in which case `meetObligations` finds all competing
+ * requests.
+ */
 export function readsEveryRowFirst(of: Surveyed, isIgnored: RivalOptions["isIgnored"]): boolean {
   const rows = [...of.rows.values()].filter(({ effect }) => !isIgnored(effect.table));
   return (
@@ -55,7 +61,10 @@ export function readsEveryRowFirst(of: Surveyed, isIgnored: RivalOptions["isIgno
   );
 }
 
-/** Whether `other` can see the row as `of` wrote it, while `of` still has a call to make that conflicts with `other`. */
+/**
+ * Whether `other` can see the row as `of` wrote it, while `of` still has a call to make that conflicts with
+ * `other`.
+ */
 function showsStageEarly(of: Candidate, row: TouchedRow, other: Candidate): boolean {
   const at = of.calls.findIndex((call) => accesses(call, "writes", row));
   const transaction = of.calls[at]?.transaction ?? null;
@@ -83,7 +92,10 @@ type IsRival = (a: Candidate, b: Candidate) => boolean;
 
 const isOtherUser: IsRival = (a, b) => a.request.f === b.request.f && a.choice.user !== b.choice.user;
 
-/** Finds the requests that compete with one operation for one row. Each `for...` method returns the reason if it finds none. */
+/**
+ * Finds the requests that compete with one operation for one row. Each `for...` method returns the reason if
+ * it finds none.
+ */
 class Rivals {
   readonly pairs = new Set<ListedPair>();
   private readonly survey: Survey;
@@ -92,7 +104,10 @@ class Rivals {
   private readonly row: TouchedRow;
   /** The earlier requests that other requests can reference, excluding logins. */
   private readonly steps: readonly PlanOperation[];
-  /** Whether the last `build` found a competing request only in a state where the first request no longer changes the row. */
+  /**
+   * Whether the last `build` found a competing request only in a state where the first request no longer
+   * changes the row.
+   */
   private isUsedUp = false;
 
   constructor(survey: Survey, options: RivalOptions, of: Surveyed, row: TouchedRow) {
@@ -100,11 +115,15 @@ class Rivals {
     this.steps = survey.allRequests.filter(({ f }) => f !== LOG_IN);
   }
 
-  /** Finds a competing request to the same route for another parent resource, such as a second order of one product. */
+  /**
+   * Finds a competing request to the same route for another parent resource, such as a second order of one
+   * product.
+   */
   async forOtherParent(): Promise<string | undefined> {
     const { of } = this;
     const parent = this.parentOf(of);
-    // Whether `b` uses other resources than `a`. The setup has only two of each kind, so a reversed transfer counts too.
+    // Whether `b` uses other resources than `a`. The setup has only two of each kind, so a reversed transfer
+    // counts too.
     const isRival: IsRival = ({ request: a }, { request: b, before }) =>
       a.f === b.f &&
       (of.source.session === undefined
@@ -115,7 +134,10 @@ class Rivals {
     return `no request for a second ${this.options.labelOf(parent.f)} was accepted and touched the same row`;
   }
 
-  /** Finds the same route in another recorded test. Test requests have no references, so their user or parent cannot be swapped. */
+  /**
+   * Finds the same route in another recorded test. Test requests have no references, so their user or parent
+   * cannot be swapped.
+   */
   async forOtherTest(): Promise<string | undefined> {
     const { of } = this;
     const { labelOf } = this.options;
@@ -129,7 +151,10 @@ class Rivals {
     return "no other request of the tests was accepted in its state and touched the same row";
   }
 
-  /** Finds a competing request that another user sends to the same route, such as two drivers accepting one ride. */
+  /**
+   * Finds a competing request that another user sends to the same route, such as two drivers accepting one
+   * ride.
+   */
   async forOtherUser(): Promise<string | undefined> {
     const { of, survey, row } = this;
     const user = of.choice.user === 1 ? 2 : 1;
@@ -141,7 +166,8 @@ class Rivals {
       return survey.allRequests.some(({ f }) => f === LOG_IN)
         ? "no second user could be signed in"
         : undefined;
-    // Send the request as the second user. If that fails, change its values, since the first user may have taken a name.
+    // Send the request as the second user. If that fails, change its values, since the first user may have
+    // taken a name.
     const other = { user, owner: user } as const;
     const own = (await survey.variant(of, other)) ?? (await survey.tryVariant(of, { ...other, values: 1 }));
     const isAccepted = own !== null && "choice" in own;
@@ -152,7 +178,8 @@ class Rivals {
     if (!isAccepted)
       return `a second user is rejected (${statusText(own)}), even after repeating the recorded steps`;
     if (this.isUsedUp) return "no state was found in which both users change the row";
-    // The users have separate rows, so no race is possible unless some request could give the second user access.
+    // The users have separate rows, so no race is possible unless some request could give the second user
+    // access.
     const grant = survey.operations.find((each) => each !== of && mayGiveAccess(each, row, shared.reads));
     return (
       grant &&
@@ -160,7 +187,10 @@ class Rivals {
     );
   }
 
-  /** Finds a request to another route that competes for the row, such as shipping one order while another is returned. */
+  /**
+   * Finds a request to another route that competes for the row, such as shipping one order while another is
+   * returned.
+   */
   async forOtherRoute(other: Surveyed): Promise<string | undefined> {
     const { of, row } = this;
     const isBoth: IsRival = (a, b) =>
@@ -176,7 +206,10 @@ class Rivals {
     return `${this.options.labelOf(other.request.f)} writes the same row, but no state was found in which both do`;
   }
 
-  /** A transfer changes two accounts. If the recording sent `other` for only one of them, this also sends it for the second. */
+  /**
+   * A transfer changes two accounts. If the recording sent `other` for only one of them, this also sends it
+   * for the second.
+   */
   async forOtherAccount(other: Surveyed): Promise<string | undefined> {
     const { of, row, survey } = this;
     const changesOtherRow = ({ rows }: Surveyed): boolean =>
@@ -209,14 +242,20 @@ class Rivals {
     return `${this.options.labelOf(other.request.f)} from the other account was not accepted, or touched another row`;
   }
 
-  /** The ids of the earlier requests that a competing request must reuse to reach the same row: its creators, or else the accounts. */
+  /**
+   * The ids of the earlier requests that a competing request must reuse to reach the same row: its creators,
+   * or else the accounts.
+   */
   private sharesOf({ request, rows }: Candidate): string[] {
     const { origins } = rows.get(this.row.name) ?? this.row;
     if (origins.length > 0) return withLinked(origins, this.steps).map(({ id }) => id);
     return referencesOf(request).filter((id) => !this.steps.some((each) => each.id === id));
   }
 
-  /** The latest write that the request takes an id from, and that a competing request can redo while keeping the same row. */
+  /**
+   * The latest write that the request takes an id from, and that a competing request can redo while keeping
+   * the same row.
+   */
   private parentOf(of: Surveyed): PlanOperation | undefined {
     const shares = this.sharesOf(of);
     const isWrite = (f: string): boolean =>
@@ -239,7 +278,10 @@ class Rivals {
     return hasRoute && a.rows.has(this.row.name) && b.rows.has(this.row.name) && isRival(a, b);
   }
 
-  /** Builds a competing request for another parent resource. Falls back to a second user, as each may be allowed only one. */
+  /**
+   * Builds a competing request for another parent resource. Falls back to a second user, as each may be
+   * allowed only one.
+   */
   private async buildForOtherParent(kept: Surveyed, repeated: Surveyed, isRival: IsRival): Promise<boolean> {
     return (
       (await this.build(kept, repeated, { resource: 1 }, isRival)) ||
@@ -247,7 +289,10 @@ class Rivals {
     );
   }
 
-  /** Builds a request that competes with `kept` by redoing the steps before `repeated`, except those that created the row. */
+  /**
+   * Builds a request that competes with `kept` by redoing the steps before `repeated`, except those that
+   * created the row.
+   */
   private async build(
     kept: Surveyed,
     repeated: Surveyed,
@@ -260,7 +305,8 @@ class Rivals {
     for (const repeatsWrites of [false, true]) {
       const choice = { ...change, shares, repeatsWrites };
       let { before } = kept;
-      // Resend the preparatory requests here, unless they come from a recorded session, which resends them itself.
+      // Resend the preparatory requests here, unless they come from a recorded session, which resends them
+      // itself.
       for (const step of repeatsWrites && kept.source.session === undefined ? repeated.before : []) {
         const operation = survey.operations.find(({ request }) => request === step);
         const copy = operation && (await survey.variant(operation, choice, before));
@@ -268,10 +314,12 @@ class Rivals {
       }
       const rival = await survey.variant(repeated, choice, before);
       if (rival === null || !isRival(kept, rival)) continue;
-      // Requests can race through different rows: two members who leave one team may each rely on the other staying.
+      // Requests can race through different rows: two members who leave one team may each rely on the other
+      // staying.
       const sharesResource = referencesOf(rival.request).some((id) => shares.includes(id));
       if (!rival.rows.has(this.row.name) && !(sharesResource && isRival === isOtherUser)) continue;
-      // Resend the first request, since the steps repeated for the competing request may have used up what it needs.
+      // Resend the first request, since the steps repeated for the competing request may have used up what it
+      // needs.
       const first = await survey.variant(kept, {}, rival.before);
       this.isUsedUp ||= first?.rows.has(this.row.name) !== true;
       if (first?.rows.has(this.row.name) !== true) continue;
@@ -285,8 +333,9 @@ class Rivals {
 }
 
 /**
- * Whether a write may give another user access, like an invitation: it references the row's owner, and adds a row or list item to
- * a table that the service read when rejecting that user. SQLite reads are invisible, so there any table counts.
+ * Whether a write may give another user access, like an invitation: it references the row's owner, and adds a
+ * row or list item to a table that the service read when rejecting that user. SQLite reads are invisible, so
+ * there any table counts.
  */
 function mayGiveAccess(write: Surveyed, { origins }: TouchedRow, reads: ReadonlySet<string>): boolean {
   if (!origins.some(({ id }) => referencesOf(write.request).includes(id))) return false;
@@ -319,7 +368,10 @@ async function addFirstLogins(survey: Survey, { add, isIgnored }: RivalOptions):
   return found;
 }
 
-/** Lists the routes that read a row and then write it, and adds a race pair for each competing request not yet in `options.pairs`. */
+/**
+ * Lists the routes that read a row and then write it, and adds a race pair for each competing request not yet
+ * in `options.pairs`.
+ */
 export async function meetObligations(survey: Survey, options: RivalOptions): Promise<Obligation[]> {
   const obligations: Obligation[] = [];
   const writes = survey.operations.filter(({ isRead }) => !isRead);

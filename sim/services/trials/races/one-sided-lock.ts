@@ -12,7 +12,10 @@ interface OneSidedLock {
 
 export const tablesOf = ({ access }: Call): string[] => [...access.reads, ...access.writes];
 
-/** Whether the call locks the table. An advisory lock names no table and always counts. A row lock counts only in a transaction. */
+/**
+ * Whether the call locks the table. An advisory lock names no table and always counts. A row lock counts only
+ * in a transaction.
+ */
 function locks(call: Call, table: string): boolean {
   const { protocol, request, transaction } = call;
   if (!isLock({ request: { ...request, protocol } })) return false;

@@ -17,7 +17,10 @@ const hasBlank = (data: unknown): boolean =>
     ? Object.keys(data).length === 0 || Object.values(data).some(hasBlank)
     : data === null || data === "";
 
-/** The paths at which a response has strings that the other user's response lacks. @param among the only strings to consider */
+/**
+ * The paths at which a response has strings that the other user's response lacks. @param among the only
+ * strings to consider
+ */
 function privatePaths(own: Candidate, other: Candidate, among = textsIn(own.answer.body)): string[] {
   const shared = new Set(valuesIn(other.answer.body));
   return leavesOf(own.answer.body).flatMap(([path, value]) =>
@@ -26,7 +29,8 @@ function privatePaths(own: Candidate, other: Candidate, among = textsIn(own.answ
 }
 
 /**
- * Lets both users write, and returns each one's read afterwards. Null if that reveals no additional private data.
+ * Lets both users write, and returns each one's read afterwards. Null if that reveals no additional private
+ * data.
  * @param ofOther the other user's read before those writes, if it was accepted
  */
 export async function readsOfOwners(
@@ -64,7 +68,10 @@ export async function readsOfOwners(
   return null;
 }
 
-/** Sends a write with a string unique to this user. If the request body is constant, the string replaces a stored field. */
+/**
+ * Sends a write with a string unique to this user. If the request body is constant, the string replaces a
+ * stored field.
+ */
 async function writeOwnText(
   survey: Survey,
   writer: Surveyed,

@@ -1,4 +1,7 @@
-/** Checks the races of one request pair. More control runs are made only while a race is unexplained, since most match the first. */
+/**
+ * Checks the races of one request pair. More control runs are made only while a race is unexplained, since
+ * most match the first.
+ */
 import { isDistinctive } from "../aliases.ts";
 import { answersOf, inSequence, type Observation, statusesOf } from "../observation.ts";
 import { type Outcome, valuesIn, withReadsAsState } from "../outcome.ts";
@@ -13,13 +16,16 @@ import { RandomAmounts } from "./random-amounts.ts";
 import { RandomFields } from "./random-fields.ts";
 import { isWarning, judge, needsReads, type Suspect } from "./verdict.ts";
 
-/** The key for running two requests in sequence within one clock second, pausing at most `SHORT_PAUSE_MS` between them. */
+/**
+ * The key for running two requests in sequence within one clock second, pausing at most `SHORT_PAUSE_MS`
+ * between them.
+ */
 const IN_ONE_SECOND = "in one second";
 const SHORT_PAUSE_MS = 400;
 
 /**
- * How often to rerun the sequential orders, in total, before trusting a difference. A real race is repeatable and needs few
- * reruns. `max` applies if the race does not repeat, or if `mayBeDrawn`.
+ * How often to rerun the sequential orders, in total, before trusting a difference. A real race is repeatable
+ * and needs few reruns. `max` applies if the race does not repeat, or if `mayBeDrawn`.
  */
 const RERUNS = { ifRepeated: 6, max: 32 };
 const RACE_RERUNS = 2;
@@ -34,7 +40,10 @@ export function damagedBy({ verdict }: Suspect): string | null {
   return "difference" in verdict && !("read" in verdict) ? placeOf(verdict.difference) : null;
 }
 
-/** Returns a key for a suspected race that random values could explain, or null for any other, such as a crash. */
+/**
+ * Returns a key for a suspected race that random values could explain, or null for any other, such as a
+ * crash.
+ */
 function chanceNameOf(suspect: Suspect | null): string | null {
   if (suspect === null) return null;
   const { verdict } = suspect;
@@ -42,7 +51,10 @@ function chanceNameOf(suspect: Suspect | null): string | null {
   return "difference" in verdict ? `${verdict.kind} ${placeOf(verdict.difference)}` : null;
 }
 
-/** Whether a sequential order might end like the race too: it can end in several states, or it writes a random value there. */
+/**
+ * Whether a sequential order might end like the race too: it can end in several states, or it writes a random
+ * value there.
+ */
 function mayBeDrawn({ verdict, controls }: Suspect, orderCount: number): boolean {
   if (controls.orders.length > orderCount) return true;
   // A long value, such as an old token, is never drawn again by chance.
@@ -64,7 +76,10 @@ export class PairJudge {
   private readonly counted = new Set<string>();
   private readonly random: RandomFields;
   private readonly amounts: RandomAmounts;
-  /** Lost updates to numbers that change by random amounts, keyed by the JSON of the interleaving that loses them. */
+  /**
+   * Lost updates to numbers that change by random amounts, keyed by the JSON of the interleaving that loses
+   * them.
+   */
   private readonly lostAmounts = new Map<string, Difference | undefined>();
   /** Reruns of the sequential orders, each with its order's name and first run. */
   private reruns: { readonly name: string; readonly first: Observation; readonly again: Observation }[] = [];
@@ -81,7 +96,10 @@ export class PairJudge {
     this.keys = new ExpiringKeys(context.variation, (request, deleted) => runs.probe(request, deleted));
   }
 
-  /** Runs both requests in sequence, starting with `first`. Returns null if the result is unusable as a baseline. */
+  /**
+   * Runs both requests in sequence, starting with `first`. Returns null if the result is unusable as a
+   * baseline.
+   */
   async orderFrom(first: number): Promise<Observation | null> {
     const control = await this.runs.sequence(first, 1 - first);
     return isSound(control) && control.answers[first]?.isAccepted === true ? control : null;
@@ -93,7 +111,8 @@ export class PairJudge {
     if (suspect === UNRELIABLE || this.isNewFailure(suspect) || race.order.kind !== "overlap") return suspect;
     if (!answersOf(race).every(({ isAccepted }) => isAccepted)) return suspect;
     if (suspect === null && (await this.losesAmount(race))) return this.judge(race);
-    // Test limits only when an operation is paired with itself, so that its other pairs do not repeat the work.
+    // Test limits only when an operation is paired with itself, so that its other pairs do not repeat the
+    // work.
     if (this.runs.pair.isTriedAlone !== true) return suspect;
     const lost = this.keys.lostCountIn(race, ordersFor(race, this.runs.sequences));
     if (lost === undefined || this.counted.has(lost.table)) return suspect;
@@ -108,7 +127,10 @@ export class PairJudge {
     return lost !== undefined;
   }
 
-  /** Runs the sequential orders again, to rule out the service's own randomness. @returns what is still wrong with the race */
+  /**
+   * Runs the sequential orders again, to rule out the service's own randomness. @returns what is still wrong
+   * with the race
+   */
   private async withoutChance(race: Observation, first: Suspect | null): Promise<Suspect | null> {
     const names = orderNamesFor(race);
     const unrepeated = new Set<string>();
@@ -126,7 +148,10 @@ export class PairJudge {
     return suspect;
   }
 
-  /** Repeats the race with a longer pause, to rule out fields that hold a duration. @returns what is still wrong with the race */
+  /**
+   * Repeats the race with a longer pause, to rule out fields that hold a duration. @returns what is still
+   * wrong with the race
+   */
   private async withoutDurations(race: Observation, suspect: Suspect | null): Promise<Suspect | null> {
     const [name, order] = [chanceNameOf(suspect), withLongerPause(race.order)];
     if (name === null || order === null || this.unexplained.has(name)) return suspect;
@@ -146,7 +171,10 @@ export class PairJudge {
     return true;
   }
 
-  /** Reruns a sequential order to learn which values are random. @returns false if its statuses differ from the first run's */
+  /**
+   * Reruns a sequential order to learn which values are random. @returns false if its statuses differ from
+   * the first run's
+   */
   private async rerun(name: string): Promise<boolean> {
     const requests = name.split(",").map(Number);
     const first = await this.runs.sequence(...requests);
@@ -158,7 +186,10 @@ export class PairJudge {
     return true;
   }
 
-  /** Returns a finding if overlapping requests get past a limit that sequential ones obey. @param difference the wrong counter */
+  /**
+   * Returns a finding if overlapping requests get past a limit that sequential ones obey. @param difference
+   * the wrong counter
+   */
   async judgeLimit(race: Observation, difference: Difference, isFromBoot: boolean): Promise<Suspect | null> {
     const counts = await countToLimit(this.context.runner, this.runs, race.order, isFromBoot);
     const suspect =
@@ -197,18 +228,25 @@ export class PairJudge {
     return again.isAsOrdered ? this.compare(again) : suspect;
   }
 
-  /** Whether the requests change a field that no race found so far corrupts. If so, more interleavings are worth trying. */
+  /**
+   * Whether the requests change a field that no race found so far corrupts. If so, more interleavings are
+   * worth trying.
+   */
   get hasIntactPlace(): boolean {
     const changed = this.failures.flatMap(({ controls }) => controls.orders.flatMap(placesIn));
     return changed.some((place) => !this.blamed.has(place));
   }
 
-  /** Whether this is a new race: it must corrupt a field that earlier ones left intact, which implies another stale read. */
+  /**
+   * Whether this is a new race: it must corrupt a field that earlier ones left intact, which implies another
+   * stale read.
+   */
   isNewFailure(suspect: Suspect | null): boolean {
     if (suspect === null || isWarning(suspect.verdict)) return false;
     if (this.failures.length === 0) return true;
     const place = damagedBy(suspect);
-    // If every sequential order rejects one request, all damage comes from bypassing one check, so it is a single bug.
+    // If every sequential order rejects one request, all damage comes from bypassing one check, so it is a
+    // single bug.
     const isSameCheck = suspect.controls.orders.every(({ observation }) =>
       answersOf(observation).some(({ isAccepted }) => !isAccepted),
     );
@@ -221,7 +259,10 @@ export class PairJudge {
     for (const place of [...places, damagedBy(failure) ?? ""]) this.blamed.add(place);
   }
 
-  /** Like `judge`, but rechecks a duplicate value: sequential requests may get different values only because the clock advanced. */
+  /**
+   * Like `judge`, but rechecks a duplicate value: sequential requests may get different values only because
+   * the clock advanced.
+   */
   async judgeFully(race: Observation, sequences: Map<string, Observation>): Promise<Suspect | null> {
     const suspect = this.judge(race, sequences);
     if (suspect?.verdict.kind !== "duplicate-value" || sequences.has(IN_ONE_SECOND)) return suspect;
@@ -233,7 +274,10 @@ export class PairJudge {
     return this.judge(race, sequences);
   }
 
-  /** Checks a race against the sequential orders. Expiring keys are compared only if no clearer failure shows without them. */
+  /**
+   * Checks a race against the sequential orders. Expiring keys are compared only if no clearer failure shows
+   * without them.
+   */
   judge(observation: Observation, sequences = this.runs.sequences): Suspect | null {
     const plain = this.judgeAs((seen) => seen, observation, sequences);
     if (!this.keys.hasState || (this.isNewFailure(plain) && plain?.verdict.kind !== "wrong-read"))
@@ -242,12 +286,18 @@ export class PairJudge {
     return keyed !== null && !isWarning(keyed.verdict) ? keyed : (plain ?? keyed);
   }
 
-  /** Whether the race's result matches running the requests in sequence. @param needsKeys whether to compare expiring keys too */
+  /**
+   * Whether the race's result matches running the requests in sequence. @param needsKeys whether to compare
+   * expiring keys too
+   */
   private isExplained(race: Observation, needsKeys = !this.runs.sendsAllReads): boolean {
     return !this.isInMemory() && this.judge(race) === null && !(needsKeys && this.hasOtherKeys(race));
   }
 
-  /** Whether the expiring keys match no sequential order. They are not compared as state, but reads may expose them. */
+  /**
+   * Whether the expiring keys match no sequential order. They are not compared as state, but reads may expose
+   * them.
+   */
   private hasOtherKeys(race: Observation): boolean {
     const orders = ordersFor(race, this.runs.sequences);
     const hasKeys = [race, ...orders].some(({ effects }) => effects.some(({ isTemporary }) => isTemporary));
@@ -288,7 +338,8 @@ export class PairJudge {
     const reruns = this.reruns
       .filter(({ name }) => orderNamesFor(observation).includes(name))
       .map(({ first, again }) => ({ first: outcomeOf(first), again: outcomeOf(again) }));
-    // Add the reruns that ended differently. A sequential order can have several results if a row is stored only sometimes.
+    // Add the reruns that ended differently. A sequential order can have several results if a row is stored
+    // only sometimes.
     const varying = reruns.flatMap(({ first, again }) => (again.state === first.state ? [] : [first, again]));
     const byState = new Map(varying.map((each) => [each.state, each]));
     const controls: Controls = {

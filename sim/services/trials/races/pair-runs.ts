@@ -1,4 +1,7 @@
-/** Runs the orders and interleavings of one request pair. Each sequential order runs once and is shared by all pairs that need it. */
+/**
+ * Runs the orders and interleavings of one request pair. Each sequential order runs once and is shared by all
+ * pairs that need it.
+ */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { TrialPair } from "../../../campaign/trials/trials.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
@@ -48,7 +51,10 @@ export class PairRuns {
   private readonly context: TrialContext;
   private readonly shared: SharedControls;
   private readonly allReads: readonly PlanOperation[];
-  /** The reads sent after each run. Reads that only reflect stored state are skipped at first, since that state is compared anyway. */
+  /**
+   * The reads sent after each run. Reads that only reflect stored state are skipped at first, since that
+   * state is compared anyway.
+   */
   private reads: readonly PlanOperation[];
 
   constructor(context: TrialContext, shared: SharedControls, pair: TrialPair) {
@@ -64,7 +70,10 @@ export class PairRuns {
     return this.reads.length === this.allReads.length;
   }
 
-  /** Switches to sending all follow-up reads, and discards the sequential runs so far, which sent only some of them. */
+  /**
+   * Switches to sending all follow-up reads, and discards the sequential runs so far, which sent only some of
+   * them.
+   */
   sendAllReads(): void {
     this.reads = this.allReads;
     this.sequences.clear();
@@ -120,7 +129,8 @@ export class PairRuns {
   async rerun(requests: readonly number[], index: number): Promise<Observation | null> {
     const { seen, reruns } = await this.control(requests);
     if (index >= reruns.length) {
-      // Rerun in a later clock second, so that tokens that contain the time are recognized as varying between runs.
+      // Rerun in a later clock second, so that tokens that contain the time are recognized as varying between
+      // runs.
       const again = await this.observe(inSequence(...requests), { inSecondAfter: "now" });
       if (statusesOf(reordered(seen, requests)) !== statusesOf(reordered(again, requests))) return null;
       reruns.push(again);
@@ -128,12 +138,17 @@ export class PairRuns {
     return reordered(reruns[Math.min(index, reruns.length - 1)] as Observation, requests);
   }
 
-  /** Whether both sequential orders are identical, because the same request goes to the same machine twice. */
+  /**
+   * Whether both sequential orders are identical, because the same request goes to the same machine twice.
+   */
   get isSymmetric(): boolean {
     return this.keyOf([0, 1]) === this.keyOf([1, 0]);
   }
 
-  /** Sends one request, then the reads twice to refill cached values, then the other request if there is no background work. */
+  /**
+   * Sends one request, then the reads twice to refill cached values, then the other request if there is no
+   * background work.
+   */
   async probe(request: number, deletes?: string): Promise<Observation> {
     const { context, pair, requests, allReads } = this;
     const other = pair.settleMs === 0 ? requests.slice(1 - request, 2 - request) : [];

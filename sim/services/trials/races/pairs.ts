@@ -1,6 +1,6 @@
 /**
- * Lists the request pairs that may race. `obligations.ts` adds the pairs that compete for one row. The variants here cover races
- * that need particular values, or whose two requests change different rows.
+ * Lists the request pairs that may race. `obligations.ts` adds the pairs that compete for one row. The
+ * variants here cover races that need particular values, or whose two requests change different rows.
  */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import {
@@ -29,7 +29,10 @@ const updatedRowsOf = ({ rows }: Candidate): string =>
 const updatesSameRows = (a: Candidate, b: Candidate | null): boolean =>
   b !== null && a.request !== b.request && updatedRowsOf(a) === updatedRowsOf(b);
 
-/** Finds a request that updates the same rows with one number changed. Changing an id or a version does not qualify. */
+/**
+ * Finds a request that updates the same rows with one number changed. Changing an id or a version does not
+ * qualify.
+ */
 async function withOtherNumber(survey: Survey, of: Surveyed): Promise<Candidate | null> {
   for (const change of updatedRowsOf(of) === "" ? [] : singleNumberChanges(of)) {
     const found = await survey.variant(of, { ...change, values: 1 });
@@ -52,7 +55,10 @@ async function withOtherValues(
   return of.source.numbersOf === undefined ? null : survey.variant(of, { ...change, values: 1, offset: 0 });
 }
 
-/** Whether to test the operation for races. Repeated reads that store nothing only serve to observe other requests. */
+/**
+ * Whether to test the operation for races. Repeated reads that store nothing only serve to observe other
+ * requests.
+ */
 const isRacing = (of: Surveyed): boolean => !(of.isRead && isRepeat(of) && of.writes.size === 0);
 
 type PairOptions = Omit<RivalOptions, "pairs" | "add"> & { readonly bookkeeping?: readonly string[] };
@@ -67,7 +73,10 @@ export class PairList {
     [this.survey, this.options] = [survey, options];
   }
 
-  /** Pairs two operations, or one with itself, using the first accepted request of each. @returns the new pairs */
+  /**
+   * Pairs two operations, or one with itself, using the first accepted request of each. @returns the new
+   * pairs
+   */
   async addAsSurveyed(a: Surveyed, b: Surveyed): Promise<ListedPair[]> {
     const from = this.pairs.length;
     if (a !== b) {
@@ -77,7 +86,10 @@ export class PairList {
     return this.pairs.slice(from);
   }
 
-  /** Adds pairs that race an operation against itself: with the same values, with other values, and at its limits. */
+  /**
+   * Adds pairs that race an operation against itself: with the same values, with other values, and at its
+   * limits.
+   */
   private async addOwn(of: Surveyed): Promise<void> {
     const { survey, add } = this;
     const { isIgnored, bookkeeping = [] } = this.options;
@@ -96,7 +108,10 @@ export class PairList {
       add(...limit);
   }
 
-  /** Adds the remaining race pairs, once all operations have been probed. @returns all pairs, including those added earlier */
+  /**
+   * Adds the remaining race pairs, once all operations have been probed. @returns all pairs, including those
+   * added earlier
+   */
   async addRest(): Promise<{ pairs: ListedPair[]; obligations: Obligation[] }> {
     const { survey, options, pairs, add } = this;
     const racing = survey.operations.filter(isRacing);
@@ -144,10 +159,14 @@ export class PairList {
     else this.add(await survey.variant(a, {}, before), await survey.variant(b, {}, before));
   }
 
-  /** Pairs requests for different resources, which can still race: both may take the same number, or break each other's check. */
+  /**
+   * Pairs requests for different resources, which can still race: both may take the same number, or break
+   * each other's check.
+   */
   private async addOtherResources(of: Surveyed): Promise<void> {
     if (!of.before.every(isReplayed)) return;
-    // If the request names two resources of one kind, as a transfer does, this variant reverses the direction.
+    // If the request names two resources of one kind, as a transfer does, this variant reverses the
+    // direction.
     const second = await this.survey.variant(of, { resource: of.choice.resource === 0 ? 1 : 0 });
     this.add(of, second);
     const third = await this.survey.variant(of, { resource: 2 });
@@ -156,7 +175,10 @@ export class PairList {
     this.add(second, third);
   }
 
-  /** Pairs two users who act on their own rows, since they may still see each other's data or claim the same name. */
+  /**
+   * Pairs two users who act on their own rows, since they may still see each other's data or claim the same
+   * name.
+   */
   private async addOtherUser(of: Surveyed): Promise<void> {
     const { survey, add } = this;
     const user = of.choice.user === 1 ? 2 : 1;

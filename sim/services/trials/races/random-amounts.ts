@@ -1,6 +1,7 @@
 /**
- * Detects a lost update of a number to which each request adds a random amount. Runs cannot be compared directly, so the test is
- * statistical: two sequential requests tend to change the number more than one does, and a race that loses an update does not.
+ * Detects a lost update of a number to which each request adds a random amount. Runs cannot be compared
+ * directly, so the test is statistical: two sequential requests tend to change the number more than one does,
+ * and a race that loses an update does not.
  */
 import { sumOf } from "../../../engine/kernel/collections.ts";
 import { roundedAmount } from "../amounts.ts";
@@ -11,8 +12,9 @@ import type { Difference } from "./differences.ts";
 import type { PairRuns } from "./pair-runs.ts";
 
 /**
- * A sequential sign test. A round scores `win` if the first order moves the number less than the second, and `loss` if it moves it more.
- * If both are equally likely, the score reaches `enough` with a probability of 1.84^-20, or 5 in a million.
+ * A sequential sign test. A round scores `win` if the first order moves the number less than the second, and
+ * `loss` if it moves it more. If both are equally likely, the score reaches `enough` with a probability of
+ * 1.84^-20, or 5 in a million.
  */
 const SCORE = { win: 1, loss: -3, enough: 20, hopeless: -8 };
 const ROUNDS_MAX = 120;
@@ -24,14 +26,19 @@ const stepIn = (seen: Observation, name: string): number =>
 
 export class RandomAmounts {
   private readonly runs: PairRuns;
-  /** Whether each stored number (keyed by `nameOf`) accumulates across requests, unlike a random code, which is overwritten. */
+  /**
+   * Whether each stored number (keyed by `nameOf`) accumulates across requests, unlike a random code, which
+   * is overwritten.
+   */
   private readonly addsUp = new Map<string, boolean>();
 
   constructor(runs: PairRuns) {
     this.runs = runs;
   }
 
-  /** @param race a run in which the rules found nothing. Its rows omit ignored fields, such as row versions */
+  /**
+   * @param race a run in which the rules found nothing. Its rows omit ignored fields, such as row versions
+   */
   async lostIn(
     { observation, rows }: Outcome,
     orders: readonly Observation[],
@@ -58,7 +65,10 @@ export class RandomAmounts {
     return undefined;
   }
 
-  /** @returns the mean change of the number `name` in each request order, or null unless `first` changes it significantly less */
+  /**
+   * @returns the mean change of the number `name` in each request order, or null unless `first` changes it
+   * significantly less
+   */
   private async movesLess(first: Order, second: Order, name: string): Promise<number[] | null> {
     const steps: [number[], number[]] = [[], []];
     for (let [round, score] = [0, 0]; round < ROUNDS_MAX && score > SCORE.hopeless; round++) {

@@ -1,7 +1,7 @@
 /**
- * Tracks fields that a service picks at random from a few values, such as one of three colors. Two runs often pick the same
- * value, so `Variation` takes it for a constant. A field counts as random only for the pair, and the row or read, in which it was
- * seen to vary. Durations are masked in the same way.
+ * Tracks fields that a service picks at random from a few values, such as one of three colors. Two runs often
+ * pick the same value, so `Variation` takes it for a constant. A field counts as random only for the pair,
+ * and the row or read, in which it was seen to vary. Durations are masked in the same way.
  */
 import type { Observation } from "../observation.ts";
 import type { IsRandom, Outcome, Variation } from "../outcome.ts";
@@ -16,12 +16,18 @@ import { durationsIn } from "./durations.ts";
 
 const nameOf = (table: string, key: string, field: string | null): string => `${table}\n${key}\n${field}`;
 
-/** Splits a field's values, without the row hash in id placeholders, which changes with any random field of that row. */
+/**
+ * Splits a field's values, without the row hash in id placeholders, which changes with any random field of
+ * that row.
+ */
 const valuesOf = (text: string): string[] => text.replaceAll(GENERATED, "new").split(", ").sort();
 
 export class RandomFields {
   private readonly variation: Variation;
-  /** For each field with random values, whether null is one of them. If not, a null there indicates a missing write. */
+  /**
+   * For each field with random values, whether null is one of them. If not, a null there indicates a missing
+   * write.
+   */
   private readonly mayBeNull = new Map<string, boolean>();
   /** The paths of the fields that hold a duration. */
   private readonly durations = new Set<string>();
@@ -38,7 +44,8 @@ export class RandomFields {
   learn(first: Observation, again: Observation): void {
     this.add(rowDifferences(this.outcomeOf(first), this.outcomeOf(again)));
     const [a, b] = [this.outcomeOf(first), this.outcomeOf(again)];
-    // Stop if the two runs stored different rows, since that, and not randomness, may explain why their reads differ.
+    // Stop if the two runs stored different rows, since that, and not randomness, may explain why their reads
+    // differ.
     if (a.state !== b.state) return;
     for (const [at, { request }] of first.reads.entries()) {
       const differences = fieldDifferences(a.reads[at] ?? new Map(), b.reads.slice(at, at + 1));
@@ -69,7 +76,10 @@ export class RandomFields {
   }
 }
 
-/** The fields that differ between two runs. New rows are compared per table, and only if both runs added the same number. */
+/**
+ * The fields that differ between two runs. New rows are compared per table, and only if both runs added the
+ * same number.
+ */
 function rowDifferences(a: Outcome, b: Outcome): Difference[] {
   const all = differencesOf(a, [b]);
   const withOtherCounts = new Set(all.flatMap(({ table, field }) => (field === null ? table : [])));

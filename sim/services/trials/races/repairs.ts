@@ -128,7 +128,10 @@ export function repairsOf(suspect: Suspect, calls: readonly Call[]): string {
   return isCreation && !changesAmount ? `${means.unique}, ${usual}` : usual;
 }
 
-/** Advice for a derived value, such as a copied balance or running total, which must not be made unique. Null for other values. */
+/**
+ * Advice for a derived value, such as a copied balance or running total, which must not be made unique. Null
+ * for other values.
+ */
 function repairOfDerived(
   { field, value }: Repeated,
   [order]: readonly Outcome[],
@@ -161,7 +164,8 @@ function meansFor({ verdict, race: { observation } }: Suspect): Means {
   const calls = observation.calls.filter(
     ({ from, request }) => from !== CLIENTS && request.protocol in BY_PROTOCOL,
   );
-  // Find the database to word the advice for: the damaged one or, if a third party was affected, the service's own.
+  // Find the database to word the advice for: the damaged one or, if a third party was affected, the
+  // service's own.
   const call = [damaged, observation.effects]
     .flat()
     .flatMap(

@@ -19,11 +19,19 @@ import { grantIn, leakIn, repeatedInAnswers, repeatedInColumn } from "./values.t
 export interface Rule {
   readonly level: "failure" | "warning";
   readonly damage: Damage;
-  /** The request timings that the rule applies to. A lone request races only with its own background work, which may repeat. */
+  /**
+   * The request timings that the rule applies to. A lone request races only with its own background work,
+   * which may repeat.
+   */
   readonly orders: readonly Order["kind"][];
-  /** Restricts the rule to runs in which all requests were accepted, or in which at least one was rejected. */
+  /**
+   * Restricts the rule to runs in which all requests were accepted, or in which at least one was rejected.
+   */
   readonly when?: "accepted" | "refused";
-  /** Whether this rule needs the results of all reads, since they may show that the race is harmless or more harmful. */
+  /**
+   * Whether this rule needs the results of all reads, since they may show that the race is harmless or more
+   * harmful.
+   */
   readonly needsReads?: boolean;
   /** Returns the evidence of damage, or null if there is none. */
   readonly find: (race: Outcome, controls: Controls) => object | null;
@@ -69,7 +77,10 @@ type InRead = { readonly read: TrialResponse; readonly difference: Difference } 
 
 /** The deadlock error codes of PostgreSQL and MySQL. */
 const DEADLOCKS: ReadonlySet<string> = new Set(["40P01", "1213"]);
-/** A failed request that was delayed by more than this is assumed to have timed out waiting for a pool connection. */
+/**
+ * A failed request that was delayed by more than this is assumed to have timed out waiting for a pool
+ * connection.
+ */
 const POOL_WAIT_MS = 1500;
 
 const answersIn = ({ observation }: Outcome): TrialResponse[] => answersOf(observation);
@@ -97,14 +108,19 @@ function deadlock(race: Outcome): object | null {
   return isDeadlock && answersIn(race).some(hasFailed) ? {} : null;
 }
 
-/** Detects a 5xx caused by a new TypeError. Other 5xx responses may be a deliberate reaction to a conflict. */
+/**
+ * Detects a 5xx caused by a new TypeError. Other 5xx responses may be a deliberate reaction to a conflict.
+ */
 function typeError(race: Outcome, { orders }: Controls): { readonly message: string } | null {
   const usual = new Set(orders.flatMap(({ observation }) => observation.typeErrors ?? []));
   const message = race.observation.typeErrors?.find((each) => !usual.has(each));
   return message !== undefined && answersIn(race).some(hasFailed) ? { message } : null;
 }
 
-/** Detects that both requests passed a check. Ignored if the race and both orders end in the same state, as with two DELETEs. */
+/**
+ * Detects that both requests passed a check. Ignored if the race and both orders end in the same state, as
+ * with two DELETEs.
+ */
 function bothAccepted(race: Outcome, controls: Controls): InRows {
   const { orders } = controls;
   const other = orders.find((order) => order.state !== race.state);
@@ -113,7 +129,10 @@ function bothAccepted(race: Outcome, controls: Controls): InRows {
   return shownBy(firstWritten(race, differences) ?? mixtureOf(race, other));
 }
 
-/** Picks the difference in the first table written, which the check guards. Later writes only follow from that one. */
+/**
+ * Picks the difference in the first table written, which the check guards. Later writes only follow from that
+ * one.
+ */
 function firstWritten({ observation }: Outcome, differences: readonly Difference[]): Difference | undefined {
   const written = observation.calls.flatMap(({ request }) => request.access?.writes ?? []).map(patternOf);
   const [first] = written.flatMap((name) => differences.filter(({ table }) => patternOf(table) === name));
@@ -124,7 +143,10 @@ function doubleGrant(race: Outcome, controls: Controls) {
   return controls.orders.every(refusesOne) ? grantIn(race, controls) : null;
 }
 
-/** Detects a value given out twice, unless a lost or repeated write explains it, or only the clock keeps such values distinct. */
+/**
+ * Detects a value given out twice, unless a lost or repeated write explains it, or only the clock keeps such
+ * values distinct.
+ */
 function duplicateValue(race: Outcome, controls: Controls) {
   const { inOneSecond, reruns = [] } = controls;
   const orders = [
@@ -142,7 +164,8 @@ function limitExceeded(_race: Outcome, { limit }: Controls): LimitCounts | null 
 }
 
 /**
- * Lists the response fields in the race that match no sequential order, and whether each still has its old value.
+ * Lists the response fields in the race that match no sequential order, and whether each still has its old
+ * value.
  * @param orders by default, the sequential orders that leave the same stored state as the race
  */
 function readDifferences(
@@ -162,7 +185,10 @@ function readDifferences(
   });
 }
 
-/** Whether a read may have stored a stale copy of data that never expires, which would show only in the content of new rows. */
+/**
+ * Whether a read may have stored a stale copy of data that never expires, which would show only in the
+ * content of new rows.
+ */
 function mayHaveFilledCache(race: Outcome, controls: Controls): boolean {
   return (
     race.observation.calls.some(
@@ -179,7 +205,10 @@ function staleRead(race: Outcome, controls: Controls): InRead {
   return readDifferences(race, controls, orders).find(({ isOld }) => isOld) ?? null;
 }
 
-/** Detects a read that matches no sequential order. Ignores data that is not compared: logs, generated values and timestamps. */
+/**
+ * Detects a read that matches no sequential order. Ignores data that is not compared: logs, generated values
+ * and timestamps.
+ */
 function wrongRead(race: Outcome, controls: Controls): InRead {
   const compared = new Set(race.rows.map(({ table }) => table));
   const hasLog = race.observation.effects.some(
@@ -205,7 +234,10 @@ function unblamed(race: Outcome, controls: Controls): Difference[] {
 
 const isCount = ({ key, field }: Difference): boolean => key === "" && field === null;
 
-/** Detects a lost write. Ignores counters that reads update, such as views, which are seldom meant to be exact. */
+/**
+ * Detects a lost write. Ignores counters that reads update, such as views, which are seldom meant to be
+ * exact.
+ */
 function lostUpdate(race: Outcome, controls: Controls): InRows {
   if (onlyReads(race.observation)) return null;
   if (controls.lostAmount !== undefined || endsAsAnOrder(race, controls)) return shownBy(controls.lostAmount);
@@ -215,7 +247,8 @@ function lostUpdate(race: Outcome, controls: Controls): InRows {
         (each) => !isCount(each) || each.expected.every((count) => Number(each.got) < Number(count)),
       ),
     );
-  // New rows without a stable key differ in many harmless ways. But a value that every order sets, such as the id of the parent, must be there.
+  // New rows without a stable key differ in many harmless ways. But a value that every order sets, such as
+  // the id of the parent, must be there.
   const nullsIn = (text: string): number => text.split(", ").filter((value) => value === "null").length;
   const isUnset = ({ got, expected }: Difference): boolean =>
     expected.every((each) => nullsIn(got) > nullsIn(each));
@@ -223,7 +256,10 @@ function lostUpdate(race: Outcome, controls: Controls): InRows {
   return shownBy(differencesOfNewRows(race, controls.orders).find((each) => isAlone || isUnset(each)));
 }
 
-/** Detects a write after its permission was revoked. Only a warning, since most services let authorized requests finish. */
+/**
+ * Detects a write after its permission was revoked. Only a warning, since most services let authorized
+ * requests finish.
+ */
 function writeAfterRevocation(race: Outcome, controls: Controls): InRows {
   const isRevoked = controls.orders
     .flatMap(answersIn)
@@ -248,7 +284,10 @@ function orphan(race: Outcome, controls: Controls): InRows {
   return isVisible ? shownBy(surplusesIn(race, controls)[0]) : null;
 }
 
-/** Detects any other state that matches no sequential order. A failure if a client can see the difference, otherwise a warning. */
+/**
+ * Detects any other state that matches no sequential order. A failure if a client can see the difference,
+ * otherwise a warning.
+ */
 function otherState(race: Outcome, controls: Controls) {
   if (endsAsAnOrder(race, controls)) return null;
   const { orders } = controls;
@@ -256,13 +295,17 @@ function otherState(race: Outcome, controls: Controls) {
     differencesOf(race, orders)[0] ??
     differencesOfNewRows(race, orders)[0] ??
     mixtureOf(race, orders[0] as Outcome);
-  // Compare reads without the row hash in id placeholders, since that hash also covers columns that no read returns.
+  // Compare reads without the row hash in id placeholders, since that hash also covers columns that no read
+  // returns.
   const shownIn = ({ reads }: Outcome): string => reads.map(textOf).join().replaceAll(GENERATED, "new");
   const isRead = !onlyReads(race.observation) && !orders.map(shownIn).includes(shownIn(race));
   return { difference, isVisible: isRead || keepsSession(race, controls) };
 }
 
-/** Whether a login that should be rejected left a session. We take the first table that the other request reads to hold sessions. */
+/**
+ * Whether a login that should be rejected left a session. We take the first table that the other request
+ * reads to hold sessions.
+ */
 function keepsSession(race: Outcome, controls: Controls): boolean {
   const reads = race.observation.calls.filter((call) => call.from !== CLIENTS && namesIn(call, "reads")[0]);
   const lookups = answersIn(race).flatMap(
@@ -277,7 +320,10 @@ function keepsSession(race: Outcome, controls: Controls): boolean {
   );
 }
 
-/** Whether a rejected request left no trace: the state matches a sequential run with that rejection, or one without it. */
+/**
+ * Whether a rejected request left no trace: the state matches a sequential run with that rejection, or one
+ * without it.
+ */
 function isRefusalClean(race: Outcome, { orders, parts }: Controls): boolean {
   const acceptanceOf = (outcome: Outcome): string =>
     answersIn(outcome)
@@ -296,7 +342,9 @@ function serverError(race: Outcome, controls: Controls): object | null {
   return isUnusual && isRefusalClean(race, controls) ? {} : null;
 }
 
-/** Detects a rejected request that left part of its effect. An error after the complete effect is acceptable. */
+/**
+ * Detects a rejected request that left part of its effect. An error after the complete effect is acceptable.
+ */
 function partialEffect(race: Outcome, controls: Controls): object | null {
   return isRefusalClean(race, controls) || (endsAsAnOrder(race, controls) && controls.parts !== null)
     ? null

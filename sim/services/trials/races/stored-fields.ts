@@ -1,6 +1,6 @@
 /**
- * Varies one stored field of a request. Two identical bookings of a seat write the same name, which hides the race, while two
- * that differ in every field book different seats.
+ * Varies one stored field of a request. Two identical bookings of a seat write the same name, which hides the
+ * race, while two that differ in every field book different seats.
  */
 import { isPlainInsert } from "../../calls/actions.ts";
 import { fieldsOf, jsonOf } from "../../workloads/openapi/json.ts";
@@ -56,7 +56,10 @@ export function withFields(of: Surveyed, fields: readonly BodyField[]): Surveyed
   return { ...of, source: { ...source, request } };
 }
 
-/** Returns one variant of the operation per stored body field, with that field changed. The same seed gives the same values. */
+/**
+ * Returns one variant of the operation per stored body field, with that field changed. The same seed gives
+ * the same values.
+ */
 export function withOtherFields(of: Surveyed, seed: string): Surveyed[] {
   const stored = new Set(
     of.seen.effects.flatMap(({ row, count }) => (count > 0 ? valuesIn(row).map(String) : [])),
@@ -67,7 +70,10 @@ export function withOtherFields(of: Surveyed, seed: string): Surveyed[] {
     .map(({ path, value }) => withFields(of, [{ path, value: otherValue(value, seed) }]));
 }
 
-/** Returns variants whose time range is shifted by half, widened, or started earlier. The last two suit fixed time slots. */
+/**
+ * Returns variants whose time range is shifted by half, widened, or started earlier. The last two suit fixed
+ * time slots.
+ */
 export function withOverlappingTimes(of: Surveyed): Surveyed[] {
   const fields = bodyFieldsOf(of).map(({ path, value }) => ({ path, text: String(value) }));
   const form = fields.some(({ text }) => CLOCK.test(text)) ? CLOCK : DATE;
@@ -86,7 +92,10 @@ export function withOverlappingTimes(of: Surveyed): Surveyed[] {
     .map((moved) => withFields(of, moved));
 }
 
-/** Whether one request could overwrite the other's data. Plain inserts cannot, and identical requests already reveal their races. */
+/**
+ * Whether one request could overwrite the other's data. Plain inserts cannot, and identical requests already
+ * reveal their races.
+ */
 function mayOverwrite(of: Surveyed): boolean {
   if (of.isRemembered || of.storesLocally || of.calls.length === 0) return true;
   const writes = of.calls.filter((call) => namesIn(call, "writes").length > 0);
@@ -94,8 +103,8 @@ function mayOverwrite(of: Surveyed): boolean {
 }
 
 /**
- * Finds a variant of the request that stores another value and is rejected after the original. Null if none exists, or if
- * `paired` is one.
+ * Finds a variant of the request that stores another value and is rejected after the original. Null if none
+ * exists, or if `paired` is one.
  * @param paired the variant that the operation is already raced against
  */
 export async function findRival(

@@ -12,13 +12,19 @@ import type { Suspect } from "./verdict.ts";
 const OBJECT_ID = /\{"\$oid":"[\da-f]{20}([\da-f]{4})"\}/g;
 const LONG_ID = /\b(?:[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{8}|[\da-f]{20})([\da-f]{4})\b/gi;
 
-/** Shortens long ids to their last four characters. Hide secrets first, since a shortened secret would not be recognized. */
+/**
+ * Shortens long ids to their last four characters. Hide secrets first, since a shortened secret would not be
+ * recognized.
+ */
 export const withShortIds = (text: string): string =>
   text.replaceAll(OBJECT_ID, "…$1").replaceAll(LONG_ID, "…$1");
 
 const lastNameOf = (path: string): string => path.replace(/\.\$\w+$/, "").replace(/.*\./, "");
 
-/** Abbreviates a call for display: shortens its ids, and reduces a returned row to the given fields if it has them. */
+/**
+ * Abbreviates a call for display: shortens its ids, and reduces a returned row to the given fields if it has
+ * them.
+ */
 export function inShort(call: Call, fields: readonly string[]): Call {
   const { request, answer, protocol } = call;
   const brief = (text: string): string =>
@@ -31,7 +37,8 @@ export function inShort(call: Call, fields: readonly string[]): Call {
       return name === undefined ? [] : [[name, value]];
     });
   const exact = leavesWhere((column, name) => column === name);
-  // If no column name matches exactly, ignore its prefix, since TypeORM selects the column `bio` as `User_bio`.
+  // If no column name matches exactly, ignore its prefix, since TypeORM selects the column `bio` as
+  // `User_bio`.
   const read =
     exact.length > 0 ? exact : leavesWhere((column, name) => column.replace(/^[^_]+_/, "") === name);
   const summary =
@@ -45,7 +52,10 @@ export function inShort(call: Call, fields: readonly string[]): Call {
   };
 }
 
-/** Picks the call to blame: a read without the lock that the other request takes, else the failed call, else the last stale read. */
+/**
+ * Picks the call to blame: a read without the lock that the other request takes, else the failed call, else
+ * the last stale read.
+ */
 export function blamedCall(all: readonly Call[], shown: readonly Call[], suspect: Suspect): Call | undefined {
   const { race, verdict } = suspect;
   const unlocked = oneSidedLock(all, suspect)?.read;
@@ -72,7 +82,9 @@ export function blamedCall(all: readonly Call[], shown: readonly Call[], suspect
   );
 }
 
-/** For a race without calls: the line of the last write to the damaged file, or else to any file or to SQLite. */
+/**
+ * For a race without calls: the line of the last write to the damaged file, or else to any file or to SQLite.
+ */
 export function diskWriteLine({ race: { observation }, verdict }: Suspect): SourceLine | undefined {
   const writes = (observation.diskWrites ?? []).filter(
     ({ activity, origin }) =>
@@ -104,7 +116,10 @@ function heldCall(all: readonly Call[], { order, answers, calls }: Observation):
   return all.find(({ sentAt }) => sentAt.order === held?.sentAt.order);
 }
 
-/** The calls to show, in execution order. If there are too many, keeps only those on tables that both requests use. */
+/**
+ * The calls to show, in execution order. If there are too many, keeps only those on tables that both requests
+ * use.
+ */
 export function chosenCalls(observation: Observation, all: readonly Call[]): Call[] {
   const own = all.filter(
     ({ from, isHousekeeping, id, transaction }) => from !== CLIENTS && !isHousekeeping && id !== transaction,

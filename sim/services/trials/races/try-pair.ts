@@ -25,7 +25,10 @@ interface Trying {
   readonly judge: PairJudge;
 }
 
-/** How many times a suspected violation of one rule by one request pair may fail to reproduce before we stop trying. */
+/**
+ * How many times a suspected violation of one rule by one request pair may fail to reproduce before we stop
+ * trying.
+ */
 const SUSPECTS_MAX = 2;
 
 export async function tryPair(
@@ -66,7 +69,8 @@ async function tryOrders(
     const runs = new PairRuns(context, shared, { ...pair, restarts });
     const tried = await tryRuns(context, runs, confirms);
     if (tried !== UNRELIABLE) return tried;
-    // The results were unreliable, so restart: the programs may remember earlier requests or be rate limiting.
+    // The results were unreliable, so restart: the programs may remember earlier requests or be rate
+    // limiting.
     context.runner.requireRestart();
     shared.clear();
   }
@@ -112,7 +116,8 @@ async function tryRuns(
     }
     if (tried.filter(({ verdict }) => verdict.kind === suspect.verdict.kind).length >= SUSPECTS_MAX) continue;
     const fromBoot = (order === known && knownFromBoot) || (await runFromBoot(context, runs, order));
-    // Confirm an exceeded limit without the long wait: the extra request already got through, and the counter may expire.
+    // Confirm an exceeded limit without the long wait: the extra request already got through, and the counter
+    // may expire.
     const confirmed =
       suspect.verdict.kind === "limit-exceeded"
         ? ((await judge.judgeLimit(fromBoot, suspect.verdict.difference, true)) ?? NOT_REPEATED)
@@ -136,7 +141,10 @@ async function tryRuns(
   };
 }
 
-/** Lists the interleavings to try. If both requests are the same operation, a search can skip the reverse order. */
+/**
+ * Lists the interleavings to try. If both requests are the same operation, a search can skip the reverse
+ * order.
+ */
 async function listOrders(
   { context, runs, judge }: Trying,
   confirms: boolean,
@@ -151,7 +159,10 @@ async function listOrders(
   return ordersOf(profile(first, 0), profile(second, 1), runs.pair);
 }
 
-/** Reruns the request order that caused a warning to record its calls' source lines, unless that warning was already reported. */
+/**
+ * Reruns the request order that caused a warning to record its calls' source lines, unless that warning was
+ * already reported.
+ */
 async function withSources({ context, runs, judge }: Trying, warning: Suspect): Promise<Suspect> {
   const cause = warningCauseOf(warning, context);
   if (!context.isUndescribed(cause)) return warning;
@@ -160,9 +171,13 @@ async function withSources({ context, runs, judge }: Trying, warning: Suspect): 
   return again?.verdict.kind === warning.verdict.kind ? again : warning;
 }
 
-/** Whether the race shows on a fresh system without the long wait. If so, its damage was repaired during that wait. */
+/**
+ * Whether the race shows on a fresh system without the long wait. If so, its damage was repaired during that
+ * wait.
+ */
 async function showsAtFirst({ context, runs, judge }: Trying, { race, verdict }: Suspect): Promise<boolean> {
-  // Believe a wrong read without a rerun. One that later disappears is typical of a cached value with a short TTL.
+  // Believe a wrong read without a rerun. One that later disappears is typical of a cached value with a short
+  // TTL.
   if ("read" in verdict) return true;
   context.runner.requireRestart();
   const seen = await runs.observe(race.observation.order);

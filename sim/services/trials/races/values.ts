@@ -18,7 +18,10 @@ export interface Repeated {
   readonly value: string;
 }
 
-/** Finds a string that only one user sent but the other received, although no sequential order shows it to that user. */
+/**
+ * Finds a string that only one user sent but the other received, although no sequential order shows it to
+ * that user.
+ */
 export function leakIn(race: Outcome, { orders, privateTexts }: Controls): Shown | null {
   if (privateTexts === null) return null;
   const seenBy = ({ observation }: Outcome, user: number): TrialResponse[] =>
@@ -44,7 +47,10 @@ export function leakIn(race: Outcome, { orders, privateTexts }: Controls): Shown
   return null;
 }
 
-/** Finds a value, such as an invoice number, that two responses and their new rows share only when the requests overlap. */
+/**
+ * Finds a value, such as an invoice number, that two responses and their new rows share only when the
+ * requests overlap.
+ */
 export function repeatedInAnswers(race: Outcome, orders: readonly Outcome[]): Repeated | null {
   const valuesOf = ({ observation }: Outcome): Map<string, unknown>[] =>
     answersOf(observation).map(({ body }) => new Map(leavesOf(body)));
@@ -75,7 +81,10 @@ const plain = (path: string): string => path.replace(/.*\./, "").replaceAll("_",
 /** Matches null, and the placeholders that replace timestamps and generated values. */
 const PLACEHOLDER = /^(?:null|a time|"?new(?: .+)?)$/;
 
-/** Finds a column value, such as a list position, that two rows share although sequential requests give them distinct ones. */
+/**
+ * Finds a column value, such as a list position, that two rows share although sequential requests give them
+ * distinct ones.
+ */
 export function repeatedInColumn(race: Outcome, orders: readonly Outcome[]): Repeated | null {
   const written = ({ rows }: Outcome, table: string, field: string): string[] =>
     rows.flatMap(({ table: own, before, after }) => {
@@ -102,8 +111,8 @@ export function repeatedInColumn(race: Outcome, orders: readonly Outcome[]): Rep
 }
 
 /**
- * Finds a token, link or key that both racing requests received, although in sequence only one does. Values that a response
- * merely echoes, that describe the changed row, or that a read also returns do not count.
+ * Finds a token, link or key that both racing requests received, although in sequence only one does. Values
+ * that a response merely echoes, that describe the changed row, or that a read also returns do not count.
  */
 export function grantIn(race: Outcome, controls: Controls): { readonly field: string } | null {
   const [a, b] = answersOf(race.observation);
@@ -146,7 +155,8 @@ function givenTo(
     !isTime(value) &&
     !sent.includes(value) &&
     !shown.has(value);
-  // Whether a value is user data. Plain words may be a constant such as a status, unless a client sent that phrase.
+  // Whether a value is user data. Plain words may be a constant such as a status, unless a client sent that
+  // phrase.
   const isData = (value: unknown): value is string =>
     isNews(value) && (!WORDS.test(value) || (value.includes(" ") && sentValues?.has(value) === true));
 
@@ -163,7 +173,8 @@ function givenTo(
   );
   return leavesOf(body).filter(([path, value]) => {
     if (!isNews(value) || envelope.has(path) || path.includes("[]")) return false;
-    // A newly generated value must look like a token, since a sentence or a duration may also differ between runs.
+    // A newly generated value must look like a token, since a sentence or a duration may also differ between
+    // runs.
     const isMadeAnew =
       isData(value) && !usual.has(value) && !changed.has(value) && /^[^\s.]+$|^\S{20,}$/.test(value);
     const isStored =

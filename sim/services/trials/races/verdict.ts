@@ -1,4 +1,7 @@
-/** Compares an interleaving with the sequential orders. Only clear bugs are failures; doubtful cases are warnings. */
+/**
+ * Compares an interleaving with the sequential orders. Only clear bugs are failures; doubtful cases are
+ * warnings.
+ */
 import { answersOf } from "../observation.ts";
 import type { Outcome } from "../outcome.ts";
 import type { Controls } from "./controls.ts";
@@ -13,7 +16,10 @@ export interface Suspect {
   readonly controls: Controls;
 }
 
-/** How long to wait after the responses when confirming a race: long enough for short TTLs to expire and jobs to be retried. */
+/**
+ * How long to wait after the responses when confirming a race: long enough for short TTLs to expire and jobs
+ * to be retried.
+ */
 export const LONG_SETTLE_MS = 35_000;
 
 export const isWarning = (verdict: Verdict): boolean =>
@@ -21,7 +27,10 @@ export const isWarning = (verdict: Verdict): boolean =>
 
 export const needsReads = ({ kind }: Verdict): boolean => "needsReads" in RULES[kind];
 
-/** Returns the first rule that the race violated, or null. The result may change once `controls.parts` has been filled in. */
+/**
+ * Returns the first rule that the race violated, or null. The result may change once `controls.parts` has
+ * been filled in.
+ */
 export function judge(race: Outcome, controls: Controls): Verdict | null {
   const { order } = race.observation;
   const answers = answersOf(race.observation);

@@ -1,6 +1,7 @@
 /**
- * Write skew: a request's decision depends on a read that another request invalidates, although the two write different rows. For
- * each such read, this file looks for a competing request (rival) that changes the read's result when the two run in sequence.
+ * Write skew: a request's decision depends on a read that another request invalidates, although the two write
+ * different rows. For each such read, this file looks for a competing request (rival) that changes the read's
+ * result when the two run in sequence.
  */
 import type { LiveCall } from "../../calls/live-call.ts";
 import { namesIn, patternOf, type Profile, profileOf, touches } from "../orders.ts";
@@ -27,7 +28,10 @@ const tablesOf = ({ rows }: Candidate) => new Set([...rows.values()].map(({ effe
 const resultOf = ({ answer }: LiveCall): string =>
   `${answer?.summary} ${answer?.body}`.replaceAll(/[\w:.-]{5,}/g, (word) => (/\d/.test(word) ? "" : word));
 
-/** For each read that `own` makes, whether its result changes when `rival` runs first. Ends at the first read that is not reached. */
+/**
+ * For each read that `own` makes, whether its result changes when `rival` runs first. Ends at the first read
+ * that is not reached.
+ */
 async function changedReads(reads: Reads, own: Candidate, rival: Candidate): Promise<boolean[]> {
   const { survey, table, isIgnored } = reads;
   if (survey.skips(reads.of)) return [];
@@ -38,7 +42,10 @@ async function changedReads(reads: Reads, own: Candidate, rival: Candidate): Pro
   return later.slice(0, usual.length).map((read, at) => resultOf(read) !== usual[at]);
 }
 
-/** Whether the request reads rows that it does not write: a read finds nothing even after the write, or omits the deleted row. */
+/**
+ * Whether the request reads rows that it does not write: a read finds nothing even after the write, or omits
+ * the deleted row.
+ */
 async function readsOtherRows(reads: Reads): Promise<boolean> {
   const { of, table } = reads;
   const effects = of.seen.effects.filter((each) => each.table === table);
@@ -48,13 +55,17 @@ async function readsOtherRows(reads: Reads): Promise<boolean> {
     const [isAbsence, isCheck] = [read.answer?.noChange === "no-match", of.calls.indexOf(read) < writeAt];
     const showsRow = keys.every((key) => wordsIn([read.answer?.summary, read.answer?.body]).includes(key));
     if (!isAbsence && (!isCheck || showsRow || effects.some(({ count }) => count > 0))) continue;
-    // If the repeat never reaches this read, as when a sign-up fails its first check, assume that an empty check qualifies.
+    // If the repeat never reaches this read, as when a sign-up fails its first check, assume that an empty
+    // check qualifies.
     if (!((await changedReads(reads, of, of))[at] ?? (isAbsence && isCheck))) return true;
   }
   return false;
 }
 
-/** Finds a competitor that writes another row, as when two administrators leave a team or two users like each other. */
+/**
+ * Finds a competitor that writes another row, as when two administrators leave a team or two users like each
+ * other.
+ */
 async function forOtherRows(reads: Reads): Promise<Found> {
   const { survey, of, table, pairs } = reads;
   const senders = of.isOnlyForRaces ? [] : [of, ...survey.operations].map(accountsOf);
@@ -71,7 +82,10 @@ async function forOtherRows(reads: Reads): Promise<Found> {
   return "it decides by other rows than it writes, and no request was found that changes those";
 }
 
-/** Finds the first pair whose requests are each accepted alone, but not together. @param why returned if no pair is accepted */
+/**
+ * Finds the first pair whose requests are each accepted alone, but not together. @param why returned if no
+ * pair is accepted
+ */
 async function firstExclusive({ survey }: Reads, pairs: [Surveyed, Surveyed][], why: string): Promise<Found> {
   let isAccepted = pairs.length === 0;
   for (const [own, other] of pairs.slice(0, RIVALS_MAX)) {
@@ -83,7 +97,10 @@ async function firstExclusive({ survey }: Reads, pairs: [Surveyed, Surveyed][], 
   return isAccepted ? undefined : why;
 }
 
-/** Tries overlapping bookings, such as 10 to 12 and 11 to 13. With identical ones, a unique index may hide an unsafe check. */
+/**
+ * Tries overlapping bookings, such as 10 to 12 and 11 to 13. With identical ones, a unique index may hide an
+ * unsafe check.
+ */
 async function forOverlap(reads: Reads): Promise<Found> {
   const { survey, of } = reads;
   const pairs = withOverlappingTimes(of).map((other): [Surveyed, Surveyed] => [of, other]);
@@ -100,7 +117,10 @@ function namesClaimedBy(of: Surveyed, checked: string, stored: string) {
   );
 }
 
-/** Tries two routes that claim the same name, such as for a user and an organization. Each checks the table that the other writes. */
+/**
+ * Tries two routes that claim the same name, such as for a user and an organization. Each checks the table
+ * that the other writes.
+ */
 function forSameName(reads: Reads, other: Surveyed): Promise<Found> {
   const { of, table, labelOf } = reads;
   const pairs: [Surveyed, Surveyed][] = [];
@@ -113,7 +133,10 @@ function forSameName(reads: Reads, other: Surveyed): Promise<Found> {
   return firstExclusive(reads, pairs, `no name was accepted by both it and ${labelOf(other.request.f)}`);
 }
 
-/** Lists the reads that could suffer write skew, and adds a pair for each competing request that is not yet in `options.pairs`. */
+/**
+ * Lists the reads that could suffer write skew, and adds a pair for each competing request that is not yet in
+ * `options.pairs`.
+ */
 export async function meetReadObligations(survey: Survey, options: RivalOptions): Promise<Obligation[]> {
   const obligations: Obligation[] = [];
   const writes = survey.ofTests === undefined ? survey.operations.filter(({ isRead }) => !isRead) : [];

@@ -1,4 +1,7 @@
-/** Runs a system with either one instance or all instances of each program, and sends it one request at a time. */
+/**
+ * Runs a system with either one instance or all instances of each program, and sends it one request at a
+ * time.
+ */
 import type { FileCoverage } from "../../../engine/contract/code-coverage.ts";
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { Effect } from "../../stores/effect.ts";
@@ -36,8 +39,8 @@ export class Cluster {
   }
 
   /**
-   * Prepares a state. Extra instances start after the setup and recorded requests, so they see that data and do not race to
-   * migrate.
+   * Prepares a state. Extra instances start after the setup and recorded requests, so they see that data and
+   * do not race to migrate.
    *
    * @param atUs when to start, if a restart is needed
    * @throws NotReadyError
@@ -63,7 +66,8 @@ export class Cluster {
     }
     await runner.effects.take();
     runner.isFresh = false;
-    // Load a recorded test's state only after all instances have started, so that they all hold the same data in memory.
+    // Load a recorded test's state only after all instances have started, so that they all hold the same data
+    // in memory.
     if (before[0]?.f === LOAD_STATE) return runner.enter(before);
     for (const request of before.slice(checkpoint.length)) await this.write(request, 0, runner.setupSettleMs);
   }

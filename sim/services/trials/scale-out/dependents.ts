@@ -1,4 +1,7 @@
-/** Tests whether an instance that remembers which resources exist rejects one that another instance has created since. */
+/**
+ * Tests whether an instance that remembers which resources exist rejects one that another instance has
+ * created since.
+ */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import { aimedAtLatest } from "../faults/open-trial.ts";
 import { type ListedPair, planned } from "../listed-pair.ts";
@@ -8,8 +11,9 @@ import { listedSequence } from "./sequences.ts";
 const DEPENDENTS_MAX = 8;
 
 /**
- * Lists one sequence for each write whose result other requests refer to. The first instance creates a resource and receives the
- * dependent requests as a warm-up. Then the second instance creates another, and the first receives the same requests for it.
+ * Lists one sequence for each write whose result other requests refer to. The first instance creates a
+ * resource and receives the dependent requests as a warm-up. Then the second instance creates another, and
+ * the first receives the same requests for it.
  */
 export function listDependents(
   operations: readonly Surveyed[],
@@ -36,7 +40,8 @@ export function listDependents(
         const sent = withValues(of, values);
         return { ...sent, input: aimedAtLatest(sent, id) };
       });
-    // Warm up the instance with requests that leave the resource's tables unchanged, since a change would evict it from memory.
+    // Warm up the instance with requests that leave the resource's tables unchanged, since a change would
+    // evict it from memory.
     const warming = dependents.filter(
       ({ of }) => of.isRead || ![...of.writes].some((table) => creator.writes.has(table)),
     );

@@ -34,7 +34,10 @@ export interface LostPush {
 
 export type Difference = OtherAnswer | StaleRead | LostPush | Surplus;
 
-/** The response fields that the tested write changed on a single instance, except those that vary between reads anyway. */
+/**
+ * The response fields that the tested write changed on a single instance, except those that vary between
+ * reads anyway.
+ */
 export function changedFields({ before: [before], after: [first, second] }: Reading): string[] {
   if (before === undefined || first === undefined || second === undefined) return [];
   const unsteady = new Set(differingFields(first, second));
@@ -44,7 +47,10 @@ export function changedFields({ before: [before], after: [first, second] }: Read
 export const readingOf = ({ readings }: Played, read: PlanOperation): Reading =>
   readings.find(({ request }) => request === read) as Reading;
 
-/** Compares nothing after the first write whose response differs, since later differences may just follow from it. */
+/**
+ * Compares nothing after the first write whose response differs, since later differences may just follow from
+ * it.
+ */
 export function differencesOf(
   one: Played,
   all: Played,
@@ -69,7 +75,10 @@ export function differencesOf(
   ];
 }
 
-/** Ranks redirects between rejection and success, since a website rejects a request by redirecting to its login page. */
+/**
+ * Ranks redirects between rejection and success, since a website rejects a request by redirecting to its
+ * login page.
+ */
 const rankOf = ({ isAccepted, status }: InstanceReply): number =>
   !isAccepted ? 0 : status >= 300 && status < 400 ? 1 : 2;
 
@@ -106,7 +115,10 @@ function lostPushes(one: Played, all: Played, main: number): LostPush[] {
   );
 }
 
-/** The key for merging differences into one finding. All 401s or 429s share one, as per-instance state breaks every route. */
+/**
+ * The key for merging differences into one finding. All 401s or 429s share one, as per-instance state breaks
+ * every route.
+ */
 export function causeOf(difference: Difference): string {
   if ("table" in difference) return `${difference.rule}: ${difference.table}`;
   const { rule, got, expected } = difference;

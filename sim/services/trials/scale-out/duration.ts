@@ -15,8 +15,8 @@ import { areNumbers, differingFields, staleFields } from "./views.ts";
 
 export interface Duration {
   /**
-   * `heals`: the instance catches up. `expires`: the difference lasts until the session or data expires. `counter`: the
-   * difference stays, but is only a per-process counter.
+   * `heals`: the instance catches up. `expires`: the difference lasts until the session or data expires.
+   * `counter`: the difference stays, but is only a per-process counter.
    */
   readonly end: "stays" | "heals" | "expires" | "counter";
   /** When the difference was last seen. `waitedMs` is the time of the last check. */
@@ -47,7 +47,10 @@ function replay(context: ScaleOutContext, script: Script, writeCount: number): P
   return play(context, cut(script, writeCount), "all");
 }
 
-/** Waits for a difference to end. @param isOver gets the time since the last check and since the difference began */
+/**
+ * Waits for a difference to end. @param isOver gets the time since the last check and since the difference
+ * began
+ */
 async function watch(
   { patienceMs }: ScaleOutContext,
   looksMs: readonly number[],
@@ -75,14 +78,16 @@ async function ofAnswer(
     await replay(context, script, writeCount);
     return isOverAfter(ms);
   }
-  // Only reads and rejected writes can be resent without a restart: an accepted write may get its own repeat rejected.
+  // Only reads and rejected writes can be resent without a restart: an accepted write may get its own repeat
+  // rejected.
   const isRepeatable = isRead || rule === "refused-by-replica";
   if (isRepeatable) await replay(context, script, after);
   const duration = await (isRepeatable
     ? watch(context, LOOKS_MS, isOverAfter)
     : watch(context, FEW_LOOKS_MS, (_, waitedMs) => isOverAnew(after, waitedMs)));
   if (duration.end !== "heals" || rule === "refused-by-replica") return duration;
-  // If the difference also ends without the request under test, as with an expired token, it expired and did not heal.
+  // If the difference also ends without the request under test, as with an expired token, it expired and did
+  // not heal.
   return (await isOverAnew(script.main, duration.waitedMs)) ? { ...duration, end: "expires" } : duration;
 }
 

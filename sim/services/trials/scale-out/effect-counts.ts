@@ -1,4 +1,7 @@
-/** Counts the effects that contain request data, under names that are stable across runs. This excludes heartbeats. */
+/**
+ * Counts the effects that contain request data, under names that are stable across runs. This excludes
+ * heartbeats.
+ */
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import { type Effect, netOf } from "../../stores/effect.ts";
 import { isDistinctive } from "../aliases.ts";
@@ -6,7 +9,10 @@ import { changedRows } from "../evidence.ts";
 import { insertsIn, isTime, leavesOf } from "../outcome.ts";
 import type { InstanceReply } from "./cluster.ts";
 
-/** Maps each value that a request sent, and the id of each row that it wrote, to the request's index and the value's path. */
+/**
+ * Maps each value that a request sent, and the id of each row that it wrote, to the request's index and the
+ * value's path.
+ */
 export type Marks = ReadonlyMap<string, string>;
 
 export interface EffectCount {
@@ -28,7 +34,10 @@ export interface Surplus extends EffectCount {
 
 export const isPush = ({ machine }: Effect): boolean => machine === CLIENTS;
 
-/** Collects the values that identify each write's data. @param isOwn whether the write, and not a timer, caused an effect */
+/**
+ * Collects the values that identify each write's data. @param isOwn whether the write, and not a timer,
+ * caused an effect
+ */
 export function marksOf<Write extends Pick<InstanceReply, "input" | "effects">>(
   writes: readonly Write[],
   isOwn: (effect: Effect, write: Write) => boolean,
@@ -58,7 +67,9 @@ function marksIn(row: Effect["row"], marks: Marks): { values: string[]; names: s
   return { values, names: [...new Set(values.map((value) => marks.get(value) as string))].sort() };
 }
 
-/** Returns a key for a message pushed to a client, from its structure and the request data that it contains. */
+/**
+ * Returns a key for a message pushed to a client, from its structure and the request data that it contains.
+ */
 export function pushName({ table, row }: Effect, marks: Marks): string {
   return JSON.stringify([
     table,
@@ -67,7 +78,10 @@ export function pushName({ table, row }: Effect, marks: Marks): string {
   ]);
 }
 
-/** Counts new rows and numeric changes. @param isShown whether clients see a field; hidden ones may count each instance's attempts */
+/**
+ * Counts new rows and numeric changes. @param isShown whether clients see a field; hidden ones may count each
+ * instance's attempts
+ */
 export function countEffects(
   effects: readonly Effect[],
   marks: Marks,
@@ -92,7 +106,10 @@ export function countEffects(
   return counts;
 }
 
-/** Finds writes that are multiplied by running two instances. Under 1.5 times is fine, since two pollers reach a job sooner. */
+/**
+ * Finds writes that are multiplied by running two instances. Under 1.5 times is fine, since two pollers reach
+ * a job sooner.
+ */
 export function surplusOf(one: EffectCounts, all: EffectCounts): Surplus[] {
   return [...all].flatMap(([name, count]) => {
     const expected = one.get(name)?.amount ?? Infinity;

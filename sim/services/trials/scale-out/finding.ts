@@ -1,4 +1,7 @@
-/** Builds the report of a difference between instances: which instance had what data, for how long, and where it keeps it. */
+/**
+ * Builds the report of a difference between instances: which instance had what data, for how long, and where
+ * it keeps it.
+ */
 import { counted, listed } from "../../../engine/check/wording.ts";
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import { type Damage, SCALES_OUT } from "../../../campaign/trials/trials.ts";
@@ -151,7 +154,10 @@ function summaryOf(
   return `${isOfMain ? after : "With two instances"}, ${got.instance} answers ${label} with ${statusOf(got)}; a single instance answers with ${statusOf(expected)}. ${lasts}`;
 }
 
-/** Describes the differing values. Hides secrets first, while they can still be recognized by field name and full value. */
+/**
+ * Describes the differing values. Hides secrets first, while they can still be recognized by field name and
+ * full value.
+ */
 function valuesOf({ secrets }: TrialContext, { fields, got, expected }: StaleRead): string[] {
   const [stale, fresh] = [got, expected].map((each) => ({ ...each, body: secrets.hideIn(each.body) })) as [
     InstanceReply,

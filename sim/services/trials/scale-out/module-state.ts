@@ -26,7 +26,10 @@ export function variablesOf(
   });
 }
 
-/** The module variables and class-field collections that some function mutates, and that a statement on the lines `ran` uses. */
+/**
+ * The module variables and class-field collections that some function mutates, and that a statement on the
+ * lines `ran` uses.
+ */
 export function variablesIn(file: string, text: string, ran: ReadonlySet<number>): Variable[] {
   const { program } = parse(file, text, { sourceType: "unambiguous" });
   const lineOf = ({ start }: Node): number => text.slice(0, start).split("\n").length;

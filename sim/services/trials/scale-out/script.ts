@@ -1,4 +1,7 @@
-/** Sends one request sequence. Each write goes to one instance; each read goes to both, before and after the request under test. */
+/**
+ * Sends one request sequence. Each write goes to one instance; each read goes to both, before and after the
+ * request under test.
+ */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { Sequence, TrialPair } from "../../../campaign/trials/trials.ts";
 import type { Effect } from "../../stores/effect.ts";
@@ -33,7 +36,10 @@ export interface Script extends Pick<TrialPair, "settleMs" | "restarts"> {
   readonly main: number;
 }
 
-/** Each instance's responses to one read. `before` is empty for a resource that the request under test creates. */
+/**
+ * Each instance's responses to one read. `before` is empty for a resource that the request under test
+ * creates.
+ */
 export interface Reading {
   readonly request: PlanOperation;
   readonly before: InstanceReply[];
@@ -70,7 +76,10 @@ export const cut = (script: Script, count: number): Script => ({
   writes: script.writes.slice(0, count),
 });
 
-/** Sends the script's requests. One instance is read twice afterwards, to find fields that vary. @throws NotReadyError */
+/**
+ * Sends the script's requests. One instance is read twice afterwards, to find fields that vary. @throws
+ * NotReadyError
+ */
 export async function play(context: ScaleOutContext, script: Script, size: Size): Promise<Played> {
   const { cluster, runner } = context;
   await cluster.begin(size, script.before);
@@ -99,7 +108,10 @@ export async function play(context: ScaleOutContext, script: Script, size: Size)
   return { writes, readings, ...counted(context, writes, reads, effects) };
 }
 
-/** Whether the effect is on shared state. Local disks do not count, since each instance may keep its own log or copy there. */
+/**
+ * Whether the effect is on shared state. Local disks do not count, since each instance may keep its own log
+ * or copy there.
+ */
 export const isShared = (
   { runner, isIgnored }: TrialContext,
   { machine, table, isTemporary }: Effect,

@@ -1,4 +1,7 @@
-/** The `scale-out` scenario checks that a service behaves the same with two instances as with one. Loaded only for its plans. */
+/**
+ * The `scale-out` scenario checks that a service behaves the same with two instances as with one. Loaded only
+ * for its plans.
+ */
 import type { TrialPair, Trials } from "../../../campaign/trials/trials.ts";
 import type { TriedPair, TryPair } from "../results.ts";
 import type { ScaleOutSettings } from "../settings.ts";

@@ -26,8 +26,8 @@ const deletes = ({ seen }: Surveyed): boolean =>
   sumOf(seen.effects, ({ count, isTemporary }) => (isTemporary === true ? 0 : count)) < 0;
 
 /**
- * Lists the request sequences to test on two instances. Their requests get new ids, since the ids from `Survey` depend on whether
- * races were listed, and a seed must always give the same plan.
+ * Lists the request sequences to test on two instances. Their requests get new ids, since the ids from
+ * `Survey` depend on whether races were listed, and a seed must always give the same plan.
  */
 export function listSequences(
   { operations, ofTests }: Pick<Survey, "operations" | "ofTests">,
@@ -54,7 +54,10 @@ export function listSequences(
     });
   }
 
-  /** Builds a sequence that sends other writes before the request, to fill an instance's memory, and again after it. */
+  /**
+   * Builds a sequence that sends other writes before the request, to fill an instance's memory, and again
+   * after it.
+   */
   function amongOthers(of: Surveyed): ListedPair[] {
     const rest = keeping.filter(
       (each) =>
@@ -75,7 +78,8 @@ export function listSequences(
   }
 
   function beforeJobs(all: readonly Surveyed[]): ListedPair[] {
-    // Start from the recorded state before the first of these writes, and then send each later request in the recording once.
+    // Start from the recorded state before the first of these writes, and then send each later request in the
+    // recording once.
     const checkpoint = all[0]?.before.filter(isReplayed) ?? [];
     const replayed = new Set(all.flatMap(({ before }) => before.filter(isReplayed).map(({ f }) => f)));
     const sent = all.flatMap(({ before, request }) =>
@@ -131,7 +135,10 @@ function readsOfCreated(
   });
 }
 
-/** Builds an id suffix from the last preceding recorded request, since a request's content depends on what precedes it. */
+/**
+ * Builds an id suffix from the last preceding recorded request, since a request's content depends on what
+ * precedes it.
+ */
 const suffixOf = (before: readonly PlanOperation[]): string =>
   before.some(isReplayed) ? `-after-${before.findLast(isReplayed)?.id}` : "";
 

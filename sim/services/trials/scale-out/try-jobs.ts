@@ -1,4 +1,6 @@
-/** Sends writes, lets timers and scheduled jobs run, and counts how often those jobs act on the written data. */
+/**
+ * Sends writes, lets timers and scheduled jobs run, and counts how often those jobs act on the written data.
+ */
 import type { Effect } from "../../stores/effect.ts";
 import { type TriedPair, UNTESTED } from "../results.ts";
 import type { Size } from "../site.ts";
@@ -98,7 +100,10 @@ async function watchJobs(
   return { writes, marks: rows.marks, counts: new Map([...rows.counts, ...numbers]), span: { fromUs, toUs } };
 }
 
-/** What an instance writes without any requests. This is a baseline, since a heartbeat may contain a request's value by chance. */
+/**
+ * What an instance writes without any requests. This is a baseline, since a heartbeat may contain a request's
+ * value by chance.
+ */
 async function idleEffects({ runner }: ScaleOutContext, like: Span): Promise<Effect[]> {
   const { site } = runner;
   const { fromUs, toUs } = onAnotherDay(like, site.nowUs());

@@ -1,4 +1,7 @@
-/** Tests a request sequence on two instances, sending one request to the second. Differences are confirmed on a fresh system. */
+/**
+ * Tests a request sequence on two instances, sending one request to the second. Differences are confirmed on
+ * a fresh system.
+ */
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { type TriedPair, UNTESTED } from "../results.ts";
@@ -9,7 +12,9 @@ import { confirmed, HELD, nominated, notCompared } from "./results.ts";
 import { play, type Played, type ScaleOutContext, type Script, type ScaleOutStep } from "./script.ts";
 import { differingFields } from "./views.ts";
 
-/** The behavior of a single instance, and the script reduced to the requests worth sending to two instances. */
+/**
+ * The behavior of a single instance, and the script reduced to the requests worth sending to two instances.
+ */
 export interface Specification {
   readonly script: Script;
   readonly one: Played;
@@ -31,7 +36,8 @@ export async function specify(context: ScaleOutContext, script: Script): Promise
     runner.requireRestart();
     return specify(context, script);
   }
-  // If the request was rejected, an earlier write may have done the same or ruled it out, so drop the first write and retry.
+  // If the request was rejected, an earlier write may have done the same or ruled it out, so drop the first
+  // write and retry.
   if (!isAccepted)
     return script.main === 0
       ? null
@@ -84,7 +90,9 @@ function differencesByCause(
   return groupBy(compared, causeOf);
 }
 
-/** Reruns the same requests on a single instance, so that random variation is not mistaken for a difference. */
+/**
+ * Reruns the same requests on a single instance, so that random variation is not mistaken for a difference.
+ */
 async function confirm(
   context: ScaleOutContext,
   script: Script,

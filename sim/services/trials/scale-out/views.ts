@@ -10,7 +10,9 @@ export const STATUS = "the status";
 export const statusOf = ({ status, isAccepted }: Shown): string =>
   isAccepted || status >= 400 ? String(status) : "an error";
 
-/** Splits an HTML page into one field per text between tags, so that a changing token does not hide the rest. */
+/**
+ * Splits an HTML page into one field per text between tags, so that a changing token does not hide the rest.
+ */
 export function viewOf(shown: Shown): Fields {
   const { isAccepted, body } = shown;
   const fields = new Map([[STATUS, [statusOf(shown)]]]);
@@ -32,8 +34,9 @@ export function differingFields(first: Shown, second: Shown): string[] {
 }
 
 /**
- * Returns the stale fields: those unchanged by a write on this instance, but different on the other instance. Host names and
- * uptimes cause no false positives: no write changes a host name, and an uptime never stays the same.
+ * Returns the stale fields: those unchanged by a write on this instance, but different on the other instance.
+ * Host names and uptimes cause no false positives: no write changes a host name, and an uptime never stays
+ * the same.
  */
 export function staleFields(
   fields: readonly string[],

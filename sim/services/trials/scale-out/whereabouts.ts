@@ -1,4 +1,7 @@
-/** Finds the source line behind a difference between instances. It only explains a finding, and does not affect the verdict. */
+/**
+ * Finds the source line behind a difference between instances. It only explains a finding, and does not
+ * affect the verdict.
+ */
 import { listed } from "../../../engine/check/wording.ts";
 import type { SourceLine } from "../../../engine/contract/call.ts";
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
@@ -23,7 +26,10 @@ const VARIABLES_MAX = 3;
 
 const at = (place: Place | undefined): string => (place ? ` at ${basename(place.file)}:${place.line}` : "");
 
-/** Finds the source line behind a difference. @param exchanges the requests, of which the last shows the difference */
+/**
+ * Finds the source line behind a difference. @param exchanges the requests, of which the last shows the
+ * difference
+ */
 export function whereaboutsOf(
   { secrets }: TrialContext,
   calls: readonly LiveCall[],
@@ -66,7 +72,10 @@ export function whereaboutsOf(
   };
 }
 
-/** Finds where the instance loaded stale data: its last read of a table that another instance later wrote, if never reread. */
+/**
+ * Finds where the instance loaded stale data: its last read of a table that another instance later wrote, if
+ * never reread.
+ */
 function lastLoad(
   calls: readonly LiveCall[],
   own: readonly LiveCall[],

@@ -1,4 +1,7 @@
-/** Converts each query and mutation of a GraphQL schema to a `Procedure`. Only systems that use `graphql()` load this module. */
+/**
+ * Converts each query and mutation of a GraphQL schema to a `Procedure`. Only systems that use `graphql()`
+ * load this module.
+ */
 import {
   getNamedType,
   getNullableType,
@@ -26,10 +29,14 @@ import { FREQUENCY } from "../openapi/schema-keywords.ts";
 type Field = GraphQLField<unknown, unknown>;
 type Argument = GraphQLArgument | GraphQLInputField;
 
-/** Guesses a JSON schema from a scalar's name, because a GraphQL schema does not say what a custom scalar accepts. */
+/**
+ * Guesses a JSON schema from a scalar's name, because a GraphQL schema does not say what a custom scalar
+ * accepts.
+ */
 const SCALARS: readonly (readonly [RegExp, Fields])[] = [
   [/^ID$/, { type: "string", format: "int64" }],
-  // Send optional strings most of the time: creations and updates often share an input type, in which even a name is optional.
+  // Send optional strings most of the time: creations and updates often share an input type, in which even a
+  // name is optional.
   [/^String$/, { type: "string", [FREQUENCY]: 9 }],
   [/^Boolean$/, { type: "boolean" }],
   [/^Float$|Int$|^(?:long|money|decimal|numeric|float\d?|(?:big|small)int)$|Float$/i, { type: "integer" }],
@@ -47,7 +54,10 @@ const ID_FIELD = /^(?:_?id|uuid)$/;
 const NAMESPACE = /.(?:Mutations?|Query|Queries|Operations|Ops)$/;
 /** How deep a selection set descends into objects without an id, such as payloads, connections and edges. */
 const DEPTH_MAX = 3;
-/** Limits the member types selected from a union or interface. Servers limit query cost, and interfaces such as `Node` have many. */
+/**
+ * Limits the member types selected from a union or interface. Servers limit query cost, and interfaces such
+ * as `Node` have many.
+ */
 const MEMBERS_MAX = 12;
 
 const isNeeded = ({ type, defaultValue }: Argument): boolean =>
@@ -63,7 +73,8 @@ export function graphqlProcedures(schema: GraphQLSchema, path: string): Procedur
   const inputs = new Map<GraphQLNamedType, Fields>();
 
   function objectSchema(all: readonly Argument[]): Fields {
-    // Skip optional arguments of unknown custom scalar types, because the server would reject a made-up value.
+    // Skip optional arguments of unknown custom scalar types, because the server would reject a made-up
+    // value.
     const sent = all.filter((each) => {
       const type = getNamedType(each.type);
       return isNeeded(each) || isInputObjectType(type) || isEnumType(type) || scalarSchema(type);
@@ -105,13 +116,17 @@ export function graphqlProcedures(schema: GraphQLSchema, path: string): Procedur
       (field) => !field.args.some(isNeeded) && getNamedType(field.type) !== schema.getQueryType(),
     );
 
-  /** Builds a selection set with all scalar fields of the returned resources, and only the ids of the resources that they refer to. */
+  /**
+   * Builds a selection set with all scalar fields of the returned resources, and only the ids of the
+   * resources that they refer to.
+   */
   function selectionOf(type: GraphQLNamedType, depth: number, isInResource: boolean): string[] {
     if (isAbstractType(type) && !hasId(type)) {
       const seen = new Map<string, string>();
       const members = schema.getPossibleTypes(type).slice(0, MEMBERS_MAX);
       const fragments = members.flatMap((member) => {
-        // Skip a field whose name has another type in an earlier fragment, because GraphQL rejects such a query.
+        // Skip a field whose name has another type in an earlier fragment, because GraphQL rejects such a
+        // query.
         const agrees = ({ name, type: own }: Field): boolean =>
           seen.set(name, seen.get(name) ?? String(own)).get(name) === String(own) &&
           (isLeafType(getNamedType(own)) || !isInResource);

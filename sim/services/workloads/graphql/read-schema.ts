@@ -43,7 +43,8 @@ export function readSchema(files: readonly string[], machineFile: string): Graph
     const saved = introspected(jsonOf(sources[0]?.body ?? ""));
     if (saved !== undefined) return schemaOf(saved);
     const { definitions } = concatAST(sources.map((source) => parse(source)));
-    // Like GraphQL servers, merge the `type Query` of every file, and accept an extension without a definition.
+    // Like GraphQL servers, merge the `type Query` of every file, and accept an extension without a
+    // definition.
     const defined = new Set<string>();
     const merged = definitions
       .toSorted((a, b) => Number(isTypeExtensionNode(a)) - Number(isTypeExtensionNode(b)))

@@ -1,10 +1,16 @@
-/** Reads the GraphQL schema from inside a running program that disables introspection, or whose introspection lacks `isOneOf`. */
+/**
+ * Reads the GraphQL schema from inside a running program that disables introspection, or whose introspection
+ * lacks `isOneOf`.
+ */
 import { tryOr } from "../../../engine/kernel/try-or.ts";
 import type { Modules } from "../../nodejs/program/module-access.ts";
 import { onCall, type Watch, watchPackage } from "../watch-package.ts";
 
 export interface SchemaWatch extends Watch {
-  /** Sends a query and introspects the schema that the program uses to serve it. Resolves to undefined if no schema was used. */
+  /**
+   * Sends a query and introspects the schema that the program uses to serve it. Resolves to undefined if no
+   * schema was used.
+   */
   introspect(send: (query: string) => Promise<unknown>): Promise<unknown>;
 }
 
@@ -29,7 +35,10 @@ interface Schema {
     | undefined;
 }
 
-/** Introspects the schema and adds `isOneOf` from the SDL or type extensions, as plugins did before graphql 16.9. */
+/**
+ * Introspects the schema and adds `isOneOf` from the SDL or type extensions, as plugins did before graphql
+ * 16.9.
+ */
 function introspectionOf(graphql: Graphql, schema: Schema): unknown {
   const { __schema } = graphql.introspectionFromSchema(schema);
   const types = __schema.types.map((type) => {

@@ -1,4 +1,7 @@
-/** Calls every operation without faults. Only behavior that holds here is required after faults; the rest becomes user notes. */
+/**
+ * Calls every operation without faults. Only behavior that holds here is required after faults; the rest
+ * becomes user notes.
+ */
 import { shortList } from "../../../engine/check/wording.ts";
 import { pushTo } from "../../../engine/kernel/collections.ts";
 import { createDraw } from "../../../engine/kernel/draw.ts";
@@ -23,7 +26,10 @@ export interface Baseline {
   readonly succeeded: ReadonlySet<Route>;
   /** The routes that never failed, with the inputs that they accepted. */
   readonly healthy: ReadonlyMap<Route, readonly Input[]>;
-  /** `durable` holds the routes whose created resources stayed readable, and `deletable` those whose deleted resources stayed gone. */
+  /**
+   * `durable` holds the routes whose created resources stayed readable, and `deletable` those whose deleted
+   * resources stayed gone.
+   */
   readonly durable: ReadonlySet<Route>;
   readonly deletable: ReadonlySet<Route>;
   /** The POST routes whose entries all stayed visible in the matching GET list. */
@@ -36,11 +42,20 @@ export interface Baseline {
 }
 
 const ROUNDS = 4;
-/** Calls per creating route in each round. More resources are created than changed, so that some stay untouched. */
+/**
+ * Calls per creating route in each round. More resources are created than changed, so that some stay
+ * untouched.
+ */
 const CREATIONS = 4;
-/** In an API with more routes than this, later rounds repeat only creations, reads and the calls that have not yet worked. */
+/**
+ * In an API with more routes than this, later rounds repeat only creations, reads and the calls that have not
+ * yet worked.
+ */
 const ROUTES_MAX = 100;
-/** The request and duration limits keep the fault-free run within a few CPU minutes and one hour of virtual time. */
+/**
+ * The request and duration limits keep the fault-free run within a few CPU minutes and one hour of virtual
+ * time.
+ */
 const REQUESTS_MAX = 1200;
 const DURATION_MS_MAX = 30 * 60_000;
 const TIMEOUT_MS = 2000;
@@ -49,7 +64,10 @@ const RESPONSE_LENGTH_MAX = 100;
 interface Call extends Exchange {
   readonly drawn: Input;
   readonly changes: readonly SeenChange[];
-  /** The data changes seen during each successful GET. A change that GETs also make does not prove that this call wrote anything. */
+  /**
+   * The data changes seen during each successful GET. A change that GETs also make does not prove that this
+   * call wrote anything.
+   */
   readonly ofReads: readonly (readonly SeenChange[])[];
 }
 
@@ -69,7 +87,8 @@ function repeatsOf(route: Route, round: number, earlier: readonly Call[], isLarg
   if (!isLarge || round === 0) return route.creates === undefined ? 1 : CREATIONS;
   if (!earlier.some(hasWorked))
     return Number(round === 1 || !earlier.every(({ status }) => [0, 401, 403, 501].includes(status)));
-  // Call creating routes in every round to supply the updates. Repeat reads in the last round, as new data may have broken them.
+  // Call creating routes in every round to supply the updates. Repeat reads in the last round, as new data
+  // may have broken them.
   return Number(route.creates !== undefined || (route.method === "GET" && round === ROUNDS - 1));
 }
 
@@ -79,7 +98,10 @@ async function callAll(reader: Reader): Promise<{ calls: Call[]; hidden: Set<Exc
   const calls: Call[] = [];
   const ofReads: SeenChange[][] = [];
   const byRoute = new Map<Route, Call[]>();
-  /** Creations that were unreadable from the start, such as drafts. They must not be mistaken for lost resources. */
+  /**
+   * Creations that were unreadable from the start, such as drafts. They must not be mistaken for lost
+   * resources.
+   */
   const hidden = new Set<Exchange>();
   const rank = ({ creates, method }: Route): number => (creates ? 0 : method === "DELETE" ? 1 : 2);
   const deletingEarly = api.routes.toSorted((a, b) => rank(a) - rank(b));
@@ -138,11 +160,13 @@ export async function measureBaseline(session: Session): Promise<Baseline> {
     (route) => !callsOf(route).some((each) => hasWorked(each) || isFailure(each)),
   );
   const [durable, deletable] = [new Set(created.writes.keys()), new Set(deleted.writes.keys())];
-  // Look for writes without effect only if some call stored data. Otherwise the service probably keeps its state in memory.
+  // Look for writes without effect only if some call stored data. Otherwise the service probably keeps its
+  // state in memory.
   const unseen = calls.some(hasStored)
     ? succeeded.filter((route) => isMeantToWrite(route) && !callsOf(route).some(hasWritten))
     : [];
-  // A socket message that stored nothing is not counted as a write, since its method does not say that it is one.
+  // A socket message that stored nothing is not counted as a write, since its method does not say that it is
+  // one.
   const storingNothing = unseen.filter(({ method }) => isMessage(method));
   const healthy = succeeded.filter((route) => !callsOf(route).some(isFailure));
   const acceptedInputsOf = (route: Route): Input[] =>

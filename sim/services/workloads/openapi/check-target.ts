@@ -1,4 +1,7 @@
-/** Supplies the final check with the resources and requests of an OpenAPI service, and adds response schema validation. */
+/**
+ * Supplies the final check with the resources and requests of an OpenAPI service, and adds response schema
+ * validation.
+ */
 import { isSecretName } from "../../../engine/text/secret-names.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import { type Checked, type CheckTarget, type Quoted, runFinalCheck } from "../final-check.ts";
@@ -56,8 +59,8 @@ function* probes(reader: Reader, baseline: Baseline): Generator<(attempt: number
   const renewed = new Set(session.exchanges.filter(isRenewed).map(({ route }) => route.creates?.kind));
   for (const machine of session.api.machines) {
     for (const [route, inputs] of baseline.healthy) {
-      // Use only resources that the final check created. Older ones may be gone, or in a state that was never tested without
-      // faults.
+      // Use only resources that the final check created. Older ones may be gone, or in a state that was never
+      // tested without faults.
       const isFresh = route.slots.every(
         ({ kind }) => renewed.has(kind) || creatorsOf(kind).every((each) => each === route),
       );
@@ -72,7 +75,10 @@ function* probes(reader: Reader, baseline: Baseline): Generator<(attempt: number
   }
 }
 
-/** Whether this request may have locked the user out, by changing the account's credentials or by hitting a rate limit. */
+/**
+ * Whether this request may have locked the user out, by changing the account's credentials or by hitting a
+ * rate limit.
+ */
 function mayLockOut({ route, input, status }: Exchange): boolean {
   return (
     status === 429 ||

@@ -1,4 +1,7 @@
-/** Generates API requests that are likely to race, by using two users, two resources per kind and repeated values. */
+/**
+ * Generates API requests that are likely to race, by using two users, two resources per kind and repeated
+ * values.
+ */
 import {
   type Accepted,
   LOG_IN,
@@ -28,7 +31,8 @@ type Keep = Parameters<RequestSource["prepare"]>[0];
 export function createApiRequests(api: Api, hasLogin: boolean): RequestSource {
   const { routes } = api;
   const pool = new ResourcePool(api);
-  // List at most `READS_FIRST` reads before the writes, because only the first operations in the list are tested.
+  // List at most `READS_FIRST` reads before the writes, because only the first operations in the list are
+  // tested.
   const all = routes.filter(({ method }) => method === "GET");
   const isCreated = ({ kind }: Route): number => Number(routes.some(({ creates }) => creates?.kind === kind));
   const reads = all.length > READS_FIRST ? all.toSorted((a, b) => isCreated(b) - isCreated(a)) : all;
@@ -42,7 +46,9 @@ export function createApiRequests(api: Api, hasLogin: boolean): RequestSource {
   };
 }
 
-/** Logs the users in, and fills the pool with resources: by creating them, or else by finding them in lists. */
+/**
+ * Logs the users in, and fills the pool with resources: by creating them, or else by finding them in lists.
+ */
 class ResourceSetup {
   private readonly pool: ResourcePool;
   private readonly keep: Keep;
@@ -93,7 +99,10 @@ class ResourceSetup {
     return userCount;
   }
 
-  /** Whether the route creates a resource. A POST without an `/:id` route counts if it has a GET list or a write uses its kind. */
+  /**
+   * Whether the route creates a resource. A POST without an `/:id` route counts if it has a GET list or a
+   * write uses its kind.
+   */
   private isCreation(route: Route): boolean {
     if (route.creates !== undefined) return true;
     const hasList = this.routes.some(({ method, path }) => method === "GET" && path === route.path);
@@ -101,19 +110,26 @@ class ResourceSetup {
     return route.method === "POST" && route.slots.length === 0 && (hasList || this.nouns.some(isUsed));
   }
 
-  /** Creates a resource with each waiting route. Tries each twice, as its body may refer to a resource created later. */
+  /**
+   * Creates a resource with each waiting route. Tries each twice, as its body may refer to a resource created
+   * later.
+   */
   private async createAll(waiting: Set<Route>, userCount: number): Promise<void> {
     for (const route of [...waiting, ...waiting]) {
       const used = waiting.has(route) ? await this.create(route, 1, 0) : null;
       if (used === null) continue;
       waiting.delete(route);
-      // If each user may have only one such resource, create none for the second user, so that the search still can.
+      // If each user may have only one such resource, create none for the second user, so that the search
+      // still can.
       if ((await this.create(route, 1, 1)) === null) await this.replace(used[0]);
       else if (userCount === 2) await this.create(route, 2, 2);
     }
   }
 
-  /** Creates a resource. @returns the existing resources that the request referred to, or null if every attempt was rejected */
+  /**
+   * Creates a resource. @returns the existing resources that the request referred to, or null if every
+   * attempt was rejected
+   */
   private async create(route: Route, user: 1 | 2, seed: number): Promise<Resource[] | null> {
     const choice = { ...USUAL_CHOICE, user, owner: user, values: SETUP_VALUES + seed, amount: CAPACITY };
     for (const style of STYLES.keys()) {
@@ -128,7 +144,10 @@ class ResourceSetup {
     return null;
   }
 
-  /** Creates a replacement for a used-up parent resource. If an order can have only one invoice, we still need orders without one. */
+  /**
+   * Creates a replacement for a used-up parent resource. If an order can have only one invoice, we still need
+   * orders without one.
+   */
   private async replace(spent: Resource | undefined): Promise<void> {
     const { resources } = this.pool;
     const route = this.routes.find(
@@ -157,7 +176,10 @@ class ResourceSetup {
     return this.nouns.filter((noun) => !ROLE.test(plainName(noun)) && !this.pool.hasKind(stemOf(noun)));
   }
 
-  /** Finds missing resources nested in earlier responses, such as a product's `variants` or items with a `variantId`. */
+  /**
+   * Finds missing resources nested in earlier responses, such as a product's `variants` or items with a
+   * `variantId`.
+   */
   private addNested(): void {
     const { pool } = this;
     for (const noun of this.missingNouns()) {
@@ -167,7 +189,8 @@ class ResourceSetup {
           ? isId(object["id"] ?? object["_id"])
           : Object.keys(object).some((key) => plainName(key) === `${plainName(noun)}id`);
       const found = this.responses.flatMap(([sent, accepted]) =>
-        // Use a response's top-level object only for a GET, because a write's response may just echo our generated values.
+        // Use a response's top-level object only for a GET, because a write's response may just echo our
+        // generated values.
         objectsIn(fieldsOf(accepted.output)["body"])
           .filter((each) => isNamed(each) && (each[0] !== "" || pool.routes.get(sent.f)?.method === "GET"))
           .map(([, item]) => ({ sent, accepted, item })),
@@ -177,7 +200,10 @@ class ResourceSetup {
     }
   }
 
-  /** Searches lists for the resources that are still missing. They may be seed data that only administrators can create. */
+  /**
+   * Searches lists for the resources that are still missing. They may be seed data that only administrators
+   * can create.
+   */
   private async addSeeds(): Promise<void> {
     const { pool } = this;
     this.addNested();

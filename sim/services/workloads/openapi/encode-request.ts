@@ -1,4 +1,7 @@
-/** Encodes an input as a request's path, headers and body, using the serialization styles in the OpenAPI description. */
+/**
+ * Encodes an input as a request's path, headers and body, using the serialization styles in the OpenAPI
+ * description.
+ */
 import {
   CONTENT_TYPES,
   DEFAULT_ACCEPT,
@@ -24,7 +27,9 @@ const TYPES_IN_RANGES: Fields = {
   "multipart/*": "multipart/form-data",
 };
 const EXTENSIONS: Fields = { plain: "txt", "octet-stream": "bin", jpeg: "jpg", mpeg: "mp3" };
-/** The escapes that `allowReserved` undoes. Characters that would end the value, such as `&`, stay escaped. */
+/**
+ * The escapes that `allowReserved` undoes. Characters that would end the value, such as `&`, stay escaped.
+ */
 const RESERVED = /%(?:3A|2F|3F|40|24|2C|3B)/g;
 const ACCEPT = { accept: DEFAULT_ACCEPT };
 
@@ -127,7 +132,10 @@ function concreteType(given: string, isFile: boolean): string {
   return textOf(TYPES_IN_RANGES[type]) || (isFile ? "application/octet-stream" : "application/json");
 }
 
-/** Serializes JSON. Ids above 2^53 are held as strings, and are written as numbers wherever the schema expects a number. */
+/**
+ * Serializes JSON. Ids above 2^53 are held as strings, and are written as numbers wherever the schema expects
+ * a number.
+ */
 function exactJson(value: unknown, schema: unknown): string {
   const text = JSON.stringify(value);
   if (!/"-?\d{16}/.test(text)) return text;

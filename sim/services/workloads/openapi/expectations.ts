@@ -1,7 +1,7 @@
 /**
- * Derives from a request history which resources must exist and which must not. OpenAPI does not say what a write does: an update
- * may rename or hide a resource, and a deletion may cascade. Resources that any write may have affected are therefore not
- * checked.
+ * Derives from a request history which resources must exist and which must not. OpenAPI does not say what a
+ * write does: an update may rename or hide a resource, and a deletion may cascade. Resources that any write
+ * may have affected are therefore not checked.
  */
 import { EXPIRY, MARK_LENGTH_MIN } from "../final-check.ts";
 import { type Created, type Exchange, isChange, isNotFound, isSuccess } from "./exchange.ts";
@@ -24,13 +24,16 @@ const sentBy = ({ input }: Exchange): string[] => textsIn([input.path, input.que
 const isCreated = (exchange: Exchange): exchange is Created =>
   exchange.created !== undefined && exchange.endMs < Infinity;
 
-/** Lists which resources must exist or be gone. @param isUnderstood whether a route's effect on other resources is known */
+/**
+ * Lists which resources must exist or be gone. @param isUnderstood whether a route's effect on other
+ * resources is known
+ */
 export function expectationsOf(
   exchanges: readonly Exchange[],
   isUnderstood: (route: Route) => boolean,
 ): Expectation[] {
-  // A 4xx may still have had an effect, because many handlers return 400 for any database error. So may a DELETE that got 404, if
-  // the service retried it internally.
+  // A 4xx may still have had an effect, because many handlers return 400 for any database error. So may a
+  // DELETE that got 404, if the service retried it internally.
   const writes = exchanges.filter(
     (each) =>
       each.route.method === "DELETE" || (mayWrite(each.route) && !isNotFound(each) && each.status !== 401),
@@ -59,7 +62,8 @@ export function expectationsOf(
     const others = [...lastWritesTo(creation), ...deletionsOf(creation)].filter(
       (write) => write !== creation,
     );
-    // Whether a write may have removed the resource. An earlier deletion of a parent counts, as it may cascade later.
+    // Whether a write may have removed the resource. An earlier deletion of a parent counts, as it may
+    // cascade later.
     const mayRemove = (write: Exchange): boolean =>
       write.endMs >= creation.startMs || (hasDeleted(write) && write.path !== path);
     if (others.some(mayRemove) || unknown.some(mayRemove)) return [];
@@ -68,7 +72,8 @@ export function expectationsOf(
     );
     const shows = (read: Exchange, write: Exchange): boolean =>
       marksOf(write).some((mark) => textsIn(read.body).includes(mark));
-    // Whether the read shows a later resource with the same id, which happens if the id counter was lost with the data.
+    // Whether the read shows a later resource with the same id, which happens if the id counter was lost with
+    // the data.
     const isReplaced = (read: Exchange): boolean =>
       shows(creation, creation) &&
       !shows(read, creation) &&
@@ -85,8 +90,8 @@ export function expectationsOf(
     const recreations = sends(creation, id) ? senders(id).filter((write) => !isChange(write)) : [];
     if ([unknown, claimsOf(path), relations.naming(creation), recreations].some((each) => each.some(isLater)))
       return [];
-    // The id may have been reused: SQLite gives a deleted row's id to the next row, and that creation's response may have been
-    // lost.
+    // The id may have been reused: SQLite gives a deleted row's id to the next row, and that creation's
+    // response may have been lost.
     const isIdUnique =
       (id.length >= RANDOM_ID_LENGTH_MIN && /\d/.test(id)) ||
       posts.findLast((each) => isLater(each) && !(each.route === creation.route && isCreated(each))) ===

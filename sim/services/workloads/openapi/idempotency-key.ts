@@ -1,4 +1,7 @@
-/** The header that lets a service deduplicate requests (draft-ietf-httpapi-idempotency-key-header). Few OpenAPI files declare it. */
+/**
+ * The header that lets a service deduplicate requests (draft-ietf-httpapi-idempotency-key-header). Few
+ * OpenAPI files declare it.
+ */
 import { createHash } from "node:crypto";
 
 export const IDEMPOTENCY_KEY = "idempotency-key";

@@ -1,11 +1,17 @@
-/** Heuristics that find resource ids in responses and id fields in requests, for both random runs and the race search. */
+/**
+ * Heuristics that find resource ids in responses and id fields in requests, for both random runs and the race
+ * search.
+ */
 import { tryOr } from "../../../engine/kernel/try-or.ts";
 import { fieldsOf, type Id, isObject, listOf, plainName, stemOf, wordsOf } from "./json.ts";
 
 /** Matches the names of id fields, such as `projectId`, `project_id` and `tagIds`. */
 export const REFERENCE = /^(.+?)(?:[_-](?:uu?)?id|I[dD]|Uu?id)s?$/;
 
-/** Finds the resource's value for a parameter. For `noteSlug`, it tries the fields `noteSlug` and `slug`, then any id-like field. */
+/**
+ * Finds the resource's value for a parameter. For `noteSlug`, it tries the fields `noteSlug` and `slug`, then
+ * any id-like field.
+ */
 export function findId(
   { kind, fields }: { readonly kind: string; readonly fields: ReadonlyMap<string, Id> },
   parameter: string,

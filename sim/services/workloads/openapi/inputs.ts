@@ -20,14 +20,19 @@ interface Limits extends Pick<Generation, "included"> {
   readonly isMinimal?: boolean;
 }
 
-/** Headers that are never generated. OpenAPI says to ignore parameters for the first three, and `fetch` sets the others. */
+/**
+ * Headers that are never generated. OpenAPI says to ignore parameters for the first three, and `fetch` sets
+ * the others.
+ */
 const RESERVED_HEADER = /^(?:accept|content-type|authorization|content-length|host|connection)$/i;
 /** Made-up ids for writes start here, so that they cannot hit a seeded row, such as the logged-in user. */
 const UNUSED_ID = 1_000_000;
 /** Shrink attempts are limited because each one costs a full run. */
 const SHRINK_ATTEMPTS_MAX = 20;
 
-/** Builds the input generator for a route. Every fourth seed uses the examples from the OpenAPI description. */
+/**
+ * Builds the input generator for a route. Every fourth seed uses the examples from the OpenAPI description.
+ */
 function inputArbitrary(
   route: Route,
   values: Values,
@@ -78,7 +83,10 @@ export function drawInput(route: Route, values: Values, seed: number, limits?: L
   return fc.sample(inputArbitrary(route, values, seed, limits), once(seed))[0] as Input;
 }
 
-/** Searches for a simpler input that still fails. Skips inputs that were edited or already shrunk, as their seed no longer matches. */
+/**
+ * Searches for a simpler input that still fails. Skips inputs that were edited or already shrunk, as their
+ * seed no longer matches.
+ */
 export async function shrinkInput(
   route: Route,
   values: Values,

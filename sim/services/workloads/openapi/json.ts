@@ -1,4 +1,7 @@
-/** Helpers for JSON of unknown shape, since API descriptions contain mistakes and services may return anything. */
+/**
+ * Helpers for JSON of unknown shape, since API descriptions contain mistakes and services may return
+ * anything.
+ */
 
 export type Fields = Readonly<Record<string, unknown>>;
 export type Id = string | number;
@@ -83,7 +86,10 @@ export function jsonOf(text: string): unknown {
   return value === undefined ? text : value;
 }
 
-/** Parses JSON, or returns undefined if it is invalid. Integers above 2^53 become strings, so that ids stay exact. */
+/**
+ * Parses JSON, or returns undefined if it is invalid. Integers above 2^53 become strings, so that ids stay
+ * exact.
+ */
 export function parsedJson(text: string): unknown {
   const quoted = (token: string): string =>
     LONG_INTEGER.test(token) && !Number.isSafeInteger(Number(token)) ? `"${token}"` : token;

@@ -36,7 +36,10 @@ interface Resource {
   isDeleted: boolean;
 }
 
-/** Writes target only this many of the oldest resources, so that they conflict, and the rest stay untouched for the final check. */
+/**
+ * Writes target only this many of the oldest resources, so that they conflict, and the rest stay untouched
+ * for the final check.
+ */
 const CONTENDED = 2;
 const LISTED_MAX = 20;
 /** Ids that are not the target of a write are chosen from this many of the newest resources. */
@@ -49,7 +52,10 @@ export class KnownIds {
   private readonly byKind = new Map<string, Resource[]>();
   private readonly byParent = new Map<string, Resource[]>();
   private readonly byField = new Map<string, Resource[]>();
-  /** The ids of objects nested in responses, such as a product's `variants`, keyed by the stem of the field name. */
+  /**
+   * The ids of objects nested in responses, such as a product's `variants`, keyed by the stem of the field
+   * name.
+   */
   private readonly nested = new Map<string, Id[]>();
 
   constructor(fixed: Iterable<string> = []) {
@@ -136,7 +142,10 @@ export class KnownIds {
     }
   }
 
-  /** Replaces the made-up ids in `input` with known ones, preferring resources that `operation` created itself. */
+  /**
+   * Replaces the made-up ids in `input` with known ones, preferring resources that `operation` created
+   * itself.
+   */
   fill(route: Route, input: Input, operation: string): Input {
     const { fixed, ofKind, byField, nested } = this;
     const draw = createDraw(input.seed ?? 0);
@@ -167,7 +176,10 @@ export class KnownIds {
       return idOf(resource, name);
     }
 
-    /** Chooses an id for a field whose full name matches no resource kind, such as `fromAccountId` or `productVariantId`. */
+    /**
+     * Chooses an id for a field whose full name matches no resource kind, such as `fromAccountId` or
+     * `productVariantId`.
+     */
     function chooseByWords(noun: string, label: string): Id | undefined {
       const kinds = [noun, wordsOf(noun).at(-1) ?? ""].map(stemOf);
       const [, last = ""] = kinds;

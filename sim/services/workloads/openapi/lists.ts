@@ -1,4 +1,7 @@
-/** Finds lost entries in a collection that has only `POST /notes` and `GET /notes`, by searching the list for the posted strings. */
+/**
+ * Finds lost entries in a collection that has only `POST /notes` and `GET /notes`, by searching the list for
+ * the posted strings.
+ */
 import { type LostEntry, MARK_LENGTH_MIN } from "../final-check.ts";
 import { retried } from "../read-back.ts";
 import { type Exchange, isSuccess } from "./exchange.ts";
@@ -14,7 +17,10 @@ interface Entry {
   readonly isIn: (list: Exchange) => boolean;
 }
 
-/** Finds the GET route that lists what this route posts. Undefined if another write under the path could change the list. */
+/**
+ * Finds the GET route that lists what this route posts. Undefined if another write under the path could
+ * change the list.
+ */
 function listOf(route: Route, { api: { routes } }: Session): Route | undefined {
   if (route.method !== "POST" || route.slots.length > 0 || route.creates?.read !== undefined)
     return undefined;
@@ -23,7 +29,10 @@ function listOf(route: Route, { api: { routes } }: Session): Route | undefined {
   return routes.find(({ method, path }) => method === "GET" && path === route.path);
 }
 
-/** Returns a lookup of each route's accepted POSTs that contain a unique string and that no other write can have removed. */
+/**
+ * Returns a lookup of each route's accepted POSTs that contain a unique string and that no other write can
+ * have removed.
+ */
 function entriesIn({ exchanges }: Session, mayRemove: (route: Route) => boolean): (route: Route) => Entry[] {
   const writes = exchanges.filter(({ route }) => mayWrite(route));
   const counts = countEach(writes.flatMap(({ input }) => textsIn(input.body)));
@@ -72,7 +81,10 @@ export async function* lostEntries(
   }
 }
 
-/** Lists may be paginated or filtered, so a missing entry is lost only if posting it again shows it and lengthens the list. */
+/**
+ * Lists may be paginated or filtered, so a missing entry is lost only if posting it again shows it and
+ * lengthens the list.
+ */
 async function lostEntry(
   reader: Reader,
   route: Route,

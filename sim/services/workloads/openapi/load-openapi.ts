@@ -70,7 +70,10 @@ const settingsSchema = z.strictObject({
 });
 
 const CREATION_WEIGHT = 4;
-/** Limits the API's size, because the fault-free run sends about 12 requests per operation, and every other run sends one. */
+/**
+ * Limits the API's size, because the fault-free run sends about 12 requests per operation, and every other
+ * run sends one.
+ */
 const OPERATIONS_MAX = 2000;
 
 /** @throws WorkloadError if the settings or the API description are invalid */

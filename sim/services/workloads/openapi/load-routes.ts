@@ -1,4 +1,6 @@
-/** Collects a service's operations from its OpenAPI description, route table, GraphQL schema and tRPC router. */
+/**
+ * Collects a service's operations from its OpenAPI description, route table, GraphQL schema and tRPC router.
+ */
 import { credentialsOf } from "../credentials.ts";
 import type { OpenapiSettings } from "../declarations.ts";
 import {
@@ -85,7 +87,10 @@ async function servedAt(request: string, ask: Ask): Promise<Uint8Array> {
   throw new WorkloadError(`${request} got HTTP ${found.status}: ${advice}`);
 }
 
-/** Starts the service, logs in and runs `work`. A failed login is ignored here, because the baseline run reports it later. */
+/**
+ * Starts the service, logs in and runs `work`. A failed login is ignored here, because the baseline run
+ * reports it later.
+ */
 function withService<T>(
   context: WorkloadContext,
   subject: string,

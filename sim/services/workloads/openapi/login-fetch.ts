@@ -1,4 +1,7 @@
-/** A `fetch` for `login` functions. It also accepts an operation such as `mutation login` as the URL, and its input as the body. */
+/**
+ * A `fetch` for `login` functions. It also accepts an operation such as `mutation login` as the URL, and its
+ * input as the body.
+ */
 import { didYouMean } from "../../../engine/text/suggest.ts";
 import { encodeRequest } from "./encode-request.ts";
 import { jsonOf, textOf } from "./json.ts";

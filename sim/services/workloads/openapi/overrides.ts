@@ -1,4 +1,7 @@
-/** Applies the options `bodies` and `ids`, which supply details that cannot be inferred from the API description. */
+/**
+ * Applies the options `bodies` and `ids`, which supply details that cannot be inferred from the API
+ * description.
+ */
 import { didYouMean } from "../../../engine/text/suggest.ts";
 import type { OpenapiSettings } from "../declarations.ts";
 import { WorkloadError } from "../generated-workload.ts";
@@ -20,7 +23,10 @@ export const overrideOf = <T>({ label }: Route, table: Readonly<Record<string, T
 export const routeWith = (shape: Shape, method = "POST"): Route =>
   routesOf(descriptionOf({ [`${method} /`]: shape }))[0] as Route;
 
-/** Returns the route with the body and query from `shape`. Its other parameters and its responses are unchanged. */
+/**
+ * Returns the route with the body and query from `shape`. Its other parameters and its responses are
+ * unchanged.
+ */
 export function withShape(route: Route, shape: Shape | undefined): Route {
   if (shape === undefined) return route;
   const { body, parameters } = routeWith(shape, isObject(fieldsOf(shape)["$query"]) ? route.method : "POST");
@@ -41,7 +47,10 @@ export const inputNames = (route: Route): string[] => [
 export const canGiveIds = ({ method, slots }: Route): boolean =>
   method === "POST" || (method === "GET" && slots.length === 0);
 
-/** Throws a `WorkloadError` if the options refer to unknown operations or fields. `routes` must already have `bodies` applied. */
+/**
+ * Throws a `WorkloadError` if the options refer to unknown operations or fields. `routes` must already have
+ * `bodies` applied.
+ */
 export function checkOverrides(routes: readonly Route[], { bodies, ids }: Overrides): void {
   function find(option: string, label: string): Route {
     const route = routeNamed(routes, label);
@@ -68,7 +77,8 @@ export function checkOverrides(routes: readonly Route[], { bodies, ids }: Overri
 }
 
 /**
- * Assigns to each parameter in `ids` the resource kind that its source operation creates or lists. Unknown sources are ignored.
+ * Assigns to each parameter in `ids` the resource kind that its source operation creates or lists. Unknown
+ * sources are ignored.
  *
  * @param routes the result of `withCreations`
  */
@@ -93,13 +103,17 @@ export function withIdSources(routes: readonly Route[], ids: Overrides["ids"]): 
     if (own === undefined)
       return { ...base, ...(target !== undefined && { kind: target, creates: undefined }) };
     const creates = route.method === "POST" ? { kind: own, read: undefined, links: {} } : undefined;
-    // In `POST /comment/{postId}`, the last parameter identifies the parent, so the route does not address one item.
+    // In `POST /comment/{postId}`, the last parameter identifies the parent, so the route does not address
+    // one item.
     return { ...base, kind: own, isItem: false, creates: route.creates ?? creates };
   }
   return inCallOrder(routes.map(linked));
 }
 
-/** The kind of resource whose ids `source` returns. Uses the label if paths such as `/notes/add` and `/tags/add` end alike. */
+/**
+ * The kind of resource whose ids `source` returns. Uses the label if paths such as `/notes/add` and
+ * `/tags/add` end alike.
+ */
 function kindOf(source: Route, routes: readonly Route[]): string {
   const { creates, kind, label } = source;
   const isNamed = routes.some(

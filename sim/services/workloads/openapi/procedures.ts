@@ -1,7 +1,7 @@
 /**
- * Converts GraphQL fields and tRPC procedures to routes. Each gets the method and path that a REST API would use: `updateNote(id,
- * input)` becomes `PATCH /note/{id}`. Id tracking and resource checks work on these routes, and `Procedure.encode` builds the
- * real request.
+ * Converts GraphQL fields and tRPC procedures to routes. Each gets the method and path that a REST API would
+ * use: `updateNote(id, input)` becomes `PATCH /note/{id}`. Id tracking and resource checks work on these
+ * routes, and `Procedure.encode` builds the real request.
  */
 import { says, suggestsSignIn } from "../request-names.ts";
 import { idAs } from "./ids.ts";
@@ -63,7 +63,10 @@ function meaningOf({ name, isWrite, returns }: Procedure): Meaning {
   };
 }
 
-/** The resource kind that a procedure creates. The result type alone is not enough: `addComment` may return the post. */
+/**
+ * The resource kind that a procedure creates. The result type alone is not enough: `addComment` may return
+ * the post.
+ */
 function createdKind({ verb, subject, returned }: Meaning, { name }: Procedure): string | undefined {
   if (verb !== "create") return undefined;
   if (returned === undefined) return subject || undefined;
@@ -127,7 +130,10 @@ interface Place extends Pick<Route, "method" | "path" | "kind"> {
   readonly key?: Key & { readonly kind: string };
 }
 
-/** Chooses the REST method and path for a procedure. `kinds` holds all resource kinds that any procedure creates or returns. */
+/**
+ * Chooses the REST method and path for a procedure. `kinds` holds all resource kinds that any procedure
+ * creates or returns.
+ */
 function placeOf(procedure: Procedure, meaning: Meaning, kinds: ReadonlySet<string>): Place {
   const { name, isWrite, input = {} } = procedure;
   const { verb, noun, subject, namespace, returned, isList } = meaning;
@@ -155,7 +161,8 @@ function placeOf(procedure: Procedure, meaning: Meaning, kinds: ReadonlySet<stri
     (subject || stemOf(action));
   const isAboutKind = subject === kind || subject === "" || (returned === kind && !isWrite);
   const found = keyOf(input, kind, !isList);
-  // In a query that lists resources, such as `notes(ids)` or `search(text)`, the argument is a filter and not a parent's id.
+  // In a query that lists resources, such as `notes(ids)` or `search(text)`, the argument is a filter and not
+  // a parent's id.
   const isFilter = !isWrite && isList && (returned ?? subject) === kind;
   if (found !== undefined && !(isFilter && !kinds.has(namespace)) && !(isFilter && isAboutKind)) {
     const key = { ...found, kind };
@@ -169,7 +176,8 @@ function placeOf(procedure: Procedure, meaning: Meaning, kinds: ReadonlySet<stri
     const listed = isList || returned === undefined ? (returned ?? subject) : stemOf(action);
     return { method, path: listed === subject ? `/${listed}` : `/${action}`, kind: listed };
   }
-  // Put `password` in the path, so that the `init` command excludes this route, which could lock the user out.
+  // Put `password` in the path, so that the `init` command excludes this route, which could lock the user
+  // out.
   if (hasPassword(input)) return { method, path: `/${kind}/password`, kind: stemOf(action) };
   if (verb === "delete" && listOf(input["required"]).length === 0)
     return { method: "DELETE", path: `/${kind}`, kind };
@@ -198,7 +206,8 @@ function routeOf(procedure: Procedure, { key, ...place }: Place, taken: Set<stri
   const isItem = place.path.endsWith("}");
   const slots = key === undefined ? [] : [{ name: slotName(key), kind: key.kind }];
   const rest = input && key ? without(input, key.at) : input;
-  // Unwrap a single argument such as `input` that holds all fields, because the race search varies only top-level fields.
+  // Unwrap a single argument such as `input` that holds all fields, because the race search varies only
+  // top-level fields.
   const [only, ...others] = Object.entries(propertiesOf(rest));
   const wrapper =
     place.method !== "GET" && others.length === 0 && fieldsOf(only?.[1])["properties"] ? only : undefined;
@@ -206,12 +215,14 @@ function routeOf(procedure: Procedure, { key, ...place }: Place, taken: Set<stri
   const hasQuery = place.method === "GET" && isObject(rest?.["properties"]);
   const query = Object.entries(propertiesOf(hasQuery && rest))
     .map(([each, field]) => ({ name: each, in: "query", required: isRequired(rest, each), schema: field }))
-    // Drop optional arguments when reading by id, because a second identifier such as a slug would contradict the id.
+    // Drop optional arguments when reading by id, because a second identifier such as a slug would contradict
+    // the id.
     .filter(({ required }) => required || !isItem);
   const idSchema = fieldsOf(key?.schema["items"] ?? key?.schema);
 
   function inputOf({ path, query: given = {}, body }: Input): unknown {
-    // Input from the user's `login` function may already include the wrapper argument, which must not be added twice.
+    // Input from the user's `login` function may already include the wrapper argument, which must not be
+    // added twice.
     const isBare = wrapper && (!(wrapper[0] in fieldsOf(body)) || wrapper[0] in propertiesOf(schema));
     const wrapped = isBare ? { [wrapper[0]]: body ?? {} } : body;
     const sent = hasQuery ? given : wrapped;

@@ -1,4 +1,7 @@
-/** Reads an OpenAPI description and resolves its references. Only files are read; a reference to a URL accepts any value. */
+/**
+ * Reads an OpenAPI description and resolves its references. Only files are read; a reference to a URL accepts
+ * any value.
+ */
 import { unescape } from "node:querystring";
 import { pathToFileURL } from "node:url";
 import { decodeText, TextError } from "@phyxius/text";

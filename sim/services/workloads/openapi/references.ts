@@ -1,6 +1,6 @@
 /**
- * Replaces each `$ref` in an OpenAPI description with its target. Inside an example, a `$ref` is plain data. In a schema, its
- * sibling keywords apply in addition to the target in OpenAPI 3.1, and are ignored in 3.0.
+ * Replaces each `$ref` in an OpenAPI description with its target. Inside an example, a `$ref` is plain data.
+ * In a schema, its sibling keywords apply in addition to the target in OpenAPI 3.1, and are ignored in 3.0.
  */
 import { unescape } from "node:querystring";
 import { tryOr } from "../../../engine/kernel/try-or.ts";
@@ -10,7 +10,10 @@ import { isAssertion, SUBSCHEMA_MAPS, SUBSCHEMAS, SUBTYPES } from "./schema-keyw
 import { memoized } from "../../../engine/kernel/collections.ts";
 
 export interface Description {
-  /** The resolved document. Recursive schemas become object cycles, and a `$ref` remains only where it was not followed. */
+  /**
+   * The resolved document. Recursive schemas become object cycles, and a `$ref` remains only where it was not
+   * followed.
+   */
   readonly document: Fields;
   readonly unfollowed: readonly string[];
   /** The keywords that were ignored because they are siblings of a `$ref` in OpenAPI 3.0. */
@@ -24,10 +27,16 @@ export interface Files {
   read(url: string, isOptional: boolean): unknown;
 }
 
-/** Matches references with a URL scheme or a host. A single letter before the colon is a Windows drive, not a scheme. */
+/**
+ * Matches references with a URL scheme or a host. A single letter before the colon is a Windows drive, not a
+ * scheme.
+ */
 export const REMOTE = /^\s*(?:[a-z][a-z\d+.-]+:|[/\\]{2})/i;
 
-/** The role of a node in the description. `schemas` is a map of schemas, `data` is a literal value, and `object` is anything else. */
+/**
+ * The role of a node in the description. `schemas` is a map of schemas, `data` is a literal value, and
+ * `object` is anything else.
+ */
 type Kind = "schema" | "schemas" | "object" | "data";
 
 /** The location of an object: the URL of its file, and the base URL from the nearest `$id`. */
@@ -36,7 +45,10 @@ interface Place {
   readonly base: string;
 }
 
-/** A JSON Schema dynamic scope, with the outermost `$dynamicAnchor` of each name. A schema is copied once per scope. */
+/**
+ * A JSON Schema dynamic scope, with the outermost `$dynamicAnchor` of each name. A schema is copied once per
+ * scope.
+ */
 interface Scope {
   readonly anchors: ReadonlyMap<string, Fields>;
   readonly copies: Readonly<Record<Exclude<Kind, "data">, Map<Fields, Fields>>>;
@@ -55,7 +67,8 @@ const isBare = (value: unknown): boolean => isReference(value) && Object.keys(va
 
 function kindOf(parent: Kind, key: string, value: unknown): Kind {
   if (parent === "schemas") return "schema";
-  // Resolve a `$ref` under these keywords too. The specifications forbid one there, but common tools accept it.
+  // Resolve a `$ref` under these keywords too. The specifications forbid one there, but common tools accept
+  // it.
   if (isBare(value) && /^(?:enum|required|value)$/.test(key)) return "object";
   if (parent === "schema" && SUBSCHEMAS.has(key)) return "schema";
   if (parent === "schema") return SUBSCHEMA_MAPS.has(key) || key === SUBTYPES ? "schemas" : "data";
@@ -122,14 +135,18 @@ class ReferenceTargets {
       }, resource);
   }
 
-  /** Returns the reference's target, or undefined if the reference is not followed (a remote URL, for example). */
+  /**
+   * Returns the reference's target, or undefined if the reference is not followed (a remote URL, for
+   * example).
+   */
   targetOf(holder: Fields, keyword = "$ref"): unknown {
     const reference = textOf(holder[keyword]);
     const { file, base } = this.places.get(holder) as Place;
     const [byId, byFile] = [splitUrl(reference, base), splitUrl(reference, file)];
     const known = byId && this.lookUp(byId);
     if (known !== undefined) return known;
-    // Fall back to resolving against the file, because generators emit an `$id` but still mean the file's `#/components`.
+    // Fall back to resolving against the file, because generators emit an `$id` but still mean the file's
+    // `#/components`.
     if (byFile !== undefined && !this.byUrl.has(byFile[0]) && !REMOTE.test(reference)) {
       const content = this.files.read(byFile[0], !base.startsWith("file:"));
       if (content !== undefined) this.addFile(byFile[0], content);
@@ -192,7 +209,10 @@ export function resolveReferences(root: Fields, files: Files, name: string): Des
     return result;
   }
 
-  /** Merges a reference's sibling fields with its target, as for a Path Item. The target's fields take precedence. */
+  /**
+   * Merges a reference's sibling fields with its target, as for a Path Item. The target's fields take
+   * precedence.
+   */
   function objectFields(value: Fields): [string, unknown][] {
     if (!isReference(value)) return Object.entries(value);
     return Object.entries({ ...value, ...fieldsOf(targets.endOf(value)) }).filter(([key]) => key !== "$ref");
@@ -201,8 +221,8 @@ export function resolveReferences(root: Fields, files: Files, name: string): Des
   /** Returns the schema's fields, with any reference converted to an entry of `allOf`. */
   function schemaFields(schema: Fields, { anchors }: Scope): [string, unknown][] {
     const fields = new Map(Object.entries(schema));
-    // In OpenAPI 3.0, drop the assertions next to a `$ref`. Keep annotations such as `nullable` and `readOnly`, which authors do
-    // intend.
+    // In OpenAPI 3.0, drop the assertions next to a `$ref`. Keep annotations such as `nullable` and
+    // `readOnly`, which authors do intend.
     for (const keyword of isOld && isReference(schema) ? fields.keys() : [])
       if (keyword !== "$ref" && isAssertion(keyword) && fields.delete(keyword)) ignored.add(keyword);
     for (const keyword of ["$ref", "$dynamicRef"]) {
@@ -217,7 +237,10 @@ export function resolveReferences(root: Fields, files: Files, name: string): Des
     return [...fields];
   }
 
-  /** A discriminator's subtypes: its `mapping`, plus the `oneOf` or `anyOf` alternatives, or else the schemas that extend this one. */
+  /**
+   * A discriminator's subtypes: its `mapping`, plus the `oneOf` or `anyOf` alternatives, or else the schemas
+   * that extend this one.
+   */
   function subtypesOf(schema: Fields): Fields {
     const place = places.get(schema) as Place;
     const named = fieldsOf(fieldsOf(root["components"])["schemas"]);

@@ -1,4 +1,7 @@
-/** Estimates which resources a write may affect, from the ids in requests and responses. When in doubt, it assumes an effect. */
+/**
+ * Estimates which resources a write may affect, from the ids in requests and responses. When in doubt, it
+ * assumes an effect.
+ */
 import { pushTo } from "../../../engine/kernel/collections.ts";
 import { type Created, type Exchange, isChange } from "./exchange.ts";
 import { indexBy } from "./index-by.ts";
@@ -8,8 +11,8 @@ export interface Relations {
   /** The writes that directly target the resource. */
   naming(resource: Created): readonly Exchange[];
   /**
-   * Returns a lookup of the writes that may affect a resource or its owner. It yields at least the first two with different
-   * labels, so that the caller can exclude one label and still know the first remaining write.
+   * Returns a lookup of the writes that may affect a resource or its owner. It yields at least the first two
+   * with different labels, so that the caller can exclude one label and still know the first remaining write.
    */
   reaching(
     writes: readonly Exchange[],
@@ -18,10 +21,15 @@ export interface Relations {
   shareParent(a: Created, b: Created): boolean;
 }
 
-/** The resources that an id may refer to, as keys such as `note/7`. Equal mentions share one array, so they compare by identity. */
+/**
+ * The resources that an id may refer to, as keys such as `note/7`. Equal mentions share one array, so they
+ * compare by identity.
+ */
 type Mention = readonly string[];
 
-/** Stands for any resource kind in a key such as `note/7`, when a request does not reveal the kind of its id. */
+/**
+ * Stands for any resource kind in a key such as `note/7`, when a request does not reveal the kind of its id.
+ */
 const OTHER_KINDS = "*";
 
 export function createRelations(writes: readonly Exchange[], creations: readonly Created[]): Relations {
@@ -42,7 +50,10 @@ export function createRelations(writes: readonly Exchange[], creations: readonly
     return known.get(key) ?? (known.set(key, [key]).get(key) as Mention);
   }
 
-  /** Numeric ids repeat across tables, so a number refers to a single resource kind if its field name identifies that kind. */
+  /**
+   * Numeric ids repeat across tables, so a number refers to a single resource kind if its field name
+   * identifies that kind.
+   */
   function mentionOf(kind: string, value: unknown, except?: string): Mention {
     const id = String(value);
     if (created.has(kind) && /^\d+$/.test(id)) return exactly(kind, id);
@@ -53,7 +64,8 @@ export function createRelations(writes: readonly Exchange[], creations: readonly
     return keys;
   }
 
-  // Treat an id configured in the `ids` option as belonging to any kind, since the configuration may name the wrong table.
+  // Treat an id configured in the `ids` option as belonging to any kind, since the configuration may name the
+  // wrong table.
   const inPath = ({ route, input }: Exchange): Mention[] =>
     route.slots.map(({ kind, name }) =>
       mentionOf(route.idKinds?.has(name) ? OTHER_KINDS : kind, input.path?.[name]),
@@ -81,7 +93,10 @@ export function createRelations(writes: readonly Exchange[], creations: readonly
       .filter(([name]) => route.idKinds?.has(name))
       .map(([, value]) => mentionOf(OTHER_KINDS, value)),
   ];
-  /** The resources that each write may change: for `PATCH /lists/1/tasks/2` the task, for `POST /lists/1/merge` any id it sends. */
+  /**
+   * The resources that each write may change: for `PATCH /lists/1/tasks/2` the task, for
+   * `POST /lists/1/merge` any id it sends.
+   */
   const targets = new Map(
     writes
       .filter(isChange)
@@ -90,7 +105,10 @@ export function createRelations(writes: readonly Exchange[], creations: readonly
         write.route.isItem ? inPath(write).slice(-1) : [...inPath(write), ...sentBy(write)],
       ]),
   );
-  /** Possible ownership: a resource that a write changed or created may belong to any resource that the write mentions. */
+  /**
+   * Possible ownership: a resource that a write changed or created may belong to any resource that the write
+   * mentions.
+   */
   const links = [
     ...targets,
     ...creations.map((each) => [each, [exactly(each.route.creates?.kind, each.created.id)]] as const),
@@ -119,7 +137,10 @@ export function createRelations(writes: readonly Exchange[], creations: readonly
       .map(keyOf);
   }
 
-  /** The resources that a deletion may also remove because its target refers to them, such as an order's address. */
+  /**
+   * The resources that a deletion may also remove because its target refers to them, such as an order's
+   * address.
+   */
   function takenAlong(write: Exchange): Set<Mention> {
     const keys =
       write.route.method === "DELETE" && write.route.isItem ? (targets.get(write) ?? []).flat() : [];
@@ -133,8 +154,8 @@ export function createRelations(writes: readonly Exchange[], creations: readonly
         .flat()
         .some((key) => sentBy(b).flat().includes(key)),
     reaching(candidates, labelOf) {
-      // Mark each write's targets and all that they own. A resource keeps at most two marks, so each link is followed twice at
-      // most.
+      // Mark each write's targets and all that they own. A resource keeps at most two marks, so each link is
+      // followed twice at most.
       const [changed, passed, taken] = [createMarks(labelOf), createMarks(labelOf), createMarks(labelOf)];
       for (const write of candidates) {
         const reached: Mention[] = [...(targets.get(write) ?? []), inCollections(write)];
@@ -150,7 +171,10 @@ export function createRelations(writes: readonly Exchange[], creations: readonly
   };
 }
 
-/** Creates a table that stores, for each resource, the first two writes with different labels that may affect it. */
+/**
+ * Creates a table that stores, for each resource, the first two writes with different labels that may affect
+ * it.
+ */
 function createMarks(labelOf: (write: Exchange) => unknown) {
   const marks = new Map<string | Mention, Exchange[]>();
   const of = (marked: string | Mention): readonly Exchange[] => marks.get(marked) ?? [];

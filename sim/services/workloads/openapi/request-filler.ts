@@ -31,7 +31,10 @@ interface Style {
   readonly isMinimal?: boolean;
 }
 
-/** Strategies for filling in a request. Small numbers hit limits quickly; shared texts refer to resources by code or name. */
+/**
+ * Strategies for filling in a request. Small numbers hit limits quickly; shared texts refer to resources by
+ * code or name.
+ */
 export const STYLES: readonly [Style, ...Style[]] = [
   { isSmall: true, sharesTexts: false, usesExamples: false },
   { isSmall: true, sharesTexts: true, usesExamples: false },
@@ -60,10 +63,13 @@ export class RequestFiller {
     this.style = STYLES[choice.style] ?? STYLES[0];
   }
 
-  /** Builds the request. Returns null if `choice.half` asks for half of its fields, and they cannot be split. */
+  /**
+   * Builds the request. Returns null if `choice.half` asks for half of its fields, and they cannot be split.
+   */
   build(): TrialRequest | null {
     const { route, choice } = this;
-    // When `choice.half` splits a POST into two requests, they get different names but share all other values, such as tags.
+    // When `choice.half` splits a POST into two requests, they get different names but share all other
+    // values, such as tags.
     const isShared = choice.half !== undefined && route.method === "POST";
     const { seed: _, ...drawn } = this.draw(isShared ? 0 : choice.values);
     if (isShared) drawn.body = withOtherNames(drawn.body, this.draw(choice.values).body);
@@ -93,7 +99,8 @@ export class RequestFiller {
     const { isSmall, usesExamples, isMinimal = false } = this.style;
     const seed = 4 * createDraw(`${route.name} ${choice.style} ${count}`).int("seed", 0, 1e8);
     const amount = isSmall ? choice.amount : undefined;
-    // Requests conflict only through resources that both refer to, so the first style also includes optional references.
+    // Requests conflict only through resources that both refer to, so the first style also includes optional
+    // references.
     const included = choice.style === 0 ? route.idKinds : undefined;
     return drawInput(route, pool.values, seed + (usesExamples ? 3 : 0), { amount, isMinimal, included });
   }
@@ -164,7 +171,10 @@ export class RequestFiller {
     return found;
   }
 
-  /** Resolves a field such as `fromAccountId`, `couponCode` or `product` to the matching value of an existing resource. */
+  /**
+   * Resolves a field such as `fromAccountId`, `couponCode` or `product` to the matching value of an existing
+   * resource.
+   */
   private referenceOf(name: string, isOutermost: boolean): Id | undefined {
     const { route, pool, used } = this;
     const given = route.idKinds?.get(name);
@@ -182,7 +192,10 @@ export class RequestFiller {
     return resource && findId(resource, hasRole ? "id" : name);
   }
 
-  /** Resolves a nested `id`, as in `product: { id }`, or in an item that repeats a resource's fields, such as its name and price. */
+  /**
+   * Resolves a nested `id`, as in `product: { id }`, or in an item that repeats a resource's fields, such as
+   * its name and price.
+   */
   private innerIdOf(owner: string, object: Fields): Id | undefined {
     const shared = ({ fields }: Resource): number =>
       Object.keys(object).filter((name) => !OWN_ID.test(name) && fields.has(plainName(name))).length;
@@ -193,7 +206,10 @@ export class RequestFiller {
     return resource && findId(resource, "id");
   }
 
-  /** Guesses an id for an unknown resource kind. Seed data usually starts at id 1, or is in another list, such as a catalog. */
+  /**
+   * Guesses an id for an unknown resource kind. Seed data usually starts at id 1, or is in another list, such
+   * as a catalog.
+   */
   private guessOf(name: string, example: Id): Id | undefined {
     const { sharesTexts, isSmall } = this.style;
     const [unnamed] = this.pool.unnamedKinds;
@@ -217,7 +233,10 @@ export class RequestFiller {
   }
 }
 
-/** Makes a reference yield the same JSON type as `example`. `value` is what the reference resolved to during setup. */
+/**
+ * Makes a reference yield the same JSON type as `example`. `value` is what the reference resolved to during
+ * setup.
+ */
 function typedLike(example: unknown, reference: Id, value: Id | undefined): Id {
   if (typeof example === "string")
     return typeof value === "string" ? reference : convertedTo(String(reference), "text");

@@ -1,4 +1,7 @@
-/** The resources that exist when the race search starts, with references to the responses that contained their fields. */
+/**
+ * The resources that exist when the race search starts, with references to the responses that contained their
+ * fields.
+ */
 import { type Accepted, referenceTo, type TrialRequest } from "../request-source.ts";
 import { fieldsOf, type Id, isId, plainName, stemOf, wordsOf } from "./json.ts";
 import type { Route } from "./routes.ts";
@@ -9,9 +12,14 @@ export interface Resource {
   readonly origin: string;
   readonly kind: string;
   readonly owner: number;
-  /** True if the resource was found in a list and not created by our requests, such as a team's first member. */
+  /**
+   * True if the resource was found in a list and not created by our requests, such as a team's first member.
+   */
   readonly isListed: boolean;
-  /** The resource's fields by normalized name. Each is a reference into the response, or else the value that was sent. */
+  /**
+   * The resource's fields by normalized name. Each is a reference into the response, or else the value that
+   * was sent.
+   */
   readonly fields: ReadonlyMap<string, Id>;
   /** The ids in the path of the request that returned this resource, by resource kind. */
   readonly parents: ReadonlyMap<string, unknown>;
@@ -30,7 +38,10 @@ export class ResourcePool {
   readonly resources: Resource[] = [];
   /** The value that each response reference had when it was created. */
   readonly seen = new Map<unknown, Id>();
-  /** The kinds of seeded resources that were found in list responses, but that no request parameter is named after. */
+  /**
+   * The kinds of seeded resources that were found in list responses, but that no request parameter is named
+   * after.
+   */
   readonly unnamedKinds: string[] = [];
   readonly routes: ReadonlyMap<string, Route>;
   readonly values: Api["values"];
@@ -53,7 +64,8 @@ export class ResourcePool {
       const last = names.at(-1) ?? "";
       const name = names.length > 1 ? plainName(last) : OUTER_FIELDS[last];
       if (!isInside || !isId(value) || name === undefined) continue;
-      // Also register the field under its parent's name, so that `refresh: { token }` can be sent as `refreshToken`.
+      // Also register the field under its parent's name, so that `refresh: { token }` can be sent as
+      // `refreshToken`.
       for (const each of [name, plainName(names.slice(-2).join(""))])
         if (!fields.has(each)) fields.set(each, referenceTo(id, names));
       this.seen.set(referenceTo(id, names), value);

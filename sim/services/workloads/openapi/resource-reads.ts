@@ -65,7 +65,10 @@ export const expectedResource = (
   confirmLoss: () => wouldBeReadable(reader, creation),
 });
 
-/** Whether the resource should be readable, unlike a draft. Unless it was read earlier, creates and reads a similar one. */
+/**
+ * Whether the resource should be readable, unlike a draft. Unless it was read earlier, creates and reads a
+ * similar one.
+ */
 async function wouldBeReadable(reader: Reader, creation: Created): Promise<boolean> {
   const isRead = (each: Exchange): boolean => each.route.method === "GET" && resultOf(each) === "shown";
   const earlier = reader.session.exchanges.filter(({ operation }) => operation !== reader.id);

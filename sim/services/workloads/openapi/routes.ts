@@ -1,4 +1,7 @@
-/** Extracts the routes from an OpenAPI description, and infers which routes create and read the same kind of resource. */
+/**
+ * Extracts the routes from an OpenAPI description, and infers which routes create and read the same kind of
+ * resource.
+ */
 import { FINAL_CHECK } from "../generated-workload.ts";
 import { isWriteKind, numbered } from "../request-names.ts";
 import { type Fields, fieldsOf, isObject, listOf, stemOf, textOf } from "./json.ts";
@@ -26,9 +29,14 @@ export interface Route {
   readonly creates?: Creation | undefined;
   /** The resource kind that each parameter or field refers to, as configured in the `ids` option. */
   readonly idKinds?: ReadonlyMap<string, string>;
-  /** Fields such as `parentId` that refer to a resource with the same field. They take that resource's `id`. */
+  /**
+   * Fields such as `parentId` that refer to a resource with the same field. They take that resource's `id`.
+   */
   readonly parentFields?: ReadonlySet<string>;
-  /** Set for a GraphQL field or a tRPC procedure, whose `method` and `path` are synthetic. See `procedures.ts`. */
+  /**
+   * Set for a GraphQL field or a tRPC procedure, whose `method` and `path` are synthetic. See
+   * `procedures.ts`.
+   */
   readonly procedure?: ProcedureCall;
 }
 
@@ -39,7 +47,9 @@ export interface Input {
   readonly query?: Fields;
   readonly header?: Fields;
   readonly cookie?: Fields;
-  /** The random seed that generated the other fields. It also decides which of the run's real ids are used. */
+  /**
+   * The random seed that generated the other fields. It also decides which of the run's real ids are used.
+   */
   readonly seed?: number;
 }
 
@@ -48,14 +58,19 @@ export interface ProcedureCall {
   inputOf(input: Input): unknown;
   /** Builds the HTTP request. If it has a body, it is sent as a JSON POST. */
   encode(input: unknown): { readonly target: string; readonly body?: object };
-  /** Extracts the result or the errors from a response, with the status that a REST API would have returned. */
+  /**
+   * Extracts the result or the errors from a response, with the status that a REST API would have returned.
+   */
   decode(status: number, body: unknown): { readonly status: number; readonly body: unknown };
 }
 
 export interface Creation {
   readonly kind: string;
   readonly read: Route | undefined;
-  /** The OpenAPI `links` expressions that locate each parameter's value in the response, such as `$response.body#/code`. */
+  /**
+   * The OpenAPI `links` expressions that locate each parameter's value in the response, such as
+   * `$response.body#/code`.
+   */
   readonly links: Fields;
 }
 
@@ -142,7 +157,8 @@ function basePathOf(servers: unknown): string {
 
 /** Sets `creates` on the routes that create resources, and sorts all routes with `inCallOrder`. */
 export function withCreations(given: readonly Route[]): Route[] {
-  // In `POST /classes/{name}`, the parameter identifies a collection and not an item if `/classes/{name}/{id}` also exists.
+  // In `POST /classes/{name}`, the parameter identifies a collection and not an item if
+  // `/classes/{name}/{id}` also exists.
   const shapes = new Set(given.filter(({ method }) => method === "GET").map(shapeOf));
   const collections = new Set(
     given.filter((each) => each.method === "POST" && shapes.has(`${shapeOf(each)}/{}`)).map(shapeOf),
@@ -184,7 +200,10 @@ const shapeOf = ({ path }: Route): string => path.replaceAll(SLOT, "{}").replace
 const propertiesOf = (schema: unknown): Fields =>
   Object.assign({}, ...partsOf(schema).map(({ properties }) => properties)) as Fields;
 
-/** Narrows a JSON Patch schema, which allows any path, to replacing one of the fields in the resource's PUT or POST body. */
+/**
+ * Narrows a JSON Patch schema, which allows any path, to replacing one of the fields in the resource's PUT or
+ * POST body.
+ */
 function asJsonPatch(route: Route, routes: readonly Route[]): Route["body"] {
   const { body, method } = route;
   if (body === undefined || method !== "PATCH") return undefined;

@@ -1,4 +1,7 @@
-/** Generates strings and numbers for a schema. It avoids edge cases, since a request that fails validation never reaches a fault. */
+/**
+ * Generates strings and numbers for a schema. It avoids edge cases, since a request that fails validation
+ * never reaches a fault.
+ */
 import fc, { type Arbitrary } from "fast-check";
 import { type Fields, textOf } from "./json.ts";
 
@@ -11,7 +14,10 @@ const word = (n: number): string =>
     .replaceAll(/./g, (digit) => String.fromCodePoint(97 + Number.parseInt(digit, 26)));
 const instant = (n: number): string => new Date(Date.UTC(2040, 0, 1 + (n % 3650))).toISOString();
 
-/** String generators, selected by format or else by field name. Each string derives from one number, so it shrinks in one step. */
+/**
+ * String generators, selected by format or else by field name. Each string derives from one number, so it
+ * shrinks in one step.
+ */
 const TEXTS: readonly (readonly [RegExp, (n: number) => string])[] = [
   [/e-?mail(?:_?address)?$/i, (n) => `${word(n)}@example.com`],
   [/password/i, (n) => `Aa1!${word(n)}`],
@@ -46,7 +52,8 @@ export function textArbitrary(schema: Fields, name: string): Arbitrary<string> {
   try {
     const pattern = new RegExp(schema["pattern"], schema["pattern"].includes("\\p{") ? "u" : "");
     if ([0, 123_456_789, 2_000_000_000].every((n) => pattern.test(sized(n)))) return plain;
-    // Sample a fixed number of strings, because a filter would never terminate if no match has an allowed length.
+    // Sample a fixed number of strings, because a filter would never terminate if no match has an allowed
+    // length.
     const matching = fc.stringMatching(new RegExp(`^(?:${pattern.source})$`, pattern.flags));
     return fc.nat().map((seed) => {
       const texts = fc.sample(matching, { seed, numRuns: 10, unbiased: true });
@@ -56,7 +63,8 @@ export function textArbitrary(schema: Fields, name: string): Arbitrary<string> {
       );
     });
   } catch {
-    // The pattern is unsupported: fast-check cannot handle lookahead, and other languages use different regex syntax.
+    // The pattern is unsupported: fast-check cannot handle lookahead, and other languages use different regex
+    // syntax.
     return typeof schema["example"] === "string" ? fc.constant(schema["example"]) : plain;
   }
 }

@@ -8,7 +8,10 @@ import { FREQUENCY, isMarked, partsOf, SUBTYPES } from "./schema-keywords.ts";
 export interface Generation {
   /** The values that the user configured, by field name. */
   readonly values: ReadonlyMap<string, readonly unknown[]>;
-  /** Whether to use the schema's examples. They satisfy undocumented rules, but collide where a value must be unique. */
+  /**
+   * Whether to use the schema's examples. They satisfy undocumented rules, but collide where a value must be
+   * unique.
+   */
   readonly usesExamples: boolean;
   readonly numbersFrom: number;
   /** How many numbers there are to choose from. Default: 100. */
@@ -19,7 +22,10 @@ export interface Generation {
   readonly included?: Pick<ReadonlySet<string>, "has"> | undefined;
 }
 
-/** Depth limits that end recursive schemas: from `optional` on, only required fields are generated, and beyond `max` only null. */
+/**
+ * Depth limits that end recursive schemas: from `optional` on, only required fields are generated, and beyond
+ * `max` only null.
+ */
 const DEPTH = { optional: 3, max: 10 };
 const ITEMS_MAX = 100;
 
@@ -49,11 +55,17 @@ export function schemaArbitrary(
   return choose(partsOf(given), []);
 }
 
-/** The subtypes of a schema with a `discriminator`. A request must use one of them, unless the mapping also lists the parent. */
+/**
+ * The subtypes of a schema with a `discriminator`. A request must use one of them, unless the mapping also
+ * lists the parent.
+ */
 const childrenOf = (part: Fields): readonly unknown[] =>
   (part["oneOf"] ?? part["anyOf"]) ? [] : Object.values(fieldsOf(part[SUBTYPES]));
 
-/** For each `discriminator` in `parts`, builds a schema that fixes the discriminator field to the chosen subtype's name. */
+/**
+ * For each `discriminator` in `parts`, builds a schema that fixes the discriminator field to the chosen
+ * subtype's name.
+ */
 function tagsOf(parts: readonly Fields[]): Fields[] {
   return parts.flatMap((part) => {
     const field = textOf(fieldsOf(part["discriminator"])["propertyName"]);
@@ -68,7 +80,9 @@ function tagsOf(parts: readonly Fields[]): Fields[] {
   });
 }
 
-/** Merges schemas into one that has all their constraints. The outermost schema's examples take precedence. */
+/**
+ * Merges schemas into one that has all their constraints. The outermost schema's examples take precedence.
+ */
 export function merged(parts: readonly Fields[]): Fields {
   const result = new Map<string, unknown>();
   for (const [keyword, value] of parts.flatMap((part) => Object.entries(part))) {
@@ -147,7 +161,8 @@ function objectArbitrary(schema: Fields, how: Generation, depth: number): Arbitr
   const needed = new Set(required);
   for (const name of names) if (needed.size < numberOr(schema["minProperties"], 0)) needed.add(name);
   for (const name of names) if (depth < DEPTH.optional && how.included?.has(name) === true) needed.add(name);
-  // Send optional fields more often if a small schema has no `required` list, because many descriptions just omit it.
+  // Send optional fields more often if a small schema has no `required` list, because many descriptions just
+  // omit it.
   const usual = required.length === 0 && names.length <= 8 ? 9 : 5;
   const weightOf = (name: string): number =>
     numberOr(fieldsOf(properties[name])[FREQUENCY], how.isMinimal ? 0 : usual);
@@ -155,7 +170,8 @@ function objectArbitrary(schema: Fields, how: Generation, depth: number): Arbitr
     names
       .filter((name) => needed.has(name) || (depth < DEPTH.optional && weightOf(name) > 0))
       .map((name) => {
-        // Build the generator lazily, because mutually recursive schemas would otherwise expand exponentially.
+        // Build the generator lazily, because mutually recursive schemas would otherwise expand
+        // exponentially.
         const value = fc.constant(null).chain(() => schemaArbitrary(properties[name], name, how, depth + 1));
         return [name, needed.has(name) ? value : sometimes(value, weightOf(name))];
       }),
@@ -179,7 +195,9 @@ function arrayArbitrary(schema: Fields, name: string, how: Generation, depth: nu
     );
 }
 
-/** Generates the value in `weight` out of 10 cases, and otherwise undefined. Shrinking tries undefined first. */
+/**
+ * Generates the value in `weight` out of 10 cases, and otherwise undefined. Shrinking tries undefined first.
+ */
 export function sometimes(arbitrary: Arbitrary<unknown>, weight: number): Arbitrary<unknown> {
   return fc.oneof(
     { withCrossShrink: true },

@@ -1,4 +1,7 @@
-/** Validates a response against its OpenAPI 3.0 or 3.1 schema, by translating the schema to JSON Schema 2020-12. */
+/**
+ * Validates a response against its OpenAPI 3.0 or 3.1 schema, by translating the schema to JSON Schema
+ * 2020-12.
+ */
 import { type Schema, validate } from "@cfworker/json-schema";
 import { type Fields, fieldsOf, filterFields, isObject, listOf, mapFields, textOf } from "./json.ts";
 import { JSON_TYPE, type Route } from "./routes.ts";
@@ -34,15 +37,24 @@ export function responseSchema({ responses }: Route, status: number): unknown {
 }
 
 interface SchemaContext {
-  /** The enclosing schemas for the same value, used to detect cycles such as between a discriminator's parent and child. */
+  /**
+   * The enclosing schemas for the same value, used to detect cycles such as between a discriminator's parent
+   * and child.
+   */
   readonly outer: readonly unknown[];
   /** Other schemas that apply to the same value, from other parts of the enclosing schema. */
   readonly peers: readonly unknown[];
-  /** True inside `if`, `not` or `oneOf`, where `required` tests for a field's presence even if the field is `writeOnly`. */
+  /**
+   * True inside `if`, `not` or `oneOf`, where `required` tests for a field's presence even if the field is
+   * `writeOnly`.
+   */
   readonly isCondition: boolean;
 }
 
-/** Translates a schema only when the validator first reaches it, because recursive schemas would expand forever. */
+/**
+ * Translates a schema only when the validator first reaches it, because recursive schemas would expand
+ * forever.
+ */
 function lazily(schema: unknown, context: SchemaContext): Schema | boolean {
   if (!isObject(schema) || context.outer.includes(schema)) return schema !== false;
   let parts: Schema[] | undefined;
@@ -107,7 +119,8 @@ function translate(schema: Fields, context: SchemaContext): Schema {
 
   const { oneOf, allOf, ...result } = mapFields(own, valueOf);
   const alternatives = { anyOf: listOf(skipped.includes("$schema") ? [] : schema["oneOf"]).map(here) };
-  // Enforce `oneOf` only if an alternative matches with all its required fields, since `writeOnly` ones may be absent.
+  // Enforce `oneOf` only if an alternative matches with all its required fields, since `writeOnly` ones may
+  // be absent.
   const exactlyOne = context.isCondition
     ? { oneOf }
     : { if: { anyOf: oneOf }, then: { oneOf }, else: alternatives };

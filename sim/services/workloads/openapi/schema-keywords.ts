@@ -1,4 +1,7 @@
-/** Classifies the keywords of JSON Schema (drafts 4 and 2020-12) and OpenAPI: which contain schemas, and which can be checked. */
+/**
+ * Classifies the keywords of JSON Schema (drafts 4 and 2020-12) and OpenAPI: which contain schemas, and which
+ * can be checked.
+ */
 import { reachableFrom } from "../../../engine/kernel/collections.ts";
 import { tryOr } from "../../../engine/kernel/try-or.ts";
 import { type Fields, fieldsOf, isObject, listOf, mapFields } from "./json.ts";
@@ -12,7 +15,10 @@ export const SUBSCHEMAS =
 /** The keywords whose value maps names to schemas. */
 export const SUBSCHEMA_MAPS = setOf("properties patternProperties dependentSchemas dependencies");
 
-/** An internal keyword that maps each `discriminator` value to its schema. It is added when references are resolved. */
+/**
+ * An internal keyword that maps each `discriminator` value to its schema. It is added when references are
+ * resolved.
+ */
 export const SUBTYPES = "x-subtypes";
 
 /** An internal keyword that says in how many out of 10 requests an optional field is sent. */
@@ -52,7 +58,10 @@ const RULES: readonly (readonly [RegExp, (value: unknown) => boolean])[] = [
 const ruleOf = (keyword: string) => RULES.find(([name]) => name.test(keyword))?.[1];
 export const isAssertion = (keyword: string): boolean => ruleOf(keyword) !== undefined;
 
-/** Rewrites a pattern for the regex flag `u`, which rejects `\_` and `[\w-.]`. Returns undefined if it is not valid in JavaScript. */
+/**
+ * Rewrites a pattern for the regex flag `u`, which rejects `\_` and `[\w-.]`. Returns undefined if it is not
+ * valid in JavaScript.
+ */
 export function patternOf(written: string): string | undefined {
   const escaped = (sign: string): string => `\\x${sign.codePointAt(0)?.toString(16)}`;
   const source = written.replaceAll(/\\(?:([ -/:-@[-`{-~])|([dsw])-)/gi, (_, sign?: string, set?: string) =>
@@ -95,8 +104,9 @@ function isExact(schemas: unknown): boolean {
 const skipped = new WeakMap<Fields, readonly string[]>();
 
 /**
- * The schema's keywords that are not checked. A partly checked subschema accepts too many values, so under `not` it would reject
- * valid ones. Keywords that depend on a partly checked subschema are therefore skipped too.
+ * The schema's keywords that are not checked. A partly checked subschema accepts too many values, so under
+ * `not` it would reject valid ones. Keywords that depend on a partly checked subschema are therefore skipped
+ * too.
  */
 export function skippedKeywords(schema: Fields): readonly string[] {
   const known = skipped.get(schema);
@@ -107,7 +117,8 @@ export function skippedKeywords(schema: Fields): readonly string[] {
   const dependents: Readonly<Record<string, () => boolean>> = {
     not: () => !isExact(schema["not"]),
     if: () => !isExact(schema["if"]),
-    // Skip `oneOf` if there is a discriminator, because the alternatives often differ only in that unchecked field.
+    // Skip `oneOf` if there is a discriminator, because the alternatives often differ only in that unchecked
+    // field.
     oneOf: () => own.includes("discriminator") || !isExact(schema["oneOf"]),
     maxContains: () => !isExact(schema["contains"]),
     items: () => own.includes("prefixItems"),
@@ -144,7 +155,10 @@ export function partsOf(schema: unknown, parts: Fields[] = []): Fields[] {
   return parts;
 }
 
-/** All schemas that may apply to the same value as `schemas`. If `schemas` contains one alternative, its siblings are excluded. */
+/**
+ * All schemas that may apply to the same value as `schemas`. If `schemas` contains one alternative, its
+ * siblings are excluded.
+ */
 export function applicable(schemas: readonly unknown[]): Fields[] {
   return reachableFrom(schemas.filter(isObject), (schema) => {
     const { allOf, anyOf, oneOf, dependentSchemas } = schema;
@@ -155,7 +169,10 @@ export function applicable(schemas: readonly unknown[]): Fields[] {
   });
 }
 
-/** Whether the schema is `readOnly` or `writeOnly`: through any `allOf` part, or through all of its non-null alternatives. */
+/**
+ * Whether the schema is `readOnly` or `writeOnly`: through any `allOf` part, or through all of its non-null
+ * alternatives.
+ */
 export function isMarked(
   schema: unknown,
   mark: "readOnly" | "writeOnly",
@@ -171,7 +188,10 @@ export function isMarked(
   );
 }
 
-/** Maps each primitive inside a value. `change` also receives the schemas that may apply to the primitive, and its path. */
+/**
+ * Maps each primitive inside a value. `change` also receives the schemas that may apply to the primitive, and
+ * its path.
+ */
 export function mapLeaves(
   value: unknown,
   schema: unknown,

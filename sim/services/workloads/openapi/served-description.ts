@@ -1,4 +1,7 @@
-/** Fetches a service's OpenAPI description, either directly or from a documentation page such as Swagger UI, Scalar or Redoc. */
+/**
+ * Fetches a service's OpenAPI description, either directly or from a documentation page such as Swagger UI,
+ * Scalar or Redoc.
+ */
 import { type Node, oxc, walk } from "../../../engine/files/syntax.ts";
 import { fieldsOf, isObject, jsonOf } from "./json.ts";
 
@@ -12,9 +15,15 @@ export interface Served {
 /** Sends a request to the service: a JSON `POST` if there is a body, and otherwise a `GET`. */
 export type Ask = (target: string, body?: object) => Promise<Served>;
 
-/** The request limit for finding a description: a page may redirect, then load a script that contains the description's URL. */
+/**
+ * The request limit for finding a description: a page may redirect, then load a script that contains the
+ * description's URL.
+ */
 const REQUESTS_MAX = 8;
-/** Scripts longer than this are not searched for a description, because they are the documentation viewer's own code. */
+/**
+ * Scripts longer than this are not searched for a description, because they are the documentation viewer's
+ * own code.
+ */
 const SCRIPT_LENGTH_MAX = 20_000_000;
 const ORIGIN = "http://service";
 const VIEWER = /swagger|openapi|redoc|scalar|api-reference|rapi-?doc|elements-api/i;
@@ -28,7 +37,8 @@ const isDescription = (value: unknown): boolean =>
 const isYaml = (text: string): boolean => /^["']?(?:openapi|swagger)["']?: *["']?\d/m.test(text);
 
 /**
- * Searches for the description by following redirects and links. Only their paths are used, so no other host is contacted.
+ * Searches for the description by following redirects and links. Only their paths are used, so no other host
+ * is contacted.
  *
  * @returns the description and its path, or else the response for `path`
  */
@@ -78,7 +88,10 @@ function unescaped(html: string): string {
   );
 }
 
-/** Searches JavaScript or JSON for an embedded description or a link to one. The code is only parsed, never run. */
+/**
+ * Searches JavaScript or JSON for an embedded description or a link to one. The code is only parsed, never
+ * run.
+ */
 function inScript(code: string, links: string[]): string | undefined {
   if (code.length > SCRIPT_LENGTH_MAX) return undefined;
   const { program } = oxc().parseSync("page.js", jsonOf(code) === code ? code : `(${code})`);

@@ -1,4 +1,7 @@
-/** Sends and records the requests of one run. All clients act as one user, so each can read what the others create. */
+/**
+ * Sends and records the requests of one run. All clients act as one user, so each can read what the others
+ * create.
+ */
 import { type Credentials, credentialsOf } from "../credentials.ts";
 import type { OpenapiSettings } from "../declarations.ts";
 import { isUndecided } from "../final-check.ts";
@@ -42,7 +45,10 @@ export interface Session {
   send(route: Route, input: Input, caller: Caller): Promise<Exchange>;
 }
 
-/** What the clients have observed. It must survive a simulated power loss, or data lost by the service would go unnoticed. */
+/**
+ * What the clients have observed. It must survive a simulated power loss, or data lost by the service would
+ * go unnoticed.
+ */
 interface Memory {
   ids?: KnownIds;
   exchanges?: Exchange[];
@@ -60,7 +66,10 @@ export function createSession(api: Api, client: Client, memory: Memory = {}): Se
   let credentials: Credentials | undefined = login === undefined ? {} : undefined;
   let loginRequest: string | undefined;
   let loggingIn: { readonly done: Promise<void>; readonly signal: AbortSignal } | undefined;
-  /** Routes that return 401 even with fresh credentials, such as `POST /login`. Their 401s do not trigger a new login. */
+  /**
+   * Routes that return 401 even with fresh credentials, such as `POST /login`. Their 401s do not trigger a
+   * new login.
+   */
   const unauthorized = new Set<Route>();
 
   async function callLogin(caller: Caller): Promise<void> {

@@ -2,12 +2,18 @@
 import { REFERENCE } from "./ids.ts";
 import { fieldsOf, isObject, leavesOf, mapFields } from "./json.ts";
 
-/** Fields that often must be unique, so that a second request with the same value would be rejected before doing anything. */
+/**
+ * Fields that often must be unique, so that a second request with the same value would be rejected before
+ * doing anything.
+ */
 const IDENTIFYING = /^(?:title|name|slug|user_?name|e-?mail|login|handle|code|sku|key|url|subject)$/i;
 /** Free-text fields, which services do not look up and which therefore cannot cause a conflict. */
 const FREE_TEXT = /pass|body|text|content|description|comment|message|note|bio|summary|first|last/i;
 
-/** Returns `first` with the names and ids of `second`. Undefined if there are none, or no shared string is left to conflict. */
+/**
+ * Returns `first` with the names and ids of `second`. Undefined if there are none, or no shared string is
+ * left to conflict.
+ */
 export function withOtherNames(first: unknown, second: unknown): unknown {
   const fields = Object.entries(fieldsOf(first));
   const [envelope, inner] = fields[0] ?? [""];

@@ -1,10 +1,16 @@
-/** Converts a Swagger 2.0 description to OpenAPI 3.0. Only the parts that requests and checks use are converted. */
+/**
+ * Converts a Swagger 2.0 description to OpenAPI 3.0. Only the parts that requests and checks use are
+ * converted.
+ */
 import { type Fields, fieldsOf, isObject, listOf, mapFields, textOf } from "./json.ts";
 
 const STYLES: Fields = { ssv: "spaceDelimited", pipes: "pipeDelimited" };
 const FORM = /form-data|urlencoded/;
 
-/** Converts the two schema keywords that differ in OpenAPI 3.0, `discriminator` and `x-nullable`. Call before resolving references. */
+/**
+ * Converts the two schema keywords that differ in OpenAPI 3.0, `discriminator` and `x-nullable`. Call before
+ * resolving references.
+ */
 export function withKeywordsOf3(root: Fields): Fields {
   const copy = JSON.parse(JSON.stringify(root), (_, value: unknown): unknown => {
     const { discriminator, "x-nullable": nullable } = fieldsOf(value);

@@ -1,4 +1,7 @@
-/** Sends the requests of race and fault experiments unchanged, as the planned user. It never logs in again after a 401. */
+/**
+ * Sends the requests of race and fault experiments unchanged, as the planned user. It never logs in again
+ * after a 401.
+ */
 import { LOG_IN } from "../request-source.ts";
 import type { OpenapiSettings } from "../declarations.ts";
 import type { Client, WorkloadCall } from "../generated-workload.ts";

@@ -1,4 +1,6 @@
-/** Chooses which requests of a test suite to replay, and which of the replayed requests to search for bugs. */
+/**
+ * Chooses which requests of a test suite to replay, and which of the replayed requests to search for bugs.
+ */
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { LOAD_STATE, type Repeat, type RequestSource, type TrialRequest } from "../request-source.ts";
 import type { TestRequest } from "./suite.ts";
@@ -6,7 +8,9 @@ import { inputWithField, requestIdIn } from "./varied-request.ts";
 
 /** The result of replaying a request against the stored state that it was recorded in. */
 export type Replayed =
-  /** `kind` is equal for requests with the same route and status that make the same calls from the same lines. */
+  /**
+   * `kind` is equal for requests with the same route and status that make the same calls from the same lines.
+   */
   | { readonly kind: string; readonly hasEffects: boolean }
   /** Why the request is left out of the search. */
   | { readonly cause: string; readonly detail: string };
@@ -16,7 +20,10 @@ export type Replays = ReadonlyMap<string, Replayed>;
 
 /** The most requests to replay for each combination of route and status. */
 export const REPLAYS_MAX = { write: 40, read: 3 };
-/** A write is paired with at most 4 later writes from its test, and followed by at most 2 of that test's reads. */
+/**
+ * A write is paired with at most 4 later writes from its test, and followed by at most 2 of that test's
+ * reads.
+ */
 const [PARTNERS_MAX, READS_MAX] = [4, 2];
 /** The most sample pairs to try for two request kinds, looking for a state that accepts both requests. */
 const SAMPLES_MAX = 3;
@@ -25,7 +32,10 @@ const testsOf = (requests: readonly TestRequest[]): TestRequest[][] => [
   ...groupBy(requests, ({ test }) => test).values(),
 ];
 
-/** Picks the requests to replay. Prefers each test's last requests, since its first ones are usually shared setup. */
+/**
+ * Picks the requests to replay. Prefers each test's last requests, since its first ones are usually shared
+ * setup.
+ */
 export function chooseReplays(requests: readonly TestRequest[]): TestRequest[] {
   const ranks = new Map(
     testsOf(requests).flatMap((own) => own.map((each, at) => [each, own.length - at] as const)),
@@ -45,7 +55,10 @@ export function chooseReplays(requests: readonly TestRequest[]): TestRequest[] {
 export const trialRequestOf = (f: string, id = f): TrialRequest => ({ f, key: "k1", input: id });
 export const stateBefore = (id: string): TrialRequest => trialRequestOf(LOAD_STATE, id);
 
-/** Picks one request of each kind, reads first. A rejected request is included if it stores something, as a failed login may. */
+/**
+ * Picks one request of each kind, reads first. A rejected request is included if it stores something, as a
+ * failed login may.
+ */
 export function distinctOf(requests: readonly TestRequest[], replays: Replays): Map<string, TestRequest> {
   const distinct = new Map<string, TestRequest>();
   for (const request of requests.toSorted((a, b) => Number(b.isRead) - Number(a.isRead))) {
@@ -57,7 +70,10 @@ export function distinctOf(requests: readonly TestRequest[], replays: Replays): 
   return distinct;
 }
 
-/** Finds the accepted writes that repeat an earlier kind of write. Identical requests in the same state count only once. */
+/**
+ * Finds the accepted writes that repeat an earlier kind of write. Identical requests in the same state count
+ * only once.
+ */
 function repeatsAmong(requests: readonly TestRequest[], replays: Replays): Map<string, Repeat> {
   const byKind = groupBy(requests, ({ id, isRead, isAccepted }) => {
     const replayed = replays.get(id);
@@ -85,7 +101,10 @@ export function createSource(requests: readonly TestRequest[], replays: Replays)
   );
   const kindOf = ({ id, label, status }: TestRequest): string =>
     (replays.get(id) as { readonly kind: string } | undefined)?.kind ?? `${label} ${status}`;
-  /** Returns a request's operation. A rejected request uses an accepted one on its route, since it may succeed if sent first. */
+  /**
+   * Returns a request's operation. A rejected request uses an accepted one on its route, since it may succeed
+   * if sent first.
+   */
   const operationOf = (request: TestRequest): string | undefined =>
     ((request.isAccepted ? distinct.get(kindOf(request)) : undefined) ?? accepted.get(request.label)?.[0])
       ?.id;
@@ -133,5 +152,8 @@ export function createSource(requests: readonly TestRequest[], replays: Replays)
   };
 }
 
-/** Joins the headers for comparing requests. Omits `Host`, because supertest opens a new port for each request. */
+/**
+ * Joins the headers for comparing requests. Omits `Host`, because supertest opens a new port for each
+ * request.
+ */
 const sentHeaders = ({ headers }: TestRequest): string => headers.filter(([name]) => name !== "host").join();

@@ -42,7 +42,10 @@ function sendOnce(clients: StartedInstance, request: TestRequest, target: Target
   });
 }
 
-/** Retries once from a new client address after a 429. @throws if the outcome is unknown (5xx or network error) */
+/**
+ * Retries once from a new client address after a 429. @throws if the outcome is unknown (5xx or network
+ * error)
+ */
 export async function send(clients: StartedInstance, request: TestRequest, target: Target): Promise<Output> {
   let output = await sendOnce(clients, request, target);
   if (output.status === 429) {
@@ -54,7 +57,10 @@ export async function send(clients: StartedInstance, request: TestRequest, targe
   throw new Error(`HTTP ${output.status} ${text.replaceAll(/<head\b.*?<\/head>|<[^<>]*>/gs, " ")}`);
 }
 
-/** Returns the values that the request sends, so that the checks can distinguish client data from server-generated data. */
+/**
+ * Returns the values that the request sends, so that the checks can distinguish client data from
+ * server-generated data.
+ */
 export function valuesOf({ method, path, headers, body: base64 }: TestRequest): Data {
   const url = new URL(`http://service/${path.slice(1)}`);
   const text = Buffer.from(base64, "base64").toString() || undefined;

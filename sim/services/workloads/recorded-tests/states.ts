@@ -1,8 +1,14 @@
-/** Stores a test suite's database states as diffs: each row once, and each table version as changes to an earlier version. */
+/**
+ * Stores a test suite's database states as diffs: each row once, and each table version as changes to an
+ * earlier version.
+ */
 import { memoized } from "../../../engine/kernel/collections.ts";
 import { type StateKind, surplus, type Tables } from "../../stores/stored-state.ts";
 
-/** `earlier` is an index into `versions` (null for an empty table). `added` and `removed` are indexes into `rows`. */
+/**
+ * `earlier` is an index into `versions` (null for an empty table). `added` and `removed` are indexes into
+ * `rows`.
+ */
 type Version = readonly [
   kind: StateKind,
   table: string,

@@ -1,4 +1,7 @@
-/** The file that `record` writes for a test suite: each request, with the stored state and time before it. Contains secrets. */
+/**
+ * The file that `record` writes for a test suite: each request, with the stored state and time before it.
+ * Contains secrets.
+ */
 import { createHash } from "node:crypto";
 import { tryOr } from "../../../engine/kernel/try-or.ts";
 import { readInput } from "../../nodejs/files/inputs.ts";
@@ -8,7 +11,10 @@ import type { States } from "./states.ts";
 export const SUITE_VERSION = 1;
 
 export interface TestRequest {
-  /** The request's id and operation name. It is derived from the test, so saved plans still match later recordings. */
+  /**
+   * The request's id and operation name. It is derived from the test, so saved plans still match later
+   * recordings.
+   */
   readonly id: string;
   /** The test's file and title. Empty if the test runner is not recognized. */
   readonly test: string;

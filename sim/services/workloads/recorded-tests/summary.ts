@@ -7,7 +7,10 @@ import { distinctOf, type Replays, REPLAYS_MAX } from "./choose.ts";
 import type { TestRequest } from "./suite.ts";
 
 export interface ReplaySummary {
-  /** The number of write routes that accepted a request in the tests. `workedCount` is how many also did in a replay. */
+  /**
+   * The number of write routes that accepted a request in the tests. `workedCount` is how many also did in a
+   * replay.
+   */
   readonly writeCount: number;
   readonly workedCount: number;
   readonly notes: readonly string[];

@@ -1,4 +1,7 @@
-/** Changes one body field of a recorded test request. A plan writes this as the request's id, a space, and the field as JSON. */
+/**
+ * Changes one body field of a recorded test request. A plan writes this as the request's id, a space, and the
+ * field as JSON.
+ */
 import type { Data } from "../../../engine/contract/history.ts";
 import { jsonOf } from "../openapi/json.ts";
 import { type BodyField, withFieldSet } from "../request-source.ts";

@@ -1,10 +1,13 @@
-/** Extracts values that are embedded in a response's strings: scripts, attributes, nested JSON, URLs and cookies. */
+/**
+ * Extracts values that are embedded in a response's strings: scripts, attributes, nested JSON, URLs and
+ * cookies.
+ */
 import { type Fields, leavesOf } from "../openapi/json.ts";
 import { isGenerated } from "./http-request.ts";
 
 /**
- * Matches a quoted string with the name before it, or a numeric id. A parser would not do, because the text may be JavaScript,
- * JSON inside a JavaScript string, or a framework's streaming format.
+ * Matches a quoted string with the name before it, or a numeric id. A parser would not do, because the text
+ * may be JavaScript, JSON inside a JavaScript string, or a framework's streaming format.
  */
 const LITERAL =
   /(?:(?<![\w$-])([\w$-]{1,60})\\*["']?\]?\s{0,9}[:=]\s{0,9})?\\*["'`]([\w+/=.:|~%-]{6,2000})(?=\\*["'`])|\b(\w{0,40}(?:id|Id))\\*"?: ?(\d{1,20})\b/g;

@@ -40,7 +40,9 @@ export interface Place {
   readonly isKey?: boolean;
 }
 
-/** Matches a path segment. `#` is also a separator, because socket paths have a namespace or event after it. */
+/**
+ * Matches a path segment. `#` is also a separator, because socket paths have a namespace or event after it.
+ */
 const SEGMENT = /(?:\{\{[^{}/]*\}\}|[^/#])+/g;
 
 export type Change = (value: Id, place: Place) => unknown;
@@ -81,7 +83,10 @@ export const isGenerated = (text: string): boolean =>
   /^\d+$|\d{4}|^[\da-f]{8}-[\da-f]{4}-|(?:\d[A-Za-z]+){2}\d|(?:[a-z]{1,2}[A-Z]{1,3}){4}/.test(text) ||
   /(?=[a-z]*\d[a-z\d]*[a-z])[a-z\d]{12}/i.test(text);
 
-/** Describes a GraphQL request, or returns undefined for other requests. For a persisted query, only the name is known. */
+/**
+ * Describes a GraphQL request, or returns undefined for other requests. For a persisted query, only the name
+ * is known.
+ */
 export function graphqlOf({ query, body }: HttpRequest): { name: string; isRead: boolean } | undefined {
   const { query: document, operationName, extensions } = isObject(body) ? body : query;
   const access = graphqlAccess(JSON.stringify({ query: document, operationName }));

@@ -1,4 +1,7 @@
-/** Builds the workload and invariants for `recorded()`. This module is loaded only when a system uses `recorded()`. */
+/**
+ * Builds the workload and invariants for `recorded()`. This module is loaded only when a system uses
+ * `recorded()`.
+ */
 import { z } from "zod";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
@@ -66,7 +69,10 @@ const settingsSchema = z.strictObject({
 
 const CREATION_WEIGHT = 4;
 
-/** Reads the recording early, since the simulated start time depends on it. On failure, `loadRecorded` reports the error later. */
+/**
+ * Reads the recording early, since the simulated start time depends on it. On failure, `loadRecorded` reports
+ * the error later.
+ */
 export async function openRecorded(given: unknown, machineFile: string): Promise<Source | undefined> {
   const { source } = fieldsOf(given);
   if (typeof source !== "string") return undefined;
@@ -74,8 +80,8 @@ export async function openRecorded(given: unknown, machineFile: string): Promise
 }
 
 /**
- * @param read the result of `openRecorded`. During a simulation, pass the parsed script, since virtual time does not wait for
- * file I/O
+ * @param read the result of `openRecorded`. During a simulation, pass the parsed script, since virtual time
+ * does not wait for file I/O
  * @throws WorkloadError or ProgramError
  */
 export async function loadRecorded(
@@ -106,7 +112,8 @@ export async function loadRecorded(
   });
   const operations = operationsOf(steps);
   const first = baselines.get(variants[0]) as Baseline;
-  // Drop anonymous users' operations that were rejected. They may work only once, like creating the first admin.
+  // Drop anonymous users' operations that were rejected. They may work only once, like creating the first
+  // admin.
   for (const [f, same] of operations)
     if (same[0].account === VISITOR && refusalOf(same, first) && operations.size > 1) operations.delete(f);
   const sentOnce = new Map(
@@ -239,7 +246,9 @@ function stepsOf(script: Script, basePath: string, { isNewCheckout }: WorkloadCo
   }));
 }
 
-/** Starts the client of a run with random faults. `templates` holds the request to send for each operation. */
+/**
+ * Starts the client of a run with random faults. `templates` holds the request to send for each operation.
+ */
 function startClient(
   client: Client,
   baseline: Baseline,

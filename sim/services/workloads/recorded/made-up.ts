@@ -10,7 +10,10 @@ const ALPHABETS: Readonly<Record<string, string>> = {
   e: "aeiou",
 };
 const WORD = "aeaeaeaea";
-/** Each pattern character that is a key of `ALPHABETS` is replaced by a random one from that alphabet. Others are kept. */
+/**
+ * Each pattern character that is a key of `ALPHABETS` is replaced by a random one from that alphabet. Others
+ * are kept.
+ */
 const FORMS: Readonly<Record<string, readonly [before: string, pattern: string, after?: string]>> = {
   word: ["", WORD],
   text: ["", `Aeae ${WORD}`],

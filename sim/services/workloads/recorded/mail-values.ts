@@ -7,8 +7,9 @@ import { namedSegments } from "./response-parts.ts";
 const ADDRESS = /\b[a-z][a-z\d+.-]*:\/\/[^\s<>"]*[^\s<>".,;:!?)\]]/gi;
 
 /**
- * Returns the query parameters of the email's URLs, and their path segments, each named after the preceding word. By default,
- * `code` is the first number or upper-case word with a digit, and `token` is the longest word of 16 or more characters.
+ * Returns the query parameters of the email's URLs, and their path segments, each named after the preceding
+ * word. By default, `code` is the first number or upper-case word with a digit, and `token` is the longest
+ * word of 16 or more characters.
  */
 export function valuesInMail({
   subject,

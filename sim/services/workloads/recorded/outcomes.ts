@@ -1,4 +1,6 @@
-/** Reports which recorded requests succeeded in the fault-free replay, as outcomes and as notes for the user. */
+/**
+ * Reports which recorded requests succeeded in the fault-free replay, as outcomes and as notes for the user.
+ */
 import { shortList } from "../../../engine/check/wording.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
@@ -16,22 +18,34 @@ const RESPONSE_LENGTH_MAX = 100;
 /** A POST with one of these words in its label counts as a read, unless it was seen to have an effect. */
 const READ_WORDS = /[/ ._-](?:get|list|fetch|load|find|search|query|count|check|verify|validate)/i;
 
-/** Recorded requests that differ only in their values form one operation, which is named after the first of them. */
+/**
+ * Recorded requests that differ only in their values form one operation, which is named after the first of
+ * them.
+ */
 export type Operations = ReadonlyMap<string, readonly [RecordedStep, ...RecordedStep[]]>;
 
-/** Returns the rejection of an operation's first recorded request if all were rejected, or undefined if any succeeded. */
+/**
+ * Returns the rejection of an operation's first recorded request if all were rejected, or undefined if any
+ * succeeded.
+ */
 export const refusalOf = (
   same: readonly [RecordedStep, ...RecordedStep[]],
   { refused }: Baseline,
 ): Sent | undefined => (same.every((step) => refused.has(step)) ? refused.get(same[0]) : undefined);
 
-/** Like `refusalOf`, but a request also fails if it works only because ids in different tables happen to be equal. */
+/**
+ * Like `refusalOf`, but a request also fails if it works only because ids in different tables happen to be
+ * equal.
+ */
 function failureOf(same: readonly RecordedStep[], { refused, unconfirmed }: Baseline): Sent | undefined {
   const failures = same.map((step) => refused.get(step) ?? unconfirmed?.get(step.name));
   return failures.includes(undefined) ? undefined : failures[0];
 }
 
-/** Returns the rejected sign-in requests, or none if signing in works without them (as when seed data has done the setup). */
+/**
+ * Returns the rejected sign-in requests, or none if signing in works without them (as when seed data has done
+ * the setup).
+ */
 export function failedSignIn(operations: Operations, baseline: Baseline): [RecordedStep, Sent][] {
   const refused = [...baseline.refused].filter(([step]) => step.isSignIn);
   const hasLogin = [...baseline.service.templates.values()].some(

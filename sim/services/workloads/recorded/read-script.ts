@@ -1,4 +1,7 @@
-/** Converts a recording to a replay script (requests with placeholders), and to the request file that `init --from` writes. */
+/**
+ * Converts a recording to a replay script (requests with placeholders), and to the request file that
+ * `init --from` writes.
+ */
 import { WALL_START_MS } from "../../../engine/world/clocks/machine-clock.ts";
 import { WorkloadError } from "../generated-workload.ts";
 import type { Route } from "../openapi/routes.ts";
@@ -14,11 +17,17 @@ import { readValues, valuesText } from "./script/values-file.ts";
 export interface ScriptOptions {
   /** The recording's name in error messages. */
   readonly name: string;
-  /** The service's environment variables. A recorded password or key that equals one of them is replaced by the variable's name. */
+  /**
+   * The service's environment variables. A recorded password or key that equals one of them is replaced by
+   * the variable's name.
+   */
   readonly env?: Readonly<Record<string, string>>;
   /** The service's host in the recording. Defaults to the host with the most kinds of write requests. */
   readonly host?: string | undefined;
-  /** Loads the project's source text, which decides which recorded values are safe to keep. Not called for a request file. */
+  /**
+   * Loads the project's source text, which decides which recorded values are safe to keep. Not called for a
+   * request file.
+   */
   readonly sources?: () => Sources;
   /** The wall-clock time at the start of a run. Defaults to the time of the recording. */
   readonly startMs?: number | undefined;
@@ -35,7 +44,8 @@ export interface Source {
 }
 
 /**
- * @param source the path of a recording or of a request file written by `init`, or parsed requests such as `parseCurl` returns
+ * @param source the path of a recording or of a request file written by `init`, or parsed requests such as
+ * `parseCurl` returns
  * @throws WorkloadError, whose message never quotes the content
  */
 export async function readSource(source: string | readonly RecordedRequest[], name: string): Promise<Source> {
@@ -81,14 +91,20 @@ export async function readScript(
 }
 
 export interface RequestsFile {
-  /** YAML for `recorded("./requests.yaml")`, without the passwords, tokens and personal data of the recording. */
+  /**
+   * YAML for `recorded("./requests.yaml")`, without the passwords, tokens and personal data of the recording.
+   */
   readonly text: string;
   /**
-   * The recorded values of variables that `text` uses but the service does not set, such as `CACHE_SIM_USER` and
-   * `CACHE_SIM_PASSWORD` for an existing account. `recorded()` reads them from `process.env`. Never write or print the values.
+   * The recorded values of variables that `text` uses but the service does not set, such as `CACHE_SIM_USER`
+   * and `CACHE_SIM_PASSWORD` for an existing account. `recorded()` reads them from `process.env`. Never write
+   * or print the values.
    */
   readonly variables: Readonly<Record<string, string>>;
-  /** JSON with the placeholders' recorded values, used when the service rejects generated ones. Keep it out of git. */
+  /**
+   * JSON with the placeholders' recorded values, used when the service rejects generated ones. Keep it out of
+   * git.
+   */
   readonly values: string;
   /** Messages that say which requests were left out, and why. */
   readonly notes: readonly string[];

@@ -1,4 +1,7 @@
-/** Extracts the values in a response that later requests can use, and decides whether the service accepted the request. */
+/**
+ * Extracts the values in a response that later requests can use, and decides whether the service accepted the
+ * request.
+ */
 import { unescape } from "node:querystring";
 import { Parser } from "htmlparser2";
 import { isErrorBody } from "../../calls/error-body.ts";
@@ -113,7 +116,10 @@ export const requestPart = ({ path, headers }: HttpRequest): Fields =>
 export const isRefusal = ({ status, parts, error }: Reply): boolean =>
   status >= 400 || error !== undefined || isErrorBody(parts.body);
 
-/** Detects a rejected form by its redirect: back to the same sign-up page, or to a URL with an `error` parameter. */
+/**
+ * Detects a rejected form by its redirect: back to the same sign-up page, or to a URL with an `error`
+ * parameter.
+ */
 function errorOfRedirect({ path }: HttpRequest, location: URL | undefined): string | undefined {
   if (location === undefined) return undefined;
   const isBack = location.pathname === path && SIGN_UP_PAGE.test(path);

@@ -1,4 +1,7 @@
-/** Parses `text/event-stream` (HTML standard, section 9.2.6). Returns a function that takes each chunk of bytes. */
+/**
+ * Parses `text/event-stream` (HTML standard, section 9.2.6). Returns a function that takes each chunk of
+ * bytes.
+ */
 export function createEventReader(
   onEvent: (event: string, data: string) => void,
 ): (bytes: Uint8Array) => void {

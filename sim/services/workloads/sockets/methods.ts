@@ -1,6 +1,7 @@
 /**
- * Socket actions are written as requests with pseudo-methods such as `EMIT`, so that id references, logins and placeholders work
- * as they do for HTTP. The path may end with `#event`, `#/namespace` or `#/namespace#event`.
+ * Socket actions are written as requests with pseudo-methods such as `EMIT`, so that id references, logins
+ * and placeholders work as they do for HTTP. The path may end with `#event`, `#/namespace` or
+ * `#/namespace#event`.
  */
 
 /** Maps each pseudo-method that sends a message to the pseudo-method that opens its connection. */
@@ -14,13 +15,21 @@ export const isOnSocket = (label: string): boolean => SOCKET_METHODS.includes(me
 export const isMessage = (label: string): boolean => Object.hasOwn(CONNECTION_OF, methodIn(label));
 export const isListener = (label: string): boolean => isOnSocket(label) && !isMessage(label);
 
-/** Appended to an operation's label while its client connects, subscribes or disconnects, as opposed to sending the message. */
+/**
+ * Appended to an operation's label while its client connects, subscribes or disconnects, as opposed to
+ * sending the message.
+ */
 export const HANDSHAKE = "/handshake";
 
-/** A placeholder for the login's `Authorization` token. It can be used in Socket.IO's `auth`, in a message or in the query. */
+/**
+ * A placeholder for the login's `Authorization` token. It can be used in Socket.IO's `auth`, in a message or
+ * in the query.
+ */
 export const TOKEN = "$token";
 
-/** A pseudo-header that is never sent. Requests with the same value share one connection, which stays open. */
+/**
+ * A pseudo-header that is never sent. Requests with the same value share one connection, which stays open.
+ */
 export const KEEP_OPEN = "x-keep-open";
 
 /** Encodes a Socket.IO namespace or event name as a URL fragment. */

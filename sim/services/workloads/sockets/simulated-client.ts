@@ -13,13 +13,19 @@ export interface SocketRun {
   readonly kernel: Kernel;
   /** The kernel's scheduling lane for the client machine. */
   readonly lane: number;
-  /** The decoded calls. Empty unless the plan itself requires decoding, so that a replay waits exactly as long as the original run. */
+  /**
+   * The decoded calls. Empty unless the plan itself requires decoding, so that a replay waits exactly as long
+   * as the original run.
+   */
   readonly calls: () => readonly LiveCall[];
   readonly pushes: Effect[] | undefined;
 }
 
 const QUIET_MS = 50;
-/** Limits the wait for the server's calls to finish, because a call such as a blocking stream read may never return. */
+/**
+ * Limits the wait for the server's calls to finish, because a call such as a blocking stream read may never
+ * return.
+ */
 const SETTLE_MS_MAX = 1000;
 
 export function simulatedSocketClient(

@@ -1,6 +1,7 @@
 /**
- * Performs a socket action behind a `fetch`-like interface. Each request opens its own connection, with its own handshake and
- * subscriptions, so it can go to any machine at any time and does not depend on earlier requests.
+ * Performs a socket action behind a `fetch`-like interface. Each request opens its own connection, with its
+ * own handshake and subscriptions, so it can go to any machine at any time and does not depend on earlier
+ * requests.
  */
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import { isErrorBody } from "../../calls/error-body.ts";
@@ -15,7 +16,9 @@ export interface SocketHost extends Platform {
   readonly settle: () => Promise<void>;
   /** Runs `work` without attributing it to the current operation, and then resumes that operation. */
   readonly aside: <T>(work: () => Promise<T>) => Promise<T>;
-  /** Collects the messages that listening clients receive. If it is undefined, they disconnect immediately. */
+  /**
+   * Collects the messages that listening clients receive. If it is undefined, they disconnect immediately.
+   */
   readonly pushes?: Effect[] | undefined;
 }
 
@@ -24,7 +27,10 @@ interface Connection {
   /** Rejects when the connection ends. */
   readonly ended: Promise<never>;
   readonly opened: Promise<void>;
-  /** Resolves to the acknowledgement. If none is requested, resolves to an error message received in the meantime, or undefined. */
+  /**
+   * Resolves to the acknowledgement. If none is requested, resolves to an error message received in the
+   * meantime, or undefined.
+   */
   send(message: Message): Promise<unknown>;
   close(): void;
 }
@@ -79,7 +85,8 @@ export class SocketClient {
     let stays = false;
     try {
       await aside(async () => {
-        // Wait before sending, because a server may register its handlers only after it has looked up the user.
+        // Wait before sending, because a server may register its handlers only after it has looked up the
+        // user.
         await whileOpen(connection.opened.then(settle));
         for (const each of subscriptions) await whileOpen(connection.send(each));
       });

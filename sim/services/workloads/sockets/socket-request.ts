@@ -1,4 +1,6 @@
-/** Parses `fetch` arguments into a socket action: the connection, the subscriptions and the message to send. */
+/**
+ * Parses `fetch` arguments into a socket action: the connection, the subscriptions and the message to send.
+ */
 import { unescape } from "node:querystring";
 import { type Fields, fieldsOf, isObject } from "../openapi/json.ts";
 import { CONNECTION_OF, isMessage, KEEP_OPEN, TOKEN } from "./methods.ts";

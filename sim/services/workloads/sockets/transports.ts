@@ -38,7 +38,10 @@ export interface Transport {
 
 type Connect = (request: SocketRequest, events: Events, platform: Platform) => Transport;
 
-/** Close codes that mean a failure and not a rejection (RFC 6455, 7.4.1): going away, no close frame, and server errors. */
+/**
+ * Close codes that mean a failure and not a rejection (RFC 6455, 7.4.1): going away, no close frame, and
+ * server errors.
+ */
 const FAILURE_CODES = new Set([1001, 1006, 1011, 1012, 1013, 1014]);
 
 const connectWebSocket: Connect = ({ url, headers: all }, { opened, received, ended }, { require }) => {

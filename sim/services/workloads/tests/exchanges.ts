@@ -29,7 +29,8 @@ export async function fetchExchange(
 /** supertest has no public API for reading a request, so this uses superagent's private fields. */
 export function supertestExchange(test: object, service: URL): (response: object) => RecordedRequest {
   const { method, _data: data, _formData: form } = fieldsOf(test);
-  // Copy the parts now, since form-data empties its list while sending. A function in the list marks the end of a part.
+  // Copy the parts now, since form-data empties its list while sending. A function in the list marks the end
+  // of a part.
   const parts = listOf(fieldsOf(form)["_streams"]).map((part) =>
     typeof part === "function" ? "\r\n" : textOf(part),
   );

@@ -15,7 +15,9 @@ export interface Target extends Pick<FileOptions, "service" | "env" | "signal"> 
 }
 
 export interface Baseline {
-  /** The tests that must pass after faults, by index in their file, since a test name may contain random data. */
+  /**
+   * The tests that must pass after faults, by index in their file, since a test name may contain random data.
+   */
   readonly judges: ReadonlyMap<TestFile, ReadonlySet<number>>;
   readonly notes: readonly string[];
 }
@@ -24,9 +26,14 @@ export interface Failure extends TestResult {
   readonly file: string;
 }
 
-/** The pause before each attempt. The first attempt may hit broken connections, or clean up data for the next. */
+/**
+ * The pause before each attempt. The first attempt may hit broken connections, or clean up data for the next.
+ */
 const PAUSES_MS = [0, 2000, 8000];
-/** The minimum test timeout. Simulated networks are slower than the loopback interface that tests are written for. */
+/**
+ * The minimum test timeout. Simulated networks are slower than the loopback interface that tests are written
+ * for.
+ */
 export const TIMEOUT_MS = 15_000;
 const INTERRUPTIONS_MAX = 6;
 
@@ -79,8 +86,8 @@ export async function measureBaseline(
 }
 
 /**
- * Runs a test file once without faults, and returns it with the configuration that works. The notes list how this differs from
- * the real test runner, or from the service's settings.
+ * Runs a test file once without faults, and returns it with the configuration that works. The notes list how
+ * this differs from the real test runner, or from the service's settings.
  *
  * @throws WorkloadError
  */
@@ -106,7 +113,8 @@ export async function firstRun(client: Client, given: TestFile, options: Target 
       run = plain;
     }
   }
-  // List database variables that differ from the service's. Skip those that it lacks, unless their value mentions "test".
+  // List database variables that differ from the service's. Skip those that it lacks, unless their value
+  // mentions "test".
   const { serviceEnv } = options;
   const differing = Object.entries(run.env)
     .filter(([variable, value]) => STORAGE_VARIABLE.test(variable) && value !== serviceEnv[variable])
@@ -138,7 +146,10 @@ function problemOf(tests: readonly TestResult[], { service }: Target): string | 
   return `its tests send nothing to the service: use supertest, or fetch from process.env.SERVICE_URL (${service.origin})`;
 }
 
-/** Retries the `wanted` tests. Returns those that never passed, with their last result if every attempt reached them. */
+/**
+ * Retries the `wanted` tests. Returns those that never passed, with their last result if every attempt
+ * reached them.
+ */
 async function retryFile(
   client: Client,
   file: TestFile,

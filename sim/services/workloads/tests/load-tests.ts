@@ -1,4 +1,6 @@
-/** Builds the workload and invariant for `tests()`. This module is loaded only when a system uses `tests()`. */
+/**
+ * Builds the workload and invariant for `tests()`. This module is loaded only when a system uses `tests()`.
+ */
 import { z } from "zod";
 import { shortList } from "../../../engine/check/wording.ts";
 import type { Invariant } from "../../../engine/contract/invariant.ts";
@@ -128,7 +130,10 @@ function runnerOf(path: string): Runner {
     : "jest";
 }
 
-/** Runs all tests on one client, since they assume that nobody else changes their data. A file may run until the end of the run. */
+/**
+ * Runs all tests on one client, since they assume that nobody else changes their data. A file may run until
+ * the end of the run.
+ */
 function withOneTester(plan: Plan): Plan {
   const { healMs, endMs } = plan.phases;
   const operations = plan.operations.flatMap((each) => {

@@ -6,7 +6,10 @@ import { fetchExchange, supertestExchange } from "./exchanges.ts";
 import { requireFrom } from "./runner-modules.ts";
 
 export interface RequestWatch {
-  /** Decides whether to interrupt a request in an otherwise fault-free run: `drop` never sends it, `lose` hides its response. */
+  /**
+   * Decides whether to interrupt a request in an otherwise fault-free run: `drop` never sends it, `lose`
+   * hides its response.
+   */
   sending(method: string): "send" | "drop" | "lose";
   answered(request: string, status: number | undefined): void;
   /** Called with each request to the service that got a response. */

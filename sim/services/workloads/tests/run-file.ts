@@ -1,4 +1,7 @@
-/** Runs a test file once, in a new thread on the client machine, so that each run gets fresh modules and connections. */
+/**
+ * Runs a test file once, in a new thread on the client machine, so that each run gets fresh modules and
+ * connections.
+ */
 import { stripVTControlCharacters } from "node:util";
 import { createEnvironment, type Environment } from "../../nodejs/process/environment.ts";
 import type { LoadSettings, Modules } from "../../nodejs/program/module-access.ts";
@@ -110,7 +113,10 @@ function inThread(
   });
 }
 
-/** Loads the runner configuration for a test file. On failure, returns the file unchanged along with the error. */
+/**
+ * Loads the runner configuration for a test file. On failure, returns the file unchanged along with the
+ * error.
+ */
 export async function configured(
   client: Client,
   file: TestFile,

@@ -1,6 +1,6 @@
 /**
- * Reads the parts of a Vitest or Jest configuration that tests need. A configuration is code, so it runs on the simulated client
- * machine, where it cannot affect the real computer. Its plugins are not loaded.
+ * Reads the parts of a Vitest or Jest configuration that tests need. A configuration is code, so it runs on
+ * the simulated client machine, where it cannot affect the real computer. Its plugins are not loaded.
  */
 import { tryOr } from "../../../engine/kernel/try-or.ts";
 import { readEnvFile } from "../../../engine/files/env-file.ts";
@@ -33,7 +33,10 @@ export const NO_CONFIG: RunnerConfig = {
   unapplied: [],
 };
 
-/** Matches names like `vitest.config.ts` and `jest-e2e.json`, capturing the tool and any qualifier such as `e2e`. */
+/**
+ * Matches names like `vitest.config.ts` and `jest-e2e.json`, capturing the tool and any qualifier such as
+ * `e2e`.
+ */
 const NAME =
   /^(jest|vitest|vite)(?:[.-](?!config)(\w+))?(?:\.config(?:\.(\w+))?\.[cm]?[jt]s|(?:\.config)?\.json)$/;
 
@@ -46,7 +49,10 @@ function foldersOf(file: string): string[] {
   return folder === file ? [] : [folder, ...foldersOf(folder)];
 }
 
-/** Finds the nearest configuration file. One with a qualifier such as `e2e` counts only if the test's path contains that word. */
+/**
+ * Finds the nearest configuration file. One with a qualifier such as `e2e` counts only if the test's path
+ * contains that word.
+ */
 export function findConfig(test: string, runner: Runner): string | undefined {
   const folders = runner === "node" ? [] : foldersOf(test);
   const words = relative(folders.at(-1) ?? "/", test).split(/\W/);
@@ -99,7 +105,10 @@ function mergeConfig(a: unknown, b: unknown): unknown {
     : b;
 }
 
-/** Stubs for the runner and plugin modules that a configuration imports. The real ones need native code and child processes. */
+/**
+ * Stubs for the runner and plugin modules that a configuration imports. The real ones need native code and
+ * child processes.
+ */
 function standIns(project: string): Readonly<Record<string, object>> {
   const same = (config: unknown): unknown => config;
   const lists = { include: [], exclude: [], coverage: { exclude: [] } };
@@ -195,7 +204,10 @@ function jestConfig(jest: Fields, folder: string): RunnerConfig {
   };
 }
 
-/** Ignores aliases that replace an installed package with a mock (`ioredis-mock`), since tests must use the service's database. */
+/**
+ * Ignores aliases that replace an installed package with a mock (`ioredis-mock`), since tests must use the
+ * service's database.
+ */
 function aliasing(
   root: string,
   targetsOf: NonNullable<RunnerConfig["aliasesOf"]>,

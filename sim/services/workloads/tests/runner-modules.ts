@@ -1,4 +1,7 @@
-/** Replacements for `vitest`, `@jest/globals` and `node:test`. `expect` and spies come from the project's installed packages. */
+/**
+ * Replacements for `vitest`, `@jest/globals` and `node:test`. `expect` and spies come from the project's
+ * installed packages.
+ */
 import type * as Module from "node:module";
 import { lazily } from "../../nodejs/global-object.ts";
 import type { Modules } from "../../nodejs/program/module-access.ts";
@@ -44,7 +47,10 @@ const SPIES = [
 ];
 const OF_VITEST =
   "waitFor waitUntil stubEnv unstubAllEnvs stubGlobal unstubAllGlobals hoisted mockObject defineHelper isFakeTimers getRealSystemTime getMockedSystemTime";
-/** Mock methods that can do nothing here: cleanup hooks call them even if nothing was faked, and tests are retried anyway. */
+/**
+ * Mock methods that can do nothing here: cleanup hooks call them even if nothing was faked, and tests are
+ * retried anyway.
+ */
 const NEEDLESS = /^(?:useRealTimers|clearAllTimers|unmock|doUnmock|resetConfig|retryTimes)$/;
 const SNAPSHOTS = [
   "toMatchSnapshot",

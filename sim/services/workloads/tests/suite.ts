@@ -1,4 +1,7 @@
-/** Implements `describe`, `test` and the hooks of Vitest, Jest and `node:test`. They collect tests without running them. */
+/**
+ * Implements `describe`, `test` and the hooks of Vitest, Jest and `node:test`. They collect tests without
+ * running them.
+ */
 import { format } from "node:util";
 
 export type Runner = "vitest" | "jest" | "node";
@@ -29,7 +32,10 @@ interface Options {
   readonly timeout?: number;
 }
 
-/** Parses a name, options, function and timeout, whose order differs between runners. Returns undefined for a skipped test. */
+/**
+ * Parses a name, options, function and timeout, whose order differs between runners. Returns undefined for a
+ * skipped test.
+ */
 export function taskOf(args: readonly unknown[], preset: Options = {}, isSuite = false): Task | undefined {
   const options: Options = { ...preset, ...args.find((each) => typeof each === "object") };
   const body = args.findLast((each) => typeof each === "function") as Body | undefined;
@@ -63,7 +69,10 @@ export function createCollector(runner: Runner) {
       current = parent;
     }
     const changed = (options: Options): Body => definer(isSuite, { ...preset, ...options });
-    /** `each` spreads a row into arguments, without the test context. `for` passes the whole row, then the context. */
+    /**
+     * `each` spreads a row into arguments, without the test context. `for` passes the whole row, then the
+     * context.
+     */
     const table =
       (spreads: boolean) =>
       (given: readonly unknown[], ...cells: unknown[]) =>

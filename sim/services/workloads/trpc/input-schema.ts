@@ -9,7 +9,10 @@ export const NATIVE_TYPE = "x-native-type";
 const DATE = { type: "string", format: "date-time", [NATIVE_TYPE]: "Date" };
 const BIGINT = { type: "integer", [NATIVE_TYPE]: "bigint" };
 
-/** Supports Zod 3, Zod 4 and validators that implement Standard JSON Schema. Returns undefined for any other validator. */
+/**
+ * Supports Zod 3, Zod 4 and validators that implement Standard JSON Schema. Returns undefined for any other
+ * validator.
+ */
 export function inputSchema(parser: unknown): Fields | undefined {
   const { _zod, _def, "~standard": standard } = Object(parser) as Fields;
   try {
@@ -59,7 +62,9 @@ const INNER = ["innerType", "schema", "in", "type"];
 /** The maximum nesting depth of `z.lazy()` schemas. */
 const RECURSIONS_MAX = 2;
 
-/** Converts a Zod 3 schema, since Zod 3 has no built-in converter. `outer` holds the enclosing lazy schemas. */
+/**
+ * Converts a Zod 3 schema, since Zod 3 has no built-in converter. `outer` holds the enclosing lazy schemas.
+ */
 function ofZod3(parser: Zod3, outer: readonly Zod3[]): Fields {
   const { _def: def } = parser;
   const of = (each: unknown): Fields => ofZod3(each as Zod3, outer);

@@ -1,4 +1,7 @@
-/** Converts each query and mutation of a tRPC router to a `Procedure`. Only systems that use `trpc()` load this module. */
+/**
+ * Converts each query and mutation of a tRPC router to a `Procedure`. Only systems that use `trpc()` load
+ * this module.
+ */
 import { isDeepStrictEqual } from "node:util";
 import { trpcStatus } from "../../calls/procedure-calls.ts";
 import { WorkloadError } from "../generated-workload.ts";
@@ -11,7 +14,10 @@ import type { Router, RouterWatch } from "./watch-router.ts";
 
 const UNKNOWN = "noSuchProcedure";
 
-/** Whether a tRPC router is mounted at this path. Detects it by its "not found" error, which quotes the requested procedure. */
+/**
+ * Whether a tRPC router is mounted at this path. Detects it by its "not found" error, which quotes the
+ * requested procedure.
+ */
 export async function isMountedAt(ask: Ask, path: string): Promise<boolean> {
   const { text } = await ask(`${path.replace(/\/$/, "")}/${UNKNOWN}`);
   return text.includes("-32004") && text.includes(`"${UNKNOWN}`);
@@ -91,7 +97,9 @@ function usesSuperjson({ _def }: Router): boolean {
   );
 }
 
-/** Merges the schemas of a procedure's chained `input()` calls. Optional and nullable inputs are always sent. */
+/**
+ * Merges the schemas of a procedure's chained `input()` calls. Optional and nullable inputs are always sent.
+ */
 function joined(schemas: readonly Fields[]): Fields | undefined {
   const parts = schemas.map(withoutNull).filter(({ type }) => type !== "null");
   const [first] = parts;
@@ -110,7 +118,9 @@ function withoutNull(schema: Fields): Fields {
   return only === undefined || others.length > 0 ? schema : fieldsOf(only);
 }
 
-/** Encodes a value in superjson's format: plain JSON, plus a table of the values that represent other types. */
+/**
+ * Encodes a value in superjson's format: plain JSON, plus a table of the values that represent other types.
+ */
 function superjsonOf(value: unknown, schema: unknown): object {
   if (value === undefined) return { json: null, meta: { values: ["undefined"] } };
   const types = new Map<string, unknown[]>();

@@ -1,4 +1,7 @@
-/** Finds the tRPC 10 or 11 router inside a running program, because tRPC offers no API description or introspection. */
+/**
+ * Finds the tRPC 10 or 11 router inside a running program, because tRPC offers no API description or
+ * introspection.
+ */
 import { wrapMethod } from "../../nodejs/replacement.ts";
 import { type Watch, watchPackage } from "../watch-package.ts";
 
@@ -56,7 +59,8 @@ export function watchRouter(): RouterWatch {
       routers = [];
       return watchPackage(modules, file, "@trpc/server", patch);
     },
-    // The root is the largest router. On a tie it is the latest, because a router is created after its children.
+    // The root is the largest router. On a tie it is the latest, because a router is created after its
+    // children.
     root: () => routers.toSorted((a, b) => sizeOf(a) - sizeOf(b)).at(-1),
   };
 }

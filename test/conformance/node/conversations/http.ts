@@ -85,7 +85,8 @@ export const httpConversations: Readonly<Record<string, Conversation>> = {
   "a client that gives up": async (place) => {
     const { to, close } = await serve(place, (received) => {
       received.resume();
-      // The timer starts only when the request has arrived, because a busy computer may need over 30 ms to connect.
+      // The timer starts only when the request has arrived, because a busy computer may need over 30 ms to
+      // connect.
       place.timers.setTimeout(() => request.destroy(), 30);
     });
     const request: http.ClientRequest = place.watch(

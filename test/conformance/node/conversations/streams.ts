@@ -119,7 +119,8 @@ export const streamConversations: Readonly<Record<string, Conversation>> = {
   },
 
   "compression beside timers": async ({ note, timers }) => {
-    // Only from the poll phase does an immediate come before the next result of a thread, however quick that is.
+    // Only from the poll phase does an immediate come before the next result of a thread, however quick that
+    // is.
     await new Promise((resolve) => gzip("first", resolve));
     timers.setImmediate(() => note("order", "immediate"));
     process.nextTick(() => note("order", "tick"));

@@ -45,7 +45,8 @@ test("every measure has an expected value in this file", () => {
 
 describe("measured latency", () => {
   test("Poisson arrivals at half the capacity wait as in an M/D/1 queue", async () => {
-    // Erlang: P(wait <= t) = (1 - r) * sum over k <= t of (r(k - t))^k / k! * exp(r(t - k)), in service times.
+    // Erlang: P(wait <= t) = (1 - r) * sum over k <= t of (r(k - t))^k / k! * exp(r(t - k)), in service
+    // times.
     const share = (t: number): number => {
       let sum = 0;
       for (let k = 0, factorial = 1; k <= t; factorial *= ++k)
@@ -70,7 +71,8 @@ describe("measured latency", () => {
     });
   });
 
-  // Operation i is due at i / 10 ms and ends at i + 1 ms. With a deadline of 720.5 ms, the first 800 of 1,000 succeed.
+  // Operation i is due at i / 10 ms and ends at i + 1 ms. With a deadline of 720.5 ms, the first 800 of 1,000
+  // succeed.
   const nth = (n: number): Expected => [1 + 0.9 * (n - 1), 0.1];
   const overloaded = (mix: object, deadline: string): Plan =>
     planWith("abd", {
@@ -258,7 +260,8 @@ describe("lost writes", () => {
         phases: { safety: "15s", settle: "12s" },
       });
       const key = base.operations[0]?.key ?? "";
-      // n2 takes over at 11 s. The two writes of n1 during the partition are discarded, and a later one hides that.
+      // n2 takes over at 11 s. The two writes of n1 during the partition are discarded, and a later one hides
+      // that.
       const writes = [
         ["c1", 2500],
         ["c2", 11_000],
@@ -417,7 +420,8 @@ describe("measured cache hits", () => {
   });
 
   test("a replica that missed a write is stale until the next write arrives", async () => {
-    // Reads are stale from 2,005 to 3,505 ms. The 50 from 3,005 to 3,495 ms are all that come a second after a write.
+    // Reads are stale from 2,005 to 3,505 ms. The 50 from 3,005 to 3,495 ms are all that come a second after
+    // a write.
     const plan = withPartition(writerAndReader(10, [1000, 2000, 3500]), 1900, 2500, "n2");
     await expectMeasures(plan, {
       convergence: 3505 - 2500,
@@ -551,7 +555,8 @@ describe("an origin database behind the cache", () => {
   ])(
     "that must %s timed-out queries serves the next request after a burst in %i ms",
     async (abandoned, latencyMs) => {
-      // Five queries of 300 ms arrive at 1 s. At their timeout, the fourth has 200 ms left, and the fifth waits.
+      // Five queries of 300 ms arrive at 1 s. At their timeout, the fourth has 200 ms left, and the fifth
+      // waits.
       const plan = originPlan(10, { origin: { concurrency: 1, serviceTime: "300ms", abandoned } });
       const operations = plan.operations
         .slice(0, 6)
@@ -564,8 +569,8 @@ describe("an origin database behind the cache", () => {
   );
 
   test("that hangs for 2 s at half load has drained its queue 2 s later", async () => {
-    // The backlog is 100 queries. Request n after the fault waits 1000 - 10n ms. The last to wait over a quarter
-    // of the timeout is the 87th, from 1740 to 1870 ms.
+    // The backlog is 100 queries. Request n after the fault waits 1000 - 10n ms. The last to wait over a
+    // quarter of the timeout is the 87th, from 1740 to 1870 ms.
     const faults = during(3, 5, { kind: "origin-outage", queries: "hang" });
     await expectMeasures(originPlan(50, { faults, application: { reads: "direct", timeout: "500ms" } }), {
       "time-to-recover": 1900,
@@ -672,7 +677,8 @@ describe("an origin database behind the cache", () => {
   });
 
   test("that is too slow to refill a crashed cache leaves the hit ratio at the share of reads before the crash", async () => {
-    // The first 28 of 100 reads come before the crash. No later query ends within the timeout, so nothing is stored again.
+    // The first 28 of 100 reads come before the crash. No later query ends within the timeout, so nothing is
+    // stored again.
     const plan = originPlan(10, {
       faults: [crash("n1", 3.75, 4.95)],
       application: { warm: true, timeout: "5ms" },

@@ -6,7 +6,9 @@ import { historyWriters } from "../../../../sim/engine/check/formats/write-histo
 import { canonicalText } from "../../../../sim/engine/check/models/call.ts";
 import { hasOrder, recordedHistories } from "./recorded-histories.ts";
 
-/** What Knossos takes a cas-register for: it begins with nil, and a read of nil is right whatever is there. */
+/**
+ * What Knossos takes a cas-register for: it begins with nil, and a read of nil is right whatever is there.
+ */
 function step(state: string, { f, input, output }: RecordedOperation): string | undefined {
   if (f === "read") return output === null || canonicalText(output) === state ? state : undefined;
   if (f === "write") return canonicalText(input);

@@ -113,8 +113,9 @@ export function isExplained(history: History): boolean {
 }
 
 /**
- * What a register with times to live answers, each operation at a moment hidden in its interval. A touch reads at one
- * moment and takes effect at another, within its interval or, without an answer, perhaps never or later.
+ * What a register with times to live answers, each operation at a moment hidden in its interval. A touch
+ * reads at one moment and takes effect at another, within its interval or, without an answer, perhaps never
+ * or later.
  */
 export const genuineKinds = fc
   .array(

@@ -2,8 +2,8 @@ import fc from "fast-check";
 import type { History, Operation, ResultKind } from "../../../../sim/engine/contract/history.ts";
 
 /**
- * Small random histories of one key. Times are a few whole milliseconds, so that operations often touch at one
- * instant.
+ * Small random histories of one key. Times are a few whole milliseconds, so that operations often touch at
+ * one instant.
  */
 
 const UNIT_US = 1000;

@@ -7,8 +7,9 @@ const OPEN_AT_ONCE = 4;
 const LOST = 0.005;
 
 /**
- * Thousands of operations on one register, each at a moment of its own within its interval, a few open at once; some
- * have no answer. With `isWrong`, one read in the last quarter returns a value that was overwritten long before.
+ * Thousands of operations on one register, each at a moment of its own within its interval, a few open at
+ * once; some have no answer. With `isWrong`, one read in the last quarter returns a value that was
+ * overwritten long before.
  */
 export function longHistory(seed: number, count: number, isWrong: boolean): RecordedOperation[] {
   const draw = createDraw(seed);

@@ -7,7 +7,8 @@ import { anyKinds, genuineKinds, isExplained, UNIT_US } from "./every-kind.ts";
 import { amount } from "../../../support/depth.ts";
 
 /**
- * Operations of every kind against the definition by brute force, and against a register that really answers them.
+ * Operations of every kind against the definition by brute force, and against a register that really answers
+ * them.
  */
 
 const SEED = 20261123;

@@ -2,10 +2,11 @@ import type { History, Operation } from "../../../../sim/engine/contract/history
 
 /**
  * The definition itself, by brute force: is there an order of the operations of one key, each at a moment of
- * its own interval, in which a register that starts empty, with deletes and expiry, answers as the clients saw?
+ * its own interval, in which a register that starts empty, with deletes and expiry, answers as the clients
+ * saw?
  *
- * With an allowance for clocks that differ, a value may be missed by that much before its time to live is over,
- * and as each machine has a clock of its own, it may be found again after that.
+ * With an allowance for clocks that differ, a value may be missed by that much before its time to live is
+ * over, and as each machine has a clock of its own, it may be found again after that.
  *
  * Shares nothing with the checkers: no clusters, no zones, no windows.
  */

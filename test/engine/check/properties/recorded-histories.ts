@@ -112,8 +112,8 @@ export interface Step {
 }
 
 /**
- * The definition itself, by trying all orders: is there one that keeps every "returned before it was called", holds all
- * that returned, and is legal? Shares nothing with the searches but what a step does.
+ * The definition itself, by trying all orders: is there one that keeps every "returned before it was called",
+ * holds all that returned, and is legal? Shares nothing with the searches but what a step does.
  *
  * @param step the state after an operation; undefined when it is illegal
  */

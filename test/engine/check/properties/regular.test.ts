@@ -8,8 +8,8 @@ import { record } from "../history-builder.ts";
 import { absences, damaged, garbage, genuine } from "./histories.ts";
 
 /**
- * The definition by brute force: for each get, is there a set of writes that happened before it, in an order that
- * agrees with time, whose last one gives what the get found?
+ * The definition by brute force: for each get, is there a set of writes that happened before it, in an order
+ * that agrees with time, whose last one gives what the get found?
  */
 function isRegular(history: History, allowanceMs = 0): boolean {
   const writes = history.filter(({ kind, result }) => kind !== "get" && result !== "fail");

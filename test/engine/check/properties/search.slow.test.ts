@@ -47,7 +47,10 @@ function bruteForce({ automaton, operations }: SearchProblem): boolean {
   });
 }
 
-/** The history as it was when the operation returned, or just before: what had not returned by then never does. */
+/**
+ * The history as it was when the operation returned, or just before: what had not returned by then never
+ * does.
+ */
 function cutAt(problem: SearchProblem, operation: number, isBefore: boolean): SearchProblem {
   const at = problem.operations[operation]?.returnAt ?? 0;
   return {

@@ -14,7 +14,9 @@ import { assertOrder } from "../../../support/assert-order.ts";
 
 const SEED = 20260127;
 const options = { hasTtl: false, operationsMax: 8 };
-/** Short operations, one after the other or nearly so; each get finds any of the values written by its end. */
+/**
+ * Short operations, one after the other or nearly so; each get finds any of the values written by its end.
+ */
 const stale = fc
   .array(
     fc.record({

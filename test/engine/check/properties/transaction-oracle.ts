@@ -59,8 +59,8 @@ interface Running {
 }
 
 /**
- * Whether snapshots explain what was read: each transaction reads a state that was committed at some moment, and commits
- * at a later one, unless another one has committed a write to one of its keys in the meantime.
+ * Whether snapshots explain what was read: each transaction reads a state that was committed at some moment,
+ * and commits at a later one, unless another one has committed a write to one of its keys in the meantime.
  */
 export function isSnapshotIsolated(transactions: readonly OracleTransaction[], kept: Kept): boolean {
   const search = (

@@ -2,7 +2,10 @@ import fc from "fast-check";
 import type { RecordedOperation } from "../../../../sim/engine/check/formats/recorded-history.ts";
 import { placeByTime } from "../../../../sim/engine/check/formats/place-by-time.ts";
 
-/** Histories of one register in which no value is written twice, with compare-and-sets that follow one another. */
+/**
+ * Histories of one register in which no value is written twice, with compare-and-sets that follow one
+ * another.
+ */
 
 interface Drawn {
   readonly kind: "read" | "write" | "cas" | "delete";
@@ -47,8 +50,8 @@ export function anyHistory(operationsMax: number, hasDeletes: boolean): fc.Arbit
 }
 
 /**
- * What a right register answers: each operation takes effect at a moment of its own, hidden in an interval. With
- * `damage`, one read answers something else.
+ * What a right register answers: each operation takes effect at a moment of its own, hidden in an interval.
+ * With `damage`, one read answers something else.
  */
 export function genuineHistory(
   operationsMax: number,

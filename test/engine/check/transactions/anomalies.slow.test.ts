@@ -5,8 +5,8 @@ import { levelNamed, whyNoLevel } from "../../../../sim/engine/check/transaction
 import { isFull } from "../../../support/depth.ts";
 
 /**
- * "a append x 1, r y [2]" is a transaction of client a, which is answered before the next line begins; "a! ..." was
- * aborted, "a? ..." never heard back, and "a& ..." is answered only at the end.
+ * "a append x 1, r y [2]" is a transaction of client a, which is answered before the next line begins; "a!
+ * ..." was aborted, "a? ..." never heard back, and "a& ..." is answered only at the end.
  */
 async function judge(lines: readonly string[], options: CheckRecordingOptions = {}) {
   const ends: string[] = [];

@@ -1,4 +1,6 @@
-/** `run --changed` finds each kind of edit that brings a race, and skips the pairs that it does not concern. */
+/**
+ * `run --changed` finds each kind of edit that brings a race, and skips the pairs that it does not concern.
+ */
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,7 +1,10 @@
 /** Draws a chart as SVG, for a page or as a file. All coordinates of a `Chart` go from 0 to 1. */
 import { escapeHtml } from "../document.ts";
 
-/** A data point. `low` and `high` bound the confidence interval of y. `text` is shown on hover, and `label` above the point. */
+/**
+ * A data point. `low` and `high` bound the confidence interval of y. `text` is shown on hover, and `label`
+ * above the point.
+ */
 export type ChartPoint = readonly [
   x: number,
   y: number,
@@ -41,7 +44,10 @@ const DASHES = ["none", "6 3", "2 2", "10 3 2 3"];
 const HUES = [220, 10, 150, 40, 280, 190, 330, 90];
 const LOOKS = 2 * HUES.length;
 
-/** The CSS for one series. Each hue is used with two dash patterns, and consecutive series differ in both hue and dashes. */
+/**
+ * The CSS for one series. Each hue is used with two dash patterns, and consecutive series differ in both hue
+ * and dashes.
+ */
 function lookStyle(look: number): string {
   const dashes = DASHES[(look % 2) + 2 * Math.floor(look / HUES.length)] ?? "none";
   return `.look-${look}{color:hsl(${HUES[look % HUES.length] ?? 0} 60% 50%);stroke:currentColor;stroke-dasharray:${dashes}}`;
@@ -80,7 +86,10 @@ ${drawing(chart)}
 </figure>`;
 }
 
-/** Renders a standalone SVG file with its own legend and background, so that it is readable in any Markdown theme. */
+/**
+ * Renders a standalone SVG file with its own legend and background, so that it is readable in any Markdown
+ * theme.
+ */
 export function chartFile(chart: Chart): string {
   let [left, top] = [LINE, HEIGHT + LINE / 2];
   const keys = chart.lines.map(({ name }, index) => {

@@ -99,8 +99,8 @@ function timeChart(
     lines: timelines.map(({ name, timeline }) => ({
       name,
       points: valuesOf(timeline).map((value, index) =>
-        // Skip intervals that lie mostly outside the measured period, and so have no goodput value. They have too few operations
-        // to plot.
+        // Skip intervals that lie mostly outside the measured period, and so have no goodput value. They have
+        // too few operations to plot.
         value === null || timeline.goodput[index] === null
           ? null
           : [

@@ -1,7 +1,10 @@
 import type { PageCall, PageMoment } from "./payload.ts";
 import type { Arrow } from "../arrow.ts";
 
-/** A call's arrows: one for the request, and one for the response if there was one. A message that was never read is drawn as lost. */
+/**
+ * A call's arrows: one for the request, and one for the response if there was one. A message that was never
+ * read is drawn as lost.
+ */
 export function callArrows(call: PageCall): Arrow[] {
   const { id, sentAt, receivedAt, answeredAt, endedAt, result } = call;
   const arrow = (from: number, to: number, start: PageMoment, end: PageMoment | null): Arrow => ({

@@ -6,7 +6,10 @@ import { nameOfTarget, type Select, type SelectionTarget } from "./rows.ts";
 import { storyView } from "./story-view.ts";
 import { createWaterfall } from "./waterfall.ts";
 
-/** The page section for runs of Node.js programs: a violation's explanation, a waterfall of calls, and the selected call's source. */
+/**
+ * The page section for runs of Node.js programs: a violation's explanation, a waterfall of calls, and the
+ * selected call's source.
+ */
 export interface CallsView {
   showStory(story: PageStory | null): void;
   show(target: SelectionTarget): void;

@@ -5,7 +5,10 @@ import { cell, type Select } from "./rows.ts";
 
 const WRITERS_MAX = 4;
 
-/** Renders the database rows that a run changed, with their values before and after, and the calls that wrote to each table. */
+/**
+ * Renders the database rows that a run changed, with their values before and after, and the calls that wrote
+ * to each table.
+ */
 export function changedRowsView(
   rows: readonly PageRow[],
   calls: readonly PageCall[],

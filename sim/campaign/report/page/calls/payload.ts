@@ -1,4 +1,7 @@
-/** The page data for a run of Node.js programs, in addition to its events. Calls are identified by their index in `calls`. */
+/**
+ * The page data for a run of Node.js programs, in addition to its events. Calls are identified by their index
+ * in `calls`.
+ */
 export interface PagePrograms {
   readonly calls: readonly PageCall[];
   /** The source lines around each call site, by file and line number. */
@@ -31,7 +34,10 @@ export interface PageCall {
   readonly isHousekeeping: boolean;
   /** Whether this is an idle poll: a worker asked for work and received none. */
   readonly isIdle: boolean;
-  /** For a database write, a summary derived from its statement and response, such as `orders: 1 row inserted`. */
+  /**
+   * For a database write, a summary derived from its statement and response, such as
+   * `orders: 1 row inserted`.
+   */
   readonly change: string | null;
   /** The operation that the call belongs to, or a machine's background work. */
   readonly group: string;
@@ -57,7 +63,9 @@ export interface PageStep extends PageMoment {
   readonly text: string;
   readonly outcome: string | null;
   readonly source: PageFrame | null;
-  /** The name of the fault that was injected into this call, `again` if the call is a retry, or otherwise "". */
+  /**
+   * The name of the fault that was injected into this call, `again` if the call is a retry, or otherwise "".
+   */
   readonly mark: string;
 }
 

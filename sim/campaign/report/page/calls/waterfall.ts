@@ -92,8 +92,8 @@ export function createWaterfall(
 /**
  * Assigns each log line to the operations whose calls its machine was handling at that instant.
  *
- * The operation that the trace records for the line is used only if it is one of those, or if there are none. It can be wrong:
- * after a wait for a lock or pool, it is the operation that released the resource.
+ * The operation that the trace records for the line is used only if it is one of those, or if there are none.
+ * It can be wrong: after a wait for a lock or pool, it is the operation that released the resource.
  */
 function groupedLogs(
   model: RunModel,

@@ -1,6 +1,6 @@
 /**
- * A PGlite database (PostgreSQL compiled to WebAssembly). Creating one takes seconds of CPU time, so a process reuses it for all
- * runs and resets it before each. It gets its time and randomness from the caller.
+ * A PGlite database (PostgreSQL compiled to WebAssembly). Creating one takes seconds of CPU time, so a
+ * process reuses it for all runs and resets it before each. It gets its time and randomness from the caller.
  */
 import { WALL_START_MS } from "../../../../engine/world/clocks/machine-clock.ts";
 import { matchSettings } from "../../../backends/settings/match-settings.ts";
@@ -56,7 +56,8 @@ export async function createDatabase(
     extensions: { libraries: libraries.plugin },
   });
   const { FS } = database.Module;
-  // Replace the default random devices, which buffer random bytes and would carry them from one run to the next.
+  // Replace the default random devices, which buffer random bytes and would carry them from one run to the
+  // next.
   for (const name of ["random", "urandom"]) {
     FS.unlink(`/dev/${name}`);
     FS.createDevice("/dev", name, () => Math.floor(present.random() * 256), null);
@@ -107,7 +108,10 @@ async function load(schema: Schema, exchange: SendMessages): Promise<AppliedSche
   return { notes: [...applied.notes, ...notes], defaults: await session.defaults() };
 }
 
-/** Returns a fixed clock and random sequence for use outside of runs, so that every process builds the same database. */
+/**
+ * Returns a fixed clock and random sequence for use outside of runs, so that every process builds the same
+ * database.
+ */
 export function fixedEnvironment(nowMs: number): PgliteEnvironment {
   let state = 1;
   return {

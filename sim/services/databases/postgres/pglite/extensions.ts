@@ -1,10 +1,11 @@
 /**
- * The extensions that PGlite ships, for schemas and for programs. Their files are unpacked when PostgreSQL first looks for one, and
- * a shared library is compiled when PostgreSQL loads it.
+ * The extensions that PGlite ships, for schemas and for programs. Their files are unpacked when PostgreSQL
+ * first looks for one, and a shared library is compiled when PostgreSQL loads it.
  *
- * A library cannot be unloaded, and restoring the snapshot would wipe the static data of one that a run has loaded. So that data goes
- * into memory that was set aside before the snapshot, and is put back there for each run as it was just after loading. PostgreSQL's
- * own heap is the same whether a run is the first to load the library or not.
+ * A library cannot be unloaded, and restoring the snapshot would wipe the static data of one that a run has
+ * loaded. So that data goes into memory that was set aside before the snapshot, and is put back there for
+ * each run as it was just after loading. PostgreSQL's own heap is the same whether a run is the first to load
+ * the library or not.
  */
 import { createRequire } from "node:module";
 import posix from "node:path/posix";
@@ -49,7 +50,10 @@ export interface Libraries {
 export function createLibraries(): Libraries {
   let calloc: WasmFunction;
   let reserved: { readonly module: EmscriptenModule; next: number; readonly end: number } | null = null;
-  /** Whether the next allocation is for a library's static data, which Emscripten allocates first when it loads a library. */
+  /**
+   * Whether the next allocation is for a library's static data, which Emscripten allocates first when it
+   * loads a library.
+   */
   let isLoading = false;
   const images: { readonly start: number; readonly bytes: Uint8Array }[] = [];
 
@@ -99,15 +103,20 @@ export function createLibraries(): Libraries {
   };
 }
 
-/** Wraps a function of type `(i32, i32) => i32` as a WebAssembly function, since Emscripten accepts only those as exports. */
+/**
+ * Wraps a function of type `(i32, i32) => i32` as a WebAssembly function, since Emscripten accepts only those
+ * as exports.
+ */
 function toWasmFunction(f: WasmFunction): WasmFunction {
-  // These bytes encode (module (import "e" "f" (func $f (param i32 i32) (result i32))) (export "f" (func $f))).
+  // These bytes encode (module (import "e" "f" (func $f (param i32 i32) (result i32))) (export "f" (func
+  // $f))).
   const bytes = Buffer.from("0061736d0100000001070160027f7f017f02070101650166000007050101660000", "hex");
   return new WebAssembly.Instance(new WebAssembly.Module(bytes), { e: { f } }).exports["f"] as WasmFunction;
 }
 
 /**
- * Installs all extension files lazily, when PostgreSQL lists the extension folder or looks up a missing file in it.
+ * Installs all extension files lazily, when PostgreSQL lists the extension folder or looks up a missing file
+ * in it.
  *
  * @param main the main file of the PGlite package
  */

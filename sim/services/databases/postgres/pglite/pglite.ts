@@ -38,7 +38,9 @@ export interface LoadedPGlite {
 
 type Body = (module: object, ...names: readonly unknown[]) => void;
 
-/** @param from the file from which PGlite is resolved @returns the package's main file @throws BackendError */
+/**
+ * @param from the file from which PGlite is resolved @returns the package's main file @throws BackendError
+ */
 export const findPGlite = (from: string): string => findPackages("PGlite", from, NEEDS.pglite.packages)[0];
 
 /** @param main the main file of the PGlite package */
@@ -47,7 +49,10 @@ export function versionOf(main: string): string {
   return (JSON.parse(manifest) as { readonly version: string }).version;
 }
 
-/** @param from the file from which PGlite is resolved @param originMs the wall time at which PGlite's monotonic clock shows 0 */
+/**
+ * @param from the file from which PGlite is resolved @param originMs the wall time at which PGlite's
+ * monotonic clock shows 0
+ */
 export function loadPGlite(from: string, present: () => PgliteEnvironment, originMs: number): LoadedPGlite {
   const main = findPGlite(from);
   const file = hostPath(main);
@@ -83,7 +88,8 @@ export function loadPGlite(from: string, present: () => PgliteEnvironment, origi
 }
 
 /**
- * Returns the files of an empty database. Creating them takes most of the startup time, so they are kept on disk.
+ * Returns the files of an empty database. Creating them takes most of the startup time, so they are kept on
+ * disk.
  *
  * @param main the main file of the PGlite package
  */

@@ -1,6 +1,6 @@
 /**
- * The server program of a `postgres()` machine. PGlite has a single session, so one client at a time uses it for a whole
- * transaction, as if that transaction locked everything.
+ * The server program of a `postgres()` machine. PGlite has a single session, so one client at a time uses it
+ * for a whole transaction, as if that transaction locked everything.
  */
 import { createServer, type Socket } from "node:net";
 import { Input, withoutWaiting } from "../../../../engine/wire/input.ts";
@@ -26,8 +26,8 @@ import { readTimeouts, TIMEOUT_ERRORS, type TimeoutName, type Timeouts, timeouts
 import { type Feature, featuresIn } from "./used-features.ts";
 
 /**
- * The default time that a session waits for another's transaction. A longer wait may be a deadlock between two connections of one
- * program.
+ * The default time that a session waits for another's transaction. A longer wait may be a deadlock between
+ * two connections of one program.
  */
 const TURN_MS = 5000;
 
@@ -45,10 +45,14 @@ interface Session {
   readonly channels: Set<string>;
   /** Queued message batches. Each batch ends where the client expects a response. */
   readonly waiting: (readonly Message[])[];
-  /** Whether an earlier batch was rejected, so that further messages must be discarded until the next Sync. */
+  /**
+   * Whether an earlier batch was rejected, so that further messages must be discarded until the next Sync.
+   */
   isRejected: boolean;
   timeouts: Timeouts;
-  /** The session's timers: for waiting in the queue, `pg_sleep`, the idle timeout and the transaction timeout. */
+  /**
+   * The session's timers: for waiting in the queue, `pg_sleep`, the idle timeout and the transaction timeout.
+   */
   readonly timers: Map<"queue" | "sleep" | "idle" | "transaction", NodeJS.Timeout>;
 }
 
@@ -62,7 +66,10 @@ export interface PostgresServerOptions {
   readonly asked: () => void;
 }
 
-/** Runs the simulator's own query without disturbing the clients. @returns null while a client's transaction is open */
+/**
+ * Runs the simulator's own query without disturbing the clients. @returns null while a client's transaction
+ * is open
+ */
 export type Borrow = (messages: Uint8Array) => Buffer | null;
 
 export function serve(database: Database, options: PostgresServerOptions): Borrow {
@@ -88,7 +95,10 @@ class PostgresServer {
   private readonly used: Set<Feature>;
   private readonly objects: SessionObjects;
   private readonly functions = new ChangingFunctions();
-  /** How long the current statement has spent in `pg_sleep`. The statement runs at once, and its response is delayed instead. */
+  /**
+   * How long the current statement has spent in `pg_sleep`. The statement runs at once, and its response is
+   * delayed instead.
+   */
   private sleptMs = 0;
   private readonly environment = {
     nowMs: () => Date.now() + this.sleptMs,
@@ -247,12 +257,13 @@ class PostgresServer {
   }
 
   /**
-   * Takes the current session's settings and objects out of the database. @returns whether its settings were left in place for
-   * the next session
+   * Takes the current session's settings and objects out of the database. @returns whether its settings were
+   * left in place for the next session
    */
   private leaveSession(next?: Session): boolean {
     if (this.current === null) return false;
-    // Reset the settings if the session may own temporary or named objects, since hiding those needs superuser rights.
+    // Reset the settings if the session may own temporary or named objects, since hiding those needs
+    // superuser rights.
     const hasObjects = this.used.has("temporary") || this.used.has("named");
     const areKept = this.current.settings.leave(this.ask, hasObjects ? undefined : next?.settings);
     this.objects.leave(this.current.pid);
@@ -261,10 +272,14 @@ class PostgresServer {
     return areKept;
   }
 
-  /** Rewrites a client's message for the database. An unsupported statement becomes one that fails, so that its transaction aborts. */
+  /**
+   * Rewrites a client's message for the database. An unsupported statement becomes one that fails, so that
+   * its transaction aborts.
+   */
   private translate(session: Session, { type, body }: Message): Buffer {
     const renamed = session.settings.renamed(type, body);
-    // Check Bind messages too for the use of timeouts, since a timeout setting's name may be passed as a parameter.
+    // Check Bind messages too for the use of timeouts, since a timeout setting's name may be passed as a
+    // parameter.
     if (type === "B" && body.includes("_timeout")) this.used.add("timeouts");
     if (type !== "Q" && type !== "P") return message(type, renamed);
     const [texts, rest] = textsOf(renamed, type === "Q" ? 1 : 2);
@@ -316,19 +331,24 @@ class PostgresServer {
       ),
     );
     const end = answer.findLast(({ type }) => type === "Z");
-    // If the client only prepared a statement, release the database, so that a silent client cannot block other sessions.
+    // If the client only prepared a statement, release the database, so that a silent client cannot block
+    // other sessions.
     const isPrepared =
       end === undefined &&
       this.holder === null &&
       batch.every(({ type }) => "PDCH".includes(type)) &&
       answer.every(({ type }) => type !== "E");
     if (isPrepared) this.ask(message("S"));
-    // Unless ReadyForQuery reported idle (`I`), the session may be mid-transaction, so it keeps exclusive use of the database.
+    // Unless ReadyForQuery reported idle (`I`), the session may be mid-transaction, so it keeps exclusive use
+    // of the database.
     this.holder = isPrepared || end?.body.toString() === "I" ? null : session;
     if (end !== undefined) this.startTimeouts(session, end.body.toString());
   }
 
-  /** @param status the transaction status: `I` for idle, `T` for in a transaction, `E` for in a failed transaction */
+  /**
+   * @param status the transaction status: `I` for idle, `T` for in a transaction, `E` for in a failed
+   * transaction
+   */
   private startTimeouts(session: Session, status: string): void {
     if (this.used.has("timeouts") && status !== "E") session.timeouts = readTimeouts(this.ask);
     if (status === "I") stopTimer(session, "transaction");
@@ -341,7 +361,10 @@ class PostgresServer {
     );
   }
 
-  /** Restores other clients' state after a `DISCARD ALL` or `DEALLOCATE ALL`, which affects the whole shared session. */
+  /**
+   * Restores other clients' state after a `DISCARD ALL` or `DEALLOCATE ALL`, which affects the whole shared
+   * session.
+   */
   private restoreOthers(session: Session, answer: readonly Message[]): void {
     const isDone = (tag: string): boolean =>
       answer.some(({ type, body }) => type === "C" && body.toString() === `${tag}\0`);
@@ -353,7 +376,10 @@ class PostgresServer {
     this.listenAgain();
   }
 
-  /** Repeats every client's `LISTEN`, because one client's `UNLISTEN` affects all clients of the shared session. */
+  /**
+   * Repeats every client's `LISTEN`, because one client's `UNLISTEN` affects all clients of the shared
+   * session.
+   */
   private listenAgain(): void {
     const all = new Set([...this.sessions].flatMap(({ channels }) => [...channels]));
     for (const each of all) this.ask(message("Q", `listen "${each}"`));
@@ -393,7 +419,10 @@ class PostgresServer {
   }
 }
 
-/** Rejects a batch: sends the error once per `Sync`, followed by ReadyForQuery unless the batch ends with `Flush`. */
+/**
+ * Rejects a batch: sends the error once per `Sync`, followed by ReadyForQuery unless the batch ends with
+ * `Flush`.
+ */
 function reject(session: Session, batch: readonly Message[], problem?: Problem): void {
   const isEnd = batch.at(-1)?.type !== "H";
   const error = session.isRejected || problem === undefined ? [] : [errorMessage(problem)];

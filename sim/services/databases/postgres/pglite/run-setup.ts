@@ -33,7 +33,8 @@ export async function runSetup(
     },
   };
   const advice = `give it real: true, with ${USE_INSTALLED}`;
-  // Allow advisory locks during setup. Migration tools use them to exclude other instances, and here there are none.
+  // Allow advisory locks during setup. Migration tools use them to exclude other instances, and here there
+  // are none.
   swapLocks();
   const hashed = await runSteps(steps, async (step, seed) => {
     const problem = await runSimulated(() => serving, { host, step, seed, startMs, advice });

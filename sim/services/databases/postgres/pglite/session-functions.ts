@@ -1,4 +1,7 @@
-/** Replaces the functions of PostgreSQL that need several sessions or real time. Those that cannot work with one session raise an error. */
+/**
+ * Replaces the functions of PostgreSQL that need several sessions or real time. Those that cannot work with
+ * one session raise an error.
+ */
 import type { EmscriptenModule } from "./wasm-snapshot.ts";
 
 export const USE_INSTALLED = 'postgres({ server: "installed" })';
@@ -34,7 +37,10 @@ export const SESSION_FUNCTIONS = `
   create or replace function pg_catalog.pg_sleep_until(timestamptz) returns void language sql strict
     as $$ select pg_sleep_for($1 - clock_timestamp()) $$;`;
 
-/** Swaps the real session-level advisory lock functions with our stubs that raise an error. Running it again swaps them back. */
+/**
+ * Swaps the real session-level advisory lock functions with our stubs that raise an error. Running it again
+ * swaps them back.
+ */
 export const SWAP_LOCKS = `
   do $do$ declare f record; begin
     for f in select proname as name, pg_get_function_identity_arguments(oid) as arguments

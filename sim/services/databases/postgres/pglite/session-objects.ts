@@ -1,6 +1,7 @@
 /**
- * Keeps each client's session objects separate, although all clients share PGlite's one session. Temporary objects are hidden
- * while another client runs. Held cursors and `PREPARE` statements cannot be hidden, so other clients may not use their names.
+ * Keeps each client's session objects separate, although all clients share PGlite's one session. Temporary
+ * objects are hidden while another client runs. Held cursors and `PREPARE` statements cannot be hidden, so
+ * other clients may not use their names.
  */
 import { quoted } from "../../sql/quoting.ts";
 import { message, rowsOf } from "../wire.ts";
@@ -30,8 +31,8 @@ const NAMED = `select format('deallocate %I', name), name from pg_prepared_state
 const UNUSED_OID = 4_000_000_000;
 
 /**
- * Builds SQL that moves objects to another schema OID. Hidden objects get a fake one, so that another client's `DISCARD TEMP`
- * keeps them.
+ * Builds SQL that moves objects to another schema OID. Hidden objects get a fake one, so that another
+ * client's `DISCARD TEMP` keeps them.
  */
 const moveDependents = (from: string | number, to: string | number): string =>
   `update pg_depend set refobjid = ${to} where refclassid = 'pg_namespace'::regclass and refobjid = ${from}::oid`;

@@ -1,4 +1,7 @@
-/** Keeps each client's settings and prepared statements separate, although all clients share one PGlite session. */
+/**
+ * Keeps each client's settings and prepared statements separate, although all clients share one PGlite
+ * session.
+ */
 import { Fields } from "../../../../engine/wire/input.ts";
 import { quoted } from "../../sql/quoting.ts";
 import { message, type Message, rowsOf, textsOf, valuesOf } from "../wire.ts";
@@ -8,7 +11,9 @@ export type Ask = (...messages: readonly Uint8Array[]) => readonly Message[];
 export interface SessionSettings {
   /** The settings from the connection's startup message. */
   readonly initial: readonly (readonly [name: string, value: string])[];
-  /** The names of the client's prepared statements, with the session prefix that they have in the database. */
+  /**
+   * The names of the client's prepared statements, with the session prefix that they have in the database.
+   */
   readonly statements: ReadonlySet<string>;
   /** Rewrites a client's message so that statement names have this session's unique prefix. */
   renamed(type: string, body: Buffer): Buffer;
@@ -19,11 +24,15 @@ export interface SessionSettings {
   /**
    * Applies the client's settings to the database.
    *
-   * @param next the client's next messages, which may use its unnamed statement after another client has replaced it
+   * @param next the client's next messages, which may use its unnamed statement after another client has
+   * replaced it
    * @param areKept whether `leave` left the same settings in place
    */
   enter(ask: Ask, next: readonly Message[], areKept?: boolean): void;
-  /** Called when the database has dropped all prepared statements. This client's are prepared again, unless it requested the drop. */
+  /**
+   * Called when the database has dropped all prepared statements. This client's are prepared again, unless it
+   * requested the drop.
+   */
   dropped(isAskedFor: boolean): void;
   /** Returns a key that is equal for sessions with the same settings, such as the connections of one pool. */
   key(): string;
@@ -38,14 +47,19 @@ export interface SessionSettings {
 /** Startup message fields that are not settings. */
 const OTHERS: ReadonlySet<string> = new Set(["user", "database", "replication", "options", ""]);
 
-/** Matches statements that set a custom setting (a name with a dot), as used by row-level security policies. */
+/**
+ * Matches statements that set a custom setting (a name with a dot), as used by row-level security policies.
+ */
 const MADE_UP = /\bset\s+(?:session\s+)?([\w"]+\.[\w".]+)\s*(?:=|to\b)|\bset_config\s*\(\s*'(\w+\.[\w.]+)'/gi;
 /** Matches a `set_config` call that takes the setting's name from a bind parameter. */
 const NAMED_BY_PARAMETER = /\bset_config\s*\(\s*\$(\d+)/gi;
 
 /** The command tags of statements that can change a setting. */
 const CHANGING: ReadonlySet<string> = new Set(["SET\0", "RESET\0", "DISCARD ALL\0", "DO\0"]);
-/** Finds a user-defined function that may change a setting. This check is much cheaper than reading `pg_settings`. */
+/**
+ * Finds a user-defined function that may change a setting. This check is much cheaper than reading
+ * `pg_settings`.
+ */
 const CHANGING_FUNCTIONS = `select 1 from pg_catalog.pg_proc where oid >= 16384
   and (replace(lower(prosrc), 'current_setting', '') like '%set%' or prosqlbody is not null) limit 1`;
 
@@ -53,7 +67,10 @@ const CHANGING_FUNCTIONS = `select 1 from pg_catalog.pg_proc where oid >= 16384
 const PLAIN =
   /^(?:SELECT|INSERT|UPDATE|DELETE|MERGE|BEGIN|START|COMMIT|ROLLBACK|SAVEPOINT|RELEASE|SET|SHOW)\b/;
 
-/** Tracks whether the database has a function that may change a setting. The result is memoized until a statement may define one. */
+/**
+ * Tracks whether the database has a function that may change a setting. The result is memoized until a
+ * statement may define one.
+ */
 export class ChangingFunctions {
   private areThere: boolean | null = null;
 
@@ -191,7 +208,9 @@ export function createSessionSettings(
   };
 }
 
-/** @param rest the part of a Bind message after the names: format codes, then values encoded as in a DataRow */
+/**
+ * @param rest the part of a Bind message after the names: format codes, then values encoded as in a DataRow
+ */
 function parametersOf(rest: Buffer): readonly (string | null)[] {
   return valuesOf(new Fields(rest.subarray(2 + 2 * rest.readInt16BE(0))));
 }

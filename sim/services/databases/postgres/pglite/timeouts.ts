@@ -1,4 +1,7 @@
-/** Session timeouts. PGlite has no signals and cannot tell its clients apart, so our protocol server enforces them. */
+/**
+ * Session timeouts. PGlite has no signals and cannot tell its clients apart, so our protocol server enforces
+ * them.
+ */
 import { message, type Problem, rowsOf } from "../wire.ts";
 import type { Ask } from "./session-settings.ts";
 
@@ -41,7 +44,10 @@ export function timeoutsOf(settings: readonly (readonly [string, string])[]): Ti
   );
 }
 
-/** Reads the timeouts without disturbing the client: `SHOW` takes no snapshot, and a named statement leaves the unnamed one alone. */
+/**
+ * Reads the timeouts without disturbing the client: `SHOW` takes no snapshot, and a named statement leaves
+ * the unnamed one alone.
+ */
 export function readTimeouts(ask: Ask): Timeouts {
   const own = "simulator";
   const questions = NAMES.flatMap((name) => [

@@ -1,6 +1,6 @@
 /**
- * Keywords that show that a run may use a session feature. Emulating a feature costs extra queries, so it stays off until a
- * statement or stored function contains its keyword. A false positive only costs time.
+ * Keywords that show that a run may use a session feature. Emulating a feature costs extra queries, so it
+ * stays off until a statement or stored function contains its keyword. A false positive only costs time.
  */
 const KEYWORDS = {
   timeouts: /_timeout\b/i,

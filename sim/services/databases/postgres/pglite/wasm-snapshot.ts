@@ -1,6 +1,6 @@
 /**
- * Snapshots and restores an Emscripten WebAssembly program: its memory and its in-memory file system. Both are restored bit for
- * bit, so the program behaves the same after every restore.
+ * Snapshots and restores an Emscripten WebAssembly program: its memory and its in-memory file system. Both
+ * are restored bit for bit, so the program behaves the same after every restore.
  */
 
 export interface Entry {

@@ -1,7 +1,7 @@
 /**
- * Applies a schema, statement by statement. Each migration runs in one transaction, as in most migration tools. A dump, or a file
- * with its own `BEGIN`, runs as in psql. PostgreSQL's errors tell us which statements cannot run in a transaction, and which
- * roles are missing.
+ * Applies a schema, statement by statement. Each migration runs in one transaction, as in most migration
+ * tools. A dump, or a file with its own `BEGIN`, runs as in psql. PostgreSQL's errors tell us which
+ * statements cannot run in a transaction, and which roles are missing.
  */
 import { BackendError } from "../../../backends/backend-error.ts";
 import { quotedName } from "../../sql/quoting.ts";
@@ -22,8 +22,8 @@ export interface AppliedSchema {
 
 const CONTROL = /^(?:begin|start|commit|end|rollback|abort|savepoint|release|(?:set|prepare) transaction)\b/;
 /**
- * Error codes after which a statement may succeed if we commit first: it cannot run in a transaction, commits by itself, uses a
- * new enum value, alters a table with pending triggers, or finds the lock table full.
+ * Error codes after which a statement may succeed if we commit first: it cannot run in a transaction, commits
+ * by itself, uses a new enum value, alters a table with pending triggers, or finds the lock table full.
  */
 const NEEDS_COMMIT: ReadonlySet<string> = new Set(["25001", "2D000", "55P04", "55006", "53200"]);
 const RESET_USER = /^(?:reset session authorization|set session authorization default)$/;
@@ -145,7 +145,8 @@ async function runCopied(
   );
   if (error === null || isHarmlessInDump(step, error)) return;
   if (MISSING_EXTENSION.test(error.text)) {
-    // Many extensions are only for administration, so a missing one is an error only if a later statement fails.
+    // Many extensions are only for administration, so a missing one is an error only if a later statement
+    // fails.
     lacking.push(error.text);
     return void notes.push(skipped([step], error.text));
   }
@@ -166,7 +167,10 @@ function isClientEncoding({ words }: SchemaStep): boolean {
   return words[0] === "set" && words[1] === "client_encoding";
 }
 
-/** Whether the error is expected when a valid dump is restored into an empty database. psql prints such errors and continues. */
+/**
+ * Whether the error is expected when a valid dump is restored into an empty database. psql prints such errors
+ * and continues.
+ */
 function isHarmlessInDump({ words }: SchemaStep, { code, text }: SqlError): boolean {
   // A dump made with `--clean` drops objects that do not exist yet.
   if (words[0] === "drop" || (words[0] === "alter" && words.includes("drop"))) return code !== "42601";
@@ -175,7 +179,10 @@ function isHarmlessInDump({ words }: SchemaStep, { code, text }: SqlError): bool
   return words.join(" ") === "create schema public" || (code === "42704" && text.startsWith("tablespace "));
 }
 
-/** Creates a missing role as the superuser, since the schema may have switched to a role that cannot create roles. */
+/**
+ * Creates a missing role as the superuser, since the schema may have switched to a role that cannot create
+ * roles.
+ */
 async function createRole(session: SchemaSession, name: string, { words }: SchemaStep): Promise<boolean> {
   const [[user = "", current = ""] = []] = await session.select("select session_user, current_user");
   const role = quotedName(name);

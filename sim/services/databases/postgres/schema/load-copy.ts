@@ -1,4 +1,7 @@
-/** Loads a recorded PostgreSQL copy as part of a schema. The server may be older than the recorded one, and may lack its locales. */
+/**
+ * Loads a recorded PostgreSQL copy as part of a schema. The server may be older than the recorded one, and
+ * may lack its locales.
+ */
 import { type Copy, notesOf } from "../../../backends/copies.ts";
 import { quotedName } from "../../sql/quoting.ts";
 import type { SqlError } from "../wire.ts";
@@ -9,7 +12,10 @@ import type { SchemaSession } from "./session.ts";
 const CODE = { foreignKey: "23503", existingObject: "42710", existingSchema: "42P06" };
 const MISSING_COLLATION = /^collation "pg_catalog\.(.+)" for encoding .* does not exist$/;
 const ABOUT_RIGHTS = /^(?:grant|revoke|alter default privileges|alter database) /;
-/** SQL that lets every role use the objects that the `schema` option creates later, since those belong to the superuser. */
+/**
+ * SQL that lets every role use the objects that the `schema` option creates later, since those belong to the
+ * superuser.
+ */
 const GRANT_NEW_OBJECTS = ["schemas", "tables", "sequences"]
   .map((kind) => `alter default privileges grant all on ${kind} to public;`)
   .join("\n");
@@ -52,7 +58,10 @@ export function copiesForPglite(copies: readonly Copy[]): Copy[] {
   });
 }
 
-/** Runs one statement of a copy, working around known incompatibilities. @returns any error that could not be worked around */
+/**
+ * Runs one statement of a copy, working around known incompatibilities. @returns any error that could not be
+ * worked around
+ */
 export async function runStepOfCopy(
   session: SchemaSession,
   step: SchemaStep,
@@ -72,7 +81,8 @@ export async function runStepOfCopy(
   if (error.text.includes('"maintain"') && MAINTAIN.test(sql))
     return runStepOfCopy(session, { ...step, sql: sql.replace(MAINTAIN, "") }, notes);
   if (ABOUT_RIGHTS.test(`${start} `)) return note(`skipped ${words[0]?.toUpperCase()}: ${error.text}`);
-  // The copy omits rows that this foreign key refers to. With `not valid`, the key is still enforced for new rows.
+  // The copy omits rows that this foreign key refers to. With `not valid`, the key is still enforced for new
+  // rows.
   if (error.code === CODE.foreignKey && words[0] === "alter") {
     const refusal = await session.run(`${sql} not valid`);
     return refusal === null

@@ -17,7 +17,10 @@ export interface Schema {
   readonly notes: readonly string[];
 }
 
-/** Matches text that is a path rather than SQL, even if no such file exists: `./my schema.sql`, `/srv/db`, `schema.sql`. */
+/**
+ * Matches text that is a path rather than SQL, even if no such file exists: `./my schema.sql`, `/srv/db`,
+ * `schema.sql`.
+ */
 const PATH = /^(?:\.{1,2}\/.*|\/[^\s*]\S*|(?!--)[^\s;('"*./]*[./][^\s;('"*]*)$/;
 const NOT_SQL = /\.(?:[cm]?[jt]s|prisma|rb|py|hcl|xml|ya?ml|json)$/;
 const DUMP_THEM =

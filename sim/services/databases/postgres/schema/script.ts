@@ -27,10 +27,16 @@ export interface SchemaStep extends Statement {
 /** The only psql command that is kept as a step. The others are ignored, expanded or rejected. */
 export const CONNECT = "\\connect";
 
-/** Recognizes pg_dump output by its header comment or its `search_path` line, since dbmate and Rails strip the comments. */
+/**
+ * Recognizes pg_dump output by its header comment or its `search_path` line, since dbmate and Rails strip the
+ * comments.
+ */
 const DUMP =
   /^-- PostgreSQL database (?:cluster )?dump\s*$|^SELECT pg_catalog\.set_config\('search_path', '', false\);/m;
-/** psql commands that only affect psql itself, and can be ignored. Its built-in variables have uppercase names. */
+/**
+ * psql commands that only affect psql itself, and can be ignored. Its built-in variables have uppercase
+ * names.
+ */
 const IGNORED =
   /^\\(?:restrict|unrestrict|q?echo|warn|timing|pset|encoding|[atx]|(?:un)?set\s+[A-Z_]+)(?:\s|$)/;
 const INCLUDE = /^\\(i|ir|include|include_relative)\s+(?:'(.+)'|(.+?));?$/;
@@ -69,7 +75,8 @@ function resolveCommand(base: string, step: SchemaStep, outer: readonly string[]
       `${file}:${line}: ${problem}: run the file with psql, dump the result with pg_dump, and use that dump`,
     );
   }
-  // `\i` is relative to psql's working directory, which is usually the base folder or the including file's folder.
+  // `\i` is relative to psql's working directory, which is usually the base folder or the including file's
+  // folder.
   const beside = isAbsolute(path) ? path : join(dirname(file), path);
   const candidates = command === "i" || command === "include" ? [path, beside] : [beside];
   const name = candidates.find((each) => existsSync(resolve(base, each)));

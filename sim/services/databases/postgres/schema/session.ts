@@ -4,13 +4,18 @@ import { errorIn, message, type Message, messagesOf, type SqlError, textRowsOf }
 /** Sends PostgreSQL protocol messages, and returns the server's complete response. */
 export type SendMessages = (messages: Buffer) => Uint8Array | Promise<Uint8Array>;
 
-/** Selects the session defaults set by `ALTER DATABASE` and `ALTER ROLE`, with the most specific ones last. */
+/**
+ * Selects the session defaults set by `ALTER DATABASE` and `ALTER ROLE`, with the most specific ones last.
+ */
 const DEFAULTS = `select split_part(pair, '=', 1), substr(pair, strpos(pair, '=') + 1)
   from pg_catalog.pg_db_role_setting, unnest(setconfig) pair
   where setrole in (0, 'postgres'::regrole)
     and setdatabase in (0, (select oid from pg_catalog.pg_database where datname = current_database()))
   order by setrole, setdatabase`;
-/** Switches to the superuser explicitly. In PGlite, `RESET SESSION AUTHORIZATION` and `DISCARD ALL` do not restore the first user. */
+/**
+ * Switches to the superuser explicitly. In PGlite, `RESET SESSION AUTHORIZATION` and `DISCARD ALL` do not
+ * restore the first user.
+ */
 export const AS_SUPERUSER = "set session authorization postgres";
 const SAVEPOINT = "cache_sim_statement";
 
@@ -23,7 +28,10 @@ export class SchemaSession {
     this.exchange = exchange;
   }
 
-  /** Runs a statement so that `undo` can recover if it fails. Inside a transaction, this sets a savepoint first. */
+  /**
+   * Runs a statement so that `undo` can recover if it fails. Inside a transaction, this sets a savepoint
+   * first.
+   */
   async attempt(sql: string, rows?: string): Promise<SqlError | null> {
     if (!this.isInTransaction) return this.run(sql, rows);
     // Send the savepoint commands in the same message as the statement, which saves two round trips.

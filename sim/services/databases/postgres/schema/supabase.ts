@@ -1,4 +1,7 @@
-/** Stubs for the objects that Supabase provides in every database, so that Supabase migrations run on plain PostgreSQL. */
+/**
+ * Stubs for the objects that Supabase provides in every database, so that Supabase migrations run on plain
+ * PostgreSQL.
+ */
 import type { Script } from "./script.ts";
 
 /** Extensions that `supabase db pull` lists, and that serve Supabase's own services. */
@@ -43,7 +46,9 @@ alter default privileges in schema public grant all on sequences to anon, authen
 alter role service_role bypassrls;
 `;
 
-/** @param path the schema's path, which counts as Supabase if it is a folder named `supabase` or is inside one */
+/**
+ * @param path the schema's path, which counts as Supabase if it is a folder named `supabase` or is inside one
+ */
 export function needsSupabase(path: string, scripts: readonly Script[]): boolean {
   if (!path.split(/[\\/]/).slice(-3).includes("supabase")) return false;
   const bringsOwn = scripts.some(({ steps }) =>

@@ -1,6 +1,6 @@
 /**
- * Suggests a fix for an import that cannot be resolved. `npm install` is suggested only for valid package names, because npm
- * reads `a/b` as a GitHub repository.
+ * Suggests a fix for an import that cannot be resolved. `npm install` is suggested only for valid package
+ * names, because npm reads `a/b` as a GitHub repository.
  */
 import { dirname, join } from "node:path/posix";
 import { projectFiles } from "./module-files.ts";

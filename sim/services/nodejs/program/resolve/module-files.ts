@@ -1,11 +1,16 @@
-/** The file access that the module loader uses. It takes no simulated time and does not touch the simulated disk. */
+/**
+ * The file access that the module loader uses. It takes no simulated time and does not touch the simulated
+ * disk.
+ */
 import { type Entry, type FileTree, GONE } from "../../../../engine/world/disks/file-tree.ts";
 import { ProjectFile } from "../../files/project-files.ts";
 import { noteRead, readInputText, realInputPath, statInput } from "../../files/inputs.ts";
 import { tryOr } from "../../../../engine/kernel/try-or.ts";
 
 export interface ModuleFiles {
-  /** Whether the simulated machine may have changed this path, in which case memoized results do not apply. */
+  /**
+   * Whether the simulated machine may have changed this path, in which case memoized results do not apply.
+   */
   isChanged(path: string): boolean;
   kindOf(path: string): "file" | "folder" | null;
   read(path: string): string;
@@ -31,7 +36,10 @@ export const projectFiles: ModuleFiles = {
 
 /** The project's files, overlaid with whatever a simulated machine has written, moved or deleted. */
 export function machineFiles(tree: FileTree): ModuleFiles {
-  /** Returns the machine's own entry at `path`, null if the path does not exist, or undefined if the host's file applies. */
+  /**
+   * Returns the machine's own entry at `path`, null if the path does not exist, or undefined if the host's
+   * file applies.
+   */
   function changeAt(path: string): Entry | null | undefined {
     let entry: Entry = tree.root;
     for (let start = 1, end = 0; start < path.length; start = end + 1) {

@@ -1,6 +1,7 @@
 /**
- * Resolves a module specifier to a file, using Node's algorithm plus the extensions of tsx. Node's own resolver cannot be used,
- * since it knows neither the files that a simulated machine has written nor its export conditions.
+ * Resolves a module specifier to a file, using Node's algorithm plus the extensions of tsx. Node's own
+ * resolver cannot be used, since it knows neither the files that a simulated machine has written nor its
+ * export conditions.
  */
 import { createRequire, isBuiltin } from "node:module";
 import { dirname, extname, join, resolve } from "node:path/posix";
@@ -37,7 +38,10 @@ export const CONDITIONS: Readonly<Record<Way, readonly string[]>> = {
 };
 export const EXTENSIONS = [".js", ".json", ".node"];
 
-/** The source extensions that an import with a compiled extension may resolve to, as `./a.js` does to `./a.ts`. */
+/**
+ * The source extensions that an import with a compiled extension may resolve to, as `./a.js` does to
+ * `./a.ts`.
+ */
 const SOURCES: Readonly<Record<string, readonly string[]>> = {
   ".js": [".ts", ".tsx", ".jsx"],
   ".jsx": [".tsx"],
@@ -88,7 +92,8 @@ export function resolveInProject(specifier: string, from: string): string | null
 }
 
 function allowsJs(file: string): boolean {
-  // Treat an unreadable tsconfig.json as not allowing JavaScript. A deployed build may lack the package that it extends.
+  // Treat an unreadable tsconfig.json as not allowing JavaScript. A deployed build may lack the package that
+  // it extends.
   return tryOr(() => tsconfigOf(file).options.allowJs === true, false);
 }
 
@@ -144,7 +149,8 @@ function findInPackages(specifier: string, search: Search): string | null {
   for (const folder of folders) {
     if (files.kindOf(folder) !== "folder") continue;
     const other = packageIn(files, join(folder, name));
-    // Always resolve Prisma's runtime to its CommonJS build, because only the CommonJS loader replaces its native engine.
+    // Always resolve Prisma's runtime to its CommonJS build, because only the CommonJS loader replaces its
+    // native engine.
     const isPrisma = specifier.startsWith("@prisma/client/runtime/library");
     if (other?.exports)
       return findMapped(other, subpath, isPrisma ? { ...search, conditions: CONDITIONS.require } : search);

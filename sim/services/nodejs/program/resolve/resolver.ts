@@ -1,4 +1,7 @@
-/** Resolves modules for one start of a program, using its settings and its simulated disk. Results from earlier starts are reused. */
+/**
+ * Resolves modules for one start of a program, using its settings and its simulated disk. Results from
+ * earlier starts are reused.
+ */
 import { isBuiltin } from "node:module";
 import { codedError } from "../../coded-error.ts";
 import { fromPortable } from "../../host/paths.ts";

@@ -48,7 +48,10 @@ function readTsconfig(file: string): Tsconfig {
   };
 }
 
-/** A solution-style tsconfig.json has `files: []`, and leaves the options to referenced configs such as `tsconfig.app.json`. */
+/**
+ * A solution-style tsconfig.json has `files: []`, and leaves the options to referenced configs such as
+ * `tsconfig.app.json`.
+ */
 function referencedBy({
   path: solution,
   config: { files, references = [] },

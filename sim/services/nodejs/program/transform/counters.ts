@@ -1,4 +1,7 @@
-/** Adds a coverage counter to each statement, function, branch and `catch` block. It only inserts text, and marks each insertion. */
+/**
+ * Adds a coverage counter to each statement, function, branch and `catch` block. It only inserts text, and
+ * marks each insertion.
+ */
 import { type CodePoint, WRITE } from "../../../../engine/contract/code-coverage.ts";
 import { applyEdits, type Edit, type Edited } from "./edits.ts";
 import { IMPORT } from "./script.ts";
@@ -6,7 +9,10 @@ import { createLocator, forEachChild, type Node, oxc } from "../../../../engine/
 import { isWriteStatement } from "./write-statements.ts";
 
 export interface Instrumented extends Edited {
-  /** The code location of each counter, indexed by counter number. Positions refer to the text before instrumentation. */
+  /**
+   * The code location of each counter, indexed by counter number. Positions refer to the text before
+   * instrumentation.
+   */
   readonly points: readonly CodePoint[];
 }
 

@@ -5,7 +5,10 @@ export type Edit = readonly [start: number, end: number, text: string];
 
 export interface Edited {
   readonly code: string;
-  /** Three numbers for each edit that lengthened a line: the line, the original column, and the number of characters added. */
+  /**
+   * Three numbers for each edit that lengthened a line: the line, the original column, and the number of
+   * characters added.
+   */
   readonly shifts: readonly number[];
 }
 

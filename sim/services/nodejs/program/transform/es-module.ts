@@ -1,7 +1,7 @@
 /**
- * Turns an ES module into a generator function, so that each start of a program can run it again. The generator's first step
- * provides the exports, and its second evaluates the body. Each import becomes a function that reads the exported variable, which
- * preserves live bindings and the temporal dead zone:
+ * Turns an ES module into a generator function, so that each start of a program can run it again. The
+ * generator's first step provides the exports, and its second evaluates the body. Each import becomes a
+ * function that reads the exported variable, which preserves live bindings and the temporal dead zone:
  *
  *     import { a } from "x";        let a; $link([() => b], ($all) => { a = $all[0] }); yield;
  *     export const b = a + 1;       const b = a() + 1;
@@ -148,7 +148,8 @@ function declareDefault(
     return name;
   }
   if (declaration.type === "FunctionDeclaration") {
-    // The function must stay a hoisted declaration, since an import cycle may call it before this module's body has run.
+    // The function must stay a hoisted declaration, since an import cycle may call it before this module's
+    // body has run.
     const { async, generator, params, body } = declaration;
     const head = `;${async ? "async " : ""}function${generator ? "*" : ""} ${DEFAULT_FUNCTION}(`;
     const end = params[0]?.start ?? body?.start ?? text.length;

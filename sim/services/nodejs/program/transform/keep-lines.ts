@@ -1,13 +1,16 @@
 /**
- * Moves compiled TypeScript back to its original line numbers. A debugger first sets a breakpoint by file and line, and corrects
- * it only after reading the source map. By then a simulated run is often over.
+ * Moves compiled TypeScript back to its original line numbers. A debugger first sets a breakpoint by file and
+ * line, and corrects it only after reading the source map. By then a simulated run is often over.
  */
 import { decode, encode, type SourceMapSegment } from "@jridgewell/sourcemap-codec";
 import { applyEdits, type Edit } from "./edits.ts";
 import { parse, walk } from "../../../../engine/files/syntax.ts";
 import type { CompiledTypeScript } from "./typescript.ts";
 
-/** Realigns the code by joining lines and inserting empty ones, which is safe because the compiler emits every semicolon. */
+/**
+ * Realigns the code by joining lines and inserting empty ones, which is safe because the compiler emits every
+ * semicolon.
+ */
 export function keepLines(file: string, compiled: CompiledTypeScript): CompiledTypeScript {
   const { program, comments } = parse(file, compiled.code, { lang: "js", sourceType: "unambiguous" });
   const isInString = new Uint8Array(compiled.code.length + 1);

@@ -42,7 +42,10 @@ function scopeOf(node: Node, parent: Node): readonly string[] {
   return head?.type === "VariableDeclaration" ? declaredBy(head) : [];
 }
 
-/** How an identifier is used. `shorthand` is `{ name }`. `constructed` is `new name.Class()`, where a call needs parentheses. */
+/**
+ * How an identifier is used. `shorthand` is `{ name }`. `constructed` is `new name.Class()`, where a call
+ * needs parentheses.
+ */
 export type Use = "plain" | "shorthand" | "constructed";
 
 const WITHOUT_REFERENCES: ReadonlySet<string> = new Set([

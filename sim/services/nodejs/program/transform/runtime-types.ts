@@ -1,6 +1,7 @@
 /**
- * For `emitDecoratorMetadata`, tsc works out each type's run-time value: `String` for a string enum, `Object` for an interface. A
- * single-file compiler cannot do that, so we first look up type names in the project's files and replace them with plain types.
+ * For `emitDecoratorMetadata`, tsc works out each type's run-time value: `String` for a string enum, `Object`
+ * for an interface. A single-file compiler cannot do that, so we first look up type names in the project's
+ * files and replace them with plain types.
  */
 import type { ESTree } from "rolldown/utils";
 import { memoized } from "../../../../engine/kernel/collections.ts";
@@ -14,7 +15,10 @@ import { readInputText } from "../../files/inputs.ts";
 /** A TypeScript type: the source text of a built-in type, a type name to look up, or a union as an array. */
 type Type = string | { readonly name: string; readonly from?: string } | Type[];
 
-/** Stands for a class or a package's export. These types are left alone, because the compiler's run-time check handles them. */
+/**
+ * Stands for a class or a package's export. These types are left alone, because the compiler's run-time check
+ * handles them.
+ */
 const VALUE = "value";
 const OBJECT = "{}";
 const DEPTH_MAX = 32;
@@ -81,7 +85,10 @@ function declare(found: Declarations, node: Node | null): string | undefined {
   return name;
 }
 
-/** Treats `const A = B; type A = B & C` as a class alias. A schema with an inferred type of the same name does not count. */
+/**
+ * Treats `const A = B; type A = B & C` as a class alias. A schema with an inferred type of the same name does
+ * not count.
+ */
 function declareAliases(found: Declarations, statements: readonly Node[]): void {
   const declared = statements.map((each) =>
     each.type === "ExportNamedDeclaration" ? each.declaration : each,
@@ -161,7 +168,10 @@ function plainType(file: string, type: Type | undefined, depth: number): string 
   return plainType(owner, exported, depth + 1);
 }
 
-/** Looks up a type in a `.d.ts` file. Such a file has no run-time values, and also exports declarations that lack `export`. */
+/**
+ * Looks up a type in a `.d.ts` file. Such a file has no run-time values, and also exports declarations that
+ * lack `export`.
+ */
 function declaredType(file: string, from: string, name: string, depth: number): string {
   const other =
     resolveInProject(from.replace(/(?:\.d)?(?:\.([cm]?)js)?$/, ".d.$1ts"), file) ??

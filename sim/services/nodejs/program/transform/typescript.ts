@@ -52,7 +52,10 @@ const DECORATE = `function __decorate(decorators, target, key, desc) {
   return c > 3 && r && Object.defineProperty(target, key, r), r;
 }`.replaceAll(/\n */g, " ");
 
-/** Inlines `__decorate` into the file, as tsc does. MikroORM relies on that stack frame to find an entity's file. */
+/**
+ * Inlines `__decorate` into the file, as tsc does. MikroORM relies on that stack frame to find an entity's
+ * file.
+ */
 function withOwnDecorate(code: string): string {
   return code.replace(
     DECORATE_IMPORT,

@@ -1,11 +1,14 @@
 /**
- * Guesses from its syntax whether a statement writes to a data store, by recognizing SQL and common client APIs. Syntax is all we
- * have for code that never ran. The result only points readers to code, and never decides whether a check passes.
+ * Guesses from its syntax whether a statement writes to a data store, by recognizing SQL and common client
+ * APIs. Syntax is all we have for code that never ran. The result only points readers to code, and never
+ * decides whether a check passes.
  */
 import { exists, hasFlag } from "@ioredis/commands";
 import { forEachChild, type Node } from "../../../../engine/files/syntax.ts";
 
-/** The names of methods that write, grouped by library. A name that several libraries share is listed once. */
+/**
+ * The names of methods that write, grouped by library. A name that several libraries share is listed once.
+ */
 const METHODS: ReadonlySet<string> = new Set(
   Object.values({
     prisma:
@@ -29,7 +32,10 @@ export function isWriteStatement(node: Node): boolean {
   return hasWrite(node, node.type.endsWith("Expression"));
 }
 
-/** @param isWaitedFor whether the result is awaited or returned, which distinguishes `await user.delete()` from `map.delete(key)` */
+/**
+ * @param isWaitedFor whether the result is awaited or returned, which distinguishes `await user.delete()`
+ * from `map.delete(key)`
+ */
 function hasWrite(node: Node, isWaitedFor: boolean): boolean {
   if (node.type.includes("Function")) return false;
   if (node.type === "Literal") return typeof node.value === "string" && SQL_WRITE.test(node.value);

@@ -1,6 +1,6 @@
 /**
- * Parses `curl` commands for bash, cmd or PowerShell, whether copied from a browser or written by hand. Nothing is executed. A
- * command that cannot be parsed completely is left out and reported.
+ * Parses `curl` commands for bash, cmd or PowerShell, whether copied from a browser or written by hand.
+ * Nothing is executed. A command that cannot be parsed completely is left out and reported.
  */
 import { plainText } from "@phyxius/text";
 import { WorkloadError } from "../../generated-workload.ts";
@@ -14,7 +14,10 @@ import type { RecordedRequest } from "./recorded-request.ts";
 
 export interface CurlScript {
   readonly requests: RecordedRequest[];
-  /** Parse problems, such as `line 3: the option --digest is not supported`. They never quote values from the script. */
+  /**
+   * Parse problems, such as `line 3: the option --digest is not supported`. They never quote values from the
+   * script.
+   */
   readonly leftOut: string[];
 }
 

@@ -55,7 +55,8 @@ function requestOf(entry: Fields, attachments: Attachments): RecordedRequest {
     url: textOf(request["url"]),
     headers: { ...headers, ...(cookies.length > 0 && { cookie: cookies.join("; ") }) },
     body: textIn(post, attachments) ?? (fields.length > 0 ? fields : undefined),
-    // Status 0 or -1 means that the request was cancelled or blocked, and a 304 only repeats an older response.
+    // Status 0 or -1 means that the request was cancelled or blocked, and a 304 only repeats an older
+    // response.
     response: status > 0 && status !== 304 ? { status, headers: responseHeaders, text } : undefined,
     resourceType: textOf(entry["_resourceType"]),
     messageCount: listOf(entry["_webSocketMessages"]).filter((each) => fieldsOf(each)["type"] === "send")

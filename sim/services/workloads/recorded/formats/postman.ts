@@ -1,6 +1,7 @@
 /**
- * Reads a Postman collection with Postman's library, which users install themselves. Scripts are not run. If a script saves a
- * response field in a variable, the request gets a fake response with just that field, so that later requests can refer to it.
+ * Reads a Postman collection with Postman's library, which users install themselves. Scripts are not run. If
+ * a script saves a response field in a variable, the request gets a fake response with just that field, so
+ * that later requests can refer to it.
  */
 import { METHODS } from "node:http";
 import { createRequire } from "node:module";
@@ -18,7 +19,9 @@ import {
 } from "./recorded-request.ts";
 import { hostPath, resolve } from "../../../nodejs/host/paths.ts";
 
-/** The part of `postman-collection` that is used here. The package's own type declarations lack most of it. */
+/**
+ * The part of `postman-collection` that is used here. The package's own type declarations lack most of it.
+ */
 interface Library {
   readonly Collection: new (definition: object) => { forEachItem(visit: (item: Item) => void): void };
   readonly Property: {
@@ -63,7 +66,10 @@ function loadLibrary(): Library {
   }
 }
 
-/** Fixed values for Postman's dynamic variables, such as `{{$randomEmail}}`, which the library would generate at random. */
+/**
+ * Fixed values for Postman's dynamic variables, such as `{{$randomEmail}}`, which the library would generate
+ * at random.
+ */
 const DYNAMIC: readonly (readonly [name: RegExp, sample: (count: number) => string])[] = [
   [/guid|uuid/i, (count) => `00000000-0000-4000-8000-${String(count).padStart(12, "0")}`],
   [/email/i, (count) => `random${count}@example.com`],
@@ -190,7 +196,10 @@ function requestOf(item: Item, filled: (text: string) => string): RecordedReques
   return { method, url: url.href, headers, body: disabled === true || method === "GET" ? undefined : body };
 }
 
-/** Finds the variables that a request's test scripts set, each with its path in the response body if that can be inferred. */
+/**
+ * Finds the variables that a request's test scripts set, each with its path in the response body if that can
+ * be inferred.
+ */
 function savedBy(item: Item): [variable: string, path: string[]][] {
   const code = item.getEvents("test").flatMap(({ script }) => script?.toSource() ?? []);
   if (code.length === 0) return [];

@@ -17,7 +17,8 @@ const PIECE_BYTES = 1 << 20;
 const SNIFF_LENGTH = 4096;
 
 /**
- * Calls `onRequest` with each request in a HAR file (also zipped or gzipped), a `curl` script or a Postman collection.
+ * Calls `onRequest` with each request in a HAR file (also zipped or gzipped), a `curl` script or a Postman
+ * collection.
  *
  * @param name the file name for error messages, which never quote the content
  * @param onLeftOut called for each line that cannot be parsed
@@ -77,7 +78,8 @@ async function requestsIn(
   folder: string,
 ): Promise<{ requests: RecordedRequest[]; leftOut?: string[] }> {
   const hasCurl = /\bcurl\b/i.test(text);
-  // A shell script may also start with `[` or `{`, so text that contains `curl` needs a stricter test for JSON.
+  // A shell script may also start with `[` or `{`, so text that contains `curl` needs a stricter test for
+  // JSON.
   if ((hasCurl ? /^[\s[]*\{\s*"/ : /^\s*[[{]/).test(text)) {
     const document = parsedJson(text);
     if (document === undefined)

@@ -1,4 +1,7 @@
-/** The common form that all recording formats are parsed into. It holds real passwords and personal data, so it is never printed. */
+/**
+ * The common form that all recording formats are parsed into. It holds real passwords and personal data, so
+ * it is never printed.
+ */
 import { memoized } from "../../../../engine/kernel/collections.ts";
 import type { RawResponse } from "../response-parts.ts";
 
@@ -26,7 +29,10 @@ export interface RecordedRequest {
 const UNKNOWN_FIRST = 987_650_000_000_000;
 const UNKNOWN_COUNT_MAX = 1e6;
 
-/** Assigns each unset variable a unique placeholder number. A number is valid in a URL, and in JSON with or without quotes. */
+/**
+ * Assigns each unset variable a unique placeholder number. A number is valid in a URL, and in JSON with or
+ * without quotes.
+ */
 export function createUnknowns(): (variable: string) => string {
   const numbers = new Map<string, string>();
   return (variable) => memoized(numbers, variable, () => String(UNKNOWN_FIRST + numbers.size));
@@ -38,7 +44,10 @@ export const isUnknown = (value: unknown): boolean =>
 /** Whether the text contains a placeholder number from `createUnknowns`. */
 export const hasUnknown = (text: string): boolean => /987650000\d{6}/.test(text);
 
-/** Completes a URL that lacks a scheme, or has an unset variable as its host or port. Returns undefined if it is invalid. */
+/**
+ * Completes a URL that lacks a scheme, or has an unset variable as its host or port. Returns undefined if it
+ * is invalid.
+ */
 export function absoluteUrl(address: string): string | undefined {
   const [, scheme = "http", host = "", rest = ""] =
     /^(?:(\w+):\/\/)?([^/?#]*)(.*)$/s.exec(address.trim()) ?? [];

@@ -1,4 +1,7 @@
-/** The stub for a third-party API: replies to each call with the best-matching recorded response, filled with this run's values. */
+/**
+ * The stub for a third-party API: replies to each call with the best-matching recorded response, filled with
+ * this run's values.
+ */
 import { groupBy } from "../../../../engine/kernel/collections.ts";
 import {
   KEY_HEADER,
@@ -59,7 +62,10 @@ function hasRoute({ method, segments, operation }: Kind, call: SentCall): boolea
   );
 }
 
-/** Scores how well a recorded call matches, or returns undefined. `about` holds earlier calls on the object, newest first. */
+/**
+ * Scores how well a recorded call matches, or returns undefined. `about` holds earlier calls on the object,
+ * newest first.
+ */
 function rankOf(
   kind: Kind,
   { values }: SentCall,
@@ -98,7 +104,8 @@ function entryOf({ name, after, entries }: Kind, call: SentCall, about: readonly
   const since = about.findIndex((each) => each.name === after);
   const earlier = (since < 0 ? about : about.slice(0, since)).filter((each) => each.name === name);
   const reached = entries.slice(0, earlier.length + 1);
-  // Replay a recorded rejection of a write only if this call repeats an earlier one, since it was probably a duplicate.
+  // Replay a recorded rejection of a write only if this call repeats an earlier one, since it was probably a
+  // duplicate.
   const isRepeat = call.isRead || earlier.some((each) => each.call.identity === call.identity);
   return reached.findLast((entry) => isRepeat || succeeds(entry)) ?? entries[0];
 }
@@ -106,7 +113,10 @@ function entryOf({ name, after, entries }: Kind, call: SentCall, about: readonly
 /** Resolves a placeholder. `where` identifies the field and the placeholder's position in it. */
 type Lookup = (inner: string, where: string) => Id | boolean | undefined;
 
-/** Fills in placeholders. A string that is exactly one placeholder takes its value's type, or becomes null if there is no value. */
+/**
+ * Fills in placeholders. A string that is exactly one placeholder takes its value's type, or becomes null if
+ * there is no value.
+ */
 function filled(data: unknown, lookup: Lookup, name = ""): unknown {
   if (Array.isArray(data)) return data.map((item, at) => filled(item, lookup, `${name}.${at}`));
   if (isObject(data)) return mapFields(data, (field, key) => filled(field, lookup, key));
@@ -171,7 +181,8 @@ export function providerOf(entries: readonly Entry[]): () => RecordedProvider {
       for (const each of key === undefined ? [] : newestFirst(last))
         if (each.name === kind.name && keyOf(each.call) === key) return answers.get(each) as RecordedAnswer;
       const entry = entryOf(kind, call, callsAbout(relations, last));
-      // Derive a read's random seed from the object's ids, so that reading the same object always returns the same values.
+      // Derive a read's random seed from the object's ids, so that reading the same object always returns the
+      // same values.
       const ids = [...relations.origins].flatMap(([place, [, first]]) =>
         first.startsWith("made.") ? String(call.values.get(place)) : [],
       );
@@ -184,7 +195,8 @@ export function providerOf(entries: readonly Entry[]): () => RecordedProvider {
       );
       const [scope, previous] = [scopeOf(relations, last), last];
       const own = (last = played(kind.name, call, relations, made, previous));
-      // Finds the earlier call that a placeholder names. A list or search call without a known id uses the newest one.
+      // Finds the earlier call that a placeholder names. A list or search call without a known id uses the
+      // newest one.
       const named = (name: string) =>
         scope.get(name) ??
         (relations.subject ? undefined : [...newestFirst(previous)].find((each) => each.name === name));

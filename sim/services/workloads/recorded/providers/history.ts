@@ -1,9 +1,15 @@
-/** Finds the calls to a third-party API that concern the same object, by the ids they share. Used by the recorder and the stub. */
+/**
+ * Finds the calls to a third-party API that concern the same object, by the ids they share. Used by the
+ * recorder and the stub.
+ */
 import type { Id } from "../../openapi/json.ts";
 import { isGenerated } from "../http-request.ts";
 import { nameAt, type SentCall, type Values } from "./sent-values.ts";
 
-/** A completed call. Calls form an immutable linked list, so the newest one is a snapshot that can be restored. */
+/**
+ * A completed call. Calls form an immutable linked list, so the newest one is a snapshot that can be
+ * restored.
+ */
 export interface Played extends Relations {
   /** The name of the call's kind, which is its route and operation. */
   readonly name: string;
@@ -18,9 +24,14 @@ export interface Relations {
   readonly origins: ReadonlyMap<string, readonly [Played, place: string]>;
   /** The first call that concerned the same object, or undefined if the object is new. */
   readonly subject: Played | undefined;
-  /** Whether the URL path contains the id of the object that this call shares with the earlier call `subject`. */
+  /**
+   * Whether the URL path contains the id of the object that this call shares with the earlier call `subject`.
+   */
   readonly isSubjectInPath: boolean;
-  /** The earlier calls whose responses generated the ids in this call, and recursively the calls that generated theirs. */
+  /**
+   * The earlier calls whose responses generated the ids in this call, and recursively the calls that
+   * generated theirs.
+   */
   readonly makers: ReadonlySet<Played>;
   /** The ids chosen by the service (not by the provider) that this call shares with `subject`. */
   readonly shared: readonly string[];
@@ -28,7 +39,10 @@ export interface Relations {
   readonly ids: ReadonlyMap<string, string>;
 }
 
-/** A shorter string counts as the same id only if it appears in the same field, since it may be equal by coincidence. */
+/**
+ * A shorter string counts as the same id only if it appears in the same field, since it may be equal by
+ * coincidence.
+ */
 const DISTINCT_LENGTH_MIN = 4;
 
 export const isIdName = (name: string): boolean => /(?:^|[_-])ids?$|^ID$|[a-z]I[Dd]s?$/.test(name);
@@ -50,7 +64,8 @@ export function relate({ values }: SentCall, open: readonly string[], last: Play
   const unknown = new Map(candidates.map(([place, value]) => [place, String(value)]));
   const isId = (place: string): boolean => open.includes(place) || isIdName(nameAt(place));
   const origins = new Map<string, readonly [Played, string]>();
-  // Different object types can have the same numeric ids, so prefer an earlier call whose path has the same collection name.
+  // Different object types can have the same numeric ids, so prefer an earlier call whose path has the same
+  // collection name.
   const kindAt = (place: string) =>
     open.includes(place) ? values.get(`path.${Number(place.slice(5)) - 1}`) : undefined;
   const order = new Map<Played, number>();
@@ -68,7 +83,8 @@ export function relate({ values }: SentCall, open: readonly string[], last: Play
     }
     if (unknown.size === 0) break;
   }
-  // The most recently introduced id identifies the object. Older ids usually belong to an account or an API key.
+  // The most recently introduced id identifies the object. Older ids usually belong to an account or an API
+  // key.
   const found = [...origins].sort(([, [a]], [, [b]]) => (order.get(a) as number) - (order.get(b) as number));
   const isBrought = open.length > 0 && !origins.has(open.at(-1) as string);
   const subject = isBrought ? undefined : found[0]?.[1][0];
@@ -88,7 +104,10 @@ export function relate({ values }: SentCall, open: readonly string[], last: Play
   };
 }
 
-/** Builds the history entry for a completed call. @param made the provider-generated values, whose keys start with `made.` */
+/**
+ * Builds the history entry for a completed call. @param made the provider-generated values, whose keys start
+ * with `made.`
+ */
 export function played(
   name: string,
   call: SentCall,
@@ -111,7 +130,8 @@ export function played(
 export function callsAbout({ subject, makers, shared }: Relations, last: Played | undefined): Played[] {
   const found: Played[] = [];
   if (subject === undefined) return found;
-  // Whether a call concerns the same object. Later calls that create another object but share an account or API key do not.
+  // Whether a call concerns the same object. Later calls that create another object but share an account or
+  // API key do not.
   const isSame = (each: Played): boolean =>
     makers.has(subject) ? each.name !== subject.name : shared.every((id) => each.shared.includes(id));
   for (const each of newestFirst(last)) {
@@ -121,7 +141,10 @@ export function callsAbout({ subject, makers, shared }: Relations, last: Played 
   return [...found, subject];
 }
 
-/** Returns the earlier calls whose values a response may reuse: the newest per route on the same object or its parents. */
+/**
+ * Returns the earlier calls whose values a response may reuse: the newest per route on the same object or its
+ * parents.
+ */
 export function scopeOf(relations: Relations, last: Played | undefined): Map<string, Played> {
   const scope = new Map<string, Played>();
   for (const each of [...callsAbout(relations, last), ...relations.makers])

@@ -14,9 +14,14 @@ import { readValues, valuesFileOf } from "../script/values-file.ts";
 import { looksLikeId } from "./history.ts";
 
 export const PLACEHOLDER = /\{\{([^{}\s|]+)(?:\|(text|number|encoded))?\}\}/g;
-/** Matches a reference to a value in this call (`made.id`) or in an earlier call (`post-orders.sent.amount`). */
+/**
+ * Matches a reference to a value in this call (`made.id`) or in an earlier call (`post-orders.sent.amount`).
+ */
 export const LINK = /^(?:([\w-]+)\.)??((?:path|query|sent|header|made)\..+)$/;
-/** Matches `now` with an optional offset in seconds and an optional unit. Without a unit, the time is an ISO string. */
+/**
+ * Matches `now` with an optional offset in seconds and an optional unit. Without a unit, the time is an ISO
+ * string.
+ */
 export const NOW = /^now([+-]\d+)?(?:\.(seconds|ms|whole))?$/;
 export const REQUEST = /^([A-Z]+) (\/[^\s?]*)(?: (\S+))?$/;
 /** A wildcard that matches any request value. */
@@ -61,7 +66,10 @@ export interface ProviderChoice {
   readonly host: string;
 }
 
-/** Returns the recorded calls to one origin, filled in from the local values file if there is one. @throws BackendError */
+/**
+ * Returns the recorded calls to one origin, filled in from the local values file if there is one. @throws
+ * BackendError
+ */
 export function readProvider(machineFile: string, choice: ProviderChoice): Entry[] {
   const { recorded } = choice;
   const path = resolve(dirname(machineFile), recorded);
@@ -123,7 +131,10 @@ function problemOf(entry: Entry, names: readonly string[]): string | undefined {
 export const isMadeUp = (inner: string): boolean =>
   /^(?:made-up|sample)$/.test(placeholderOf(inner)?.kind ?? "");
 
-/** Fills an entry with its private recorded values. `values` alternates JSON paths and values; `+` marks an omitted field. */
+/**
+ * Fills an entry with its private recorded values. `values` alternates JSON paths and values; `+` marks an
+ * omitted field.
+ */
 function withRecorded(entry: Entry, values: RecordedValues): Entry {
   for (let at = 0; at < values.length; at += 2) {
     const [where, json] = [String(values[at]), String(values[at + 1])];

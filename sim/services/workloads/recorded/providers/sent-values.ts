@@ -1,10 +1,15 @@
-/** Flattens a call to a third-party API into a list of values, the same way for recorded and simulated calls. */
+/**
+ * Flattens a call to a third-party API into a list of values, the same way for recorded and simulated calls.
+ */
 import type { HttpCall } from "../../../backends/http/http-settings.ts";
 import { unescape } from "node:querystring";
 import { type Fields, type Id, isObject, listOf, mapFields, parsedJson, textOf } from "../../openapi/json.ts";
 import { graphqlOf, valuesByName } from "../http-request.ts";
 
-/** Values by field path, as in placeholders: `path.3`, `query.limit`, `sent.items.0.price`, `header.x-request-id`, `made.id`. */
+/**
+ * Values by field path, as in placeholders: `path.3`, `query.limit`, `sent.items.0.price`,
+ * `header.x-request-id`, `made.id`.
+ */
 export type Values = ReadonlyMap<string, Id | boolean>;
 
 export type RawCall = Pick<HttpCall<unknown>, "method" | "path" | "searchParams" | "headers" | "text">;

@@ -22,22 +22,34 @@ import { hasKeys, type Template } from "./template.ts";
 import { type Caller, isFailure, isUnauthorized, type Sent, type Service, User } from "./user.ts";
 
 export interface Baseline {
-  /** The service and its request templates, corrected so that each takes its ids from the right earlier responses. */
+  /**
+   * The service and its request templates, corrected so that each takes its ids from the right earlier
+   * responses.
+   */
   readonly service: Service;
   readonly refused: ReadonlyMap<RecordedStep, Sent>;
   readonly behaviours: Behaviours;
   /** The names of the recorded requests that succeeded and have not failed since. */
   readonly healthy: ReadonlySet<string>;
-  /** For each recorded request that creates a resource, the result of reading that resource later in a new session. */
+  /**
+   * For each recorded request that creates a resource, the result of reading that resource later in a new
+   * session.
+   */
   readonly durable: ReadonlyMap<string, ReadResult>;
   /** The recorded requests that delete a resource, as confirmed by reading it afterwards. */
   readonly deleting: ReadonlySet<string>;
   /** The writes that were seen to have an effect. */
   readonly effective: ReadonlySet<string>;
-  /** The labels of requests that got no response. Of consecutive ones, as during a restart, only the first is listed. */
+  /**
+   * The labels of requests that got no response. Of consecutive ones, as during a restart, only the first is
+   * listed.
+   */
   readonly unanswered: readonly string[];
   readonly doubtfulLinks: DoubtfulLinks | null;
-  /** The recorded requests that fail when each table has its own id range, so their ids may have matched only by chance. */
+  /**
+   * The recorded requests that fail when each table has its own id range, so their ids may have matched only
+   * by chance.
+   */
   readonly unconfirmed?: ConfirmedLinks["unconfirmed"];
   /** The error from signing in a second time, if that failed. */
   readonly secondSignIn: string | undefined;
@@ -150,7 +162,8 @@ export async function measureBaseline(
     ({ creation, deletion }) => (deletion ?? creation).template.step.name,
   );
   const durable = new Map([...created.writes].map(([name, { result }]) => [name, result]));
-  // Check a deletion later only if a read shows the resource while it exists, since otherwise its return would go unseen.
+  // Check a deletion later only if a read shows the resource while it exists, since otherwise its return
+  // would go unseen.
   const deleting = new Set(
     [...deleted.writes].flatMap(([name, { creation }]) =>
       durable.get(creation.template.step.name) === "shown" ? name : [],
@@ -181,7 +194,10 @@ export async function measureBaseline(
   };
 }
 
-/** Detects that the last request is a logout: a read that worked before is now unauthorized. If so, signs in again. */
+/**
+ * Detects that the last request is a logout: a read that worked before is now unauthorized. If so, signs in
+ * again.
+ */
 async function findSignOut(
   working: readonly Template[],
   { player, caller }: Learning,
@@ -205,13 +221,19 @@ async function findSignOut(
   return undefined;
 }
 
-/** Whether a write that once succeeded is now rejected because it works only once, and not with a 401, 429 or server error. */
+/**
+ * Whether a write that once succeeded is now rejected because it works only once, and not with a 401, 429 or
+ * server error.
+ */
 function isUsedUp({ step }: Template, { log }: Player): boolean {
   const last = log.played.findLast(({ template }) => template.step.name === step.name);
   return last !== undefined && !isFailure(last) && !isUnauthorized(last) && last.reply.status !== 429;
 }
 
-/** Whether randomized runs would still have a write to send if this write and similar ones moved into the sign-in. */
+/**
+ * Whether randomized runs would still have a write to send if this write and similar ones moved into the
+ * sign-in.
+ */
 function leavesOtherWrite(template: Template, working: readonly Template[], { templates }: Service): boolean {
   const moved = [template, ...[...templates.values()].filter(({ isSetup }) => isSetup === true)];
   const forms = new Set(moved.map(({ step }) => formOf(step)));
@@ -221,7 +243,10 @@ function leavesOtherWrite(template: Template, working: readonly Template[], { te
   );
 }
 
-/** Makes a write that works only once, and its prerequisites, part of signing in, since later requests may depend on it. */
+/**
+ * Makes a write that works only once, and its prerequisites, part of signing in, since later requests may
+ * depend on it.
+ */
 function moveToSetup(template: Template, templates: Map<string, Template>, player: Player): void {
   const { user, log } = player;
   const { step, isRead } = template;
@@ -232,7 +257,10 @@ function moveToSetup(template: Template, templates: Map<string, Template>, playe
   user.state.signedIn.set(step.name, sent);
 }
 
-/** Finds out what a recorded request needs in order to succeed again: different names, preceding writes, or new resources. */
+/**
+ * Finds out what a recorded request needs in order to succeed again: different names, preceding writes, or
+ * new resources.
+ */
 async function learnToRepeat(
   template: Template,
   all: readonly Template[],
@@ -247,7 +275,8 @@ async function learnToRepeat(
       !each.isRead && !isDeletion(each) && !sources.has(each.step.name) && each.kind !== template.kind,
   );
   if (template.isRead) {
-    // Find the write that this list read depends on. After a form submission, the new id appears only in a list.
+    // Find the write that this list read depends on. After a form submission, the new id appears only in a
+    // list.
     const nouns = new Set([
       ...nounsOf(template.step),
       ...linksTo(template, service).flatMap(({ path }) =>

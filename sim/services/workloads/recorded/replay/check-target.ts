@@ -59,7 +59,10 @@ export const finalCheck = (player: Player, baseline: Baseline, call: WorkloadCal
     };
   });
 
-/** A recording does not say what a write does, so nothing is expected of a resource that another write may have touched. */
+/**
+ * A recording does not say what a write does, so nothing is expected of a resource that another write may
+ * have touched.
+ */
 function expectationsOf(played: readonly Played[], { durable, deleting, service }: Baseline): Expectation[] {
   // Even a 4xx may have had an effect, since many handlers return 400 for any database error.
   const writes = played.filter(({ template, reply }) => !template.isRead && reply.status !== 401);

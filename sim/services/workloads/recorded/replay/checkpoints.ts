@@ -1,4 +1,7 @@
-/** Tracks the state in which each recorded request worked (its checkpoint), as the list of earlier requests that build it. */
+/**
+ * Tracks the state in which each recorded request worked (its checkpoint), as the list of earlier requests
+ * that build it.
+ */
 import type { PlanOperation } from "../../../../engine/contract/plan.ts";
 import { groupBy, reachableFrom, sumOf } from "../../../../engine/kernel/collections.ts";
 import {
@@ -30,12 +33,21 @@ interface Checkpoint {
   readonly result: ReplayedRequest | null;
 }
 
-/** The most earlier writes that a second user repeats to prepare a request, besides those whose responses it needs. */
+/**
+ * The most earlier writes that a second user repeats to prepare a request, besides those whose responses it
+ * needs.
+ */
 const REPEATED_WRITES_MAX = 12;
-/** For a rejected request, at most this many values from earlier responses are replaced with the recorded value in turn. */
+/**
+ * For a rejected request, at most this many values from earlier responses are replaced with the recorded
+ * value in turn.
+ */
 const UNLINKED_MAX = 6;
 
-/** Lists variants of a request, unchanged first. Some keep a small recorded number, which may match an id only by chance. */
+/**
+ * Lists variants of a request, unchanged first. Some keep a small recorded number, which may match an id only
+ * by chance.
+ */
 function adjustmentsOf(template: Template): Adjustment[] {
   const doubtful = linksOf(template).flatMap(({ key, recorded }) =>
     /^\d{1,5}$/.test(String(recorded)) ? key : [],
@@ -52,7 +64,10 @@ export class Checkpoints implements RecordedSession {
   private readonly builder: RequestBuilder;
   private readonly templates: readonly Template[];
   private byName = new Map<string, Checkpoint>();
-  /** The recorded requests that repeat an earlier one: writes, and reads of different rows. Set after the replay. */
+  /**
+   * The recorded requests that repeat an earlier one: writes, and reads of different rows. Set after the
+   * replay.
+   */
   repeats: ReadonlyMap<string, Repeat> = new Map();
   /** Memoized copies of requests, keyed by state and request. Null if the copy was rejected. */
   private readonly copies = new Map<string, PlanOperation | null>();
@@ -110,7 +125,10 @@ export class Checkpoints implements RecordedSession {
     return null;
   }
 
-  /** Returns the stored states in which to send `f`. A read that needs no earlier ids first tries the state with the most rows. */
+  /**
+   * Returns the stored states in which to send `f`. A read that needs no earlier ids first tries the state
+   * with the most rows.
+   */
   statesOf(f: string): (readonly PlanOperation[])[] {
     const own = this.byName.get(f);
     if (own === undefined) return [this.signedInState()];
@@ -129,7 +147,10 @@ export class Checkpoints implements RecordedSession {
     return replayed.slice(0, replayed.findLastIndex(({ f }) => this.templateOf(f).leadsToSession) + 1);
   }
 
-  /** Groups the requests that have the same route and fields, change the same tables, and insert or update alike. */
+  /**
+   * Groups the requests that have the same route and fields, change the same tables, and insert or update
+   * alike.
+   */
   groups(): [Template, ...Template[]][] {
     const changesOf = ({ step, isRead }: Template): string => {
       const effects = isRead ? [] : (this.byName.get(step.name)?.result?.effects ?? []);
@@ -158,7 +179,8 @@ export class Checkpoints implements RecordedSession {
         if (isRead && targets.has(targetOf(step))) continue;
         targets.add(targetOf(step));
         const knownCount = conflicts.size;
-        // A request with a constant id cannot be redirected to another row, so note which other requests change the same rows.
+        // A request with a constant id cannot be redirected to another row, so note which other requests
+        // change the same rows.
         const isFixed = sourcesOf(template, this.builder.service).every(
           (source) => source.isRead || isSessionStep(source),
         );
@@ -204,7 +226,8 @@ export class Checkpoints implements RecordedSession {
     const template = this.templateOf(f);
     const choice: RequestChoice = builder.isReversed(template, given) ? { ...given, resource: 0 } : given;
     let { before = [] } = choice;
-    // Request variants other than style 0 log in with a new user name, so a sign-up with that name must come first.
+    // Request variants other than style 0 log in with a new user name, so a sign-up with that name must come
+    // first.
     if (choice.style > 0 && choice.repeatsWrites === true && namesNewAccount(template)) {
       const signUp = [...builder.service.templates.values()].find(namesNewAccount) as Template;
       return before.concat((signUp !== template && (await this.copy(send, signUp, choice))) || []);
@@ -243,7 +266,8 @@ export class Checkpoints implements RecordedSession {
       };
       if (builder.copyOf(source, own, own) !== undefined) continue;
       let copy = await this.copy(send, source, own);
-      // If the second user's request failed, send it as the first user, since only a group's owner can invite others to it.
+      // If the second user's request failed, send it as the first user, since only a group's owner can invite
+      // others to it.
       if (copy === null && owner === 2 && this.joinsSharedAndCopy(source, own, choice))
         copy = await this.copy(send, source, { ...own, user: 1 });
       if (copy !== null) before = before.concat(copy);
@@ -251,7 +275,10 @@ export class Checkpoints implements RecordedSession {
     return before;
   }
 
-  /** Picks the earlier writes to resend. The first user resends only writes to a new resource, such as paying a second order. */
+  /**
+   * Picks the earlier writes to resend. The first user resends only writes to a new resource, such as paying
+   * a second order.
+   */
   private writesToRepeat(
     template: Template,
     { user, shares }: RequestChoice,
@@ -259,7 +286,8 @@ export class Checkpoints implements RecordedSession {
     linked: ReadonlySet<Template>,
   ): Template[] {
     const isCopied = (each: Template): boolean => linked.has(each) && originals.includes(each);
-    // Repeat only the writes before this request, since it and later ones would use up what the competing request needs.
+    // Repeat only the writes before this request, since it and later ones would use up what the competing
+    // request needs.
     const end =
       shares !== undefined && originals.includes(template) ? originals.indexOf(template) : undefined;
     return originals
@@ -290,7 +318,9 @@ export class Checkpoints implements RecordedSession {
     return this.copies.get(key) ?? null;
   }
 
-  /** Returns these requests, plus all prerequisites that must be sent again for them to succeed a second time. */
+  /**
+   * Returns these requests, plus all prerequisites that must be sent again for them to succeed a second time.
+   */
   private withNeeds(templates: readonly Template[]): Set<Template> {
     const { service } = this.builder;
     return new Set(

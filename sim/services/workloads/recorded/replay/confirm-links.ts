@@ -1,7 +1,7 @@
 /**
- * Verifies the links (request values taken from earlier responses) that hold small numbers. In a new database every table counts
- * from 1, so a link to the wrong response works by coincidence. Replaying with a separate id range per table reveals the right
- * one.
+ * Verifies the links (request values taken from earlier responses) that hold small numbers. In a new database
+ * every table counts from 1, so a link to the wrong response works by coincidence. Replaying with a separate
+ * id range per table reveals the right one.
  */
 import type { Client } from "../../generated-workload.ts";
 import { waitUntilListening } from "../../listening.ts";
@@ -17,7 +17,10 @@ import { type Caller, type Sent, type Service, User } from "./user.ts";
 
 const ATTEMPTS_MAX = 24;
 
-/** A request with a small id that may have been taken from the wrong response, since several responses contain that number. */
+/**
+ * A request with a small id that may have been taken from the wrong response, since several responses contain
+ * that number.
+ */
 interface Doubt {
   /** For each of the request's fields, the other responses that had the same value in the replay. */
   readonly alternatives: ReadonlyMap<string, readonly Content[]>;
@@ -33,11 +36,17 @@ export interface DoubtfulLinks {
 export interface ConfirmedLinks {
   /** The corrected fields of each request that took an id from the wrong response, by request name. */
   readonly corrections: ReadonlyMap<string, readonly Slot[]>;
-  /** The requests that work with no candidate id, each with its last attempt, which was rejected or did not find its rows. */
+  /**
+   * The requests that work with no candidate id, each with its last attempt, which was rejected or did not
+   * find its rows.
+   */
   readonly unconfirmed: ReadonlyMap<string, Sent>;
 }
 
-/** Collects evidence that a request found its rows. A service may accept any id, then change nothing or return an empty list. */
+/**
+ * Collects evidence that a request found its rows. A service may accept any id, then change nothing or return
+ * an empty list.
+ */
 function marksOf(played: Played, player: WatchingPlayer): string[] {
   const { template, parts } = played;
   if (template.isRead) return offersOf(template.step, { body: parts.body }).some(isIdOffer) ? ["an id"] : [];
@@ -47,7 +56,10 @@ function marksOf(played: Played, player: WatchingPlayer): string[] {
   );
 }
 
-/** Finds the ids in the first replay whose source is ambiguous. Returns null if there are none, or if nothing is stored. */
+/**
+ * Finds the ids in the first replay whose source is ambiguous. Returns null if there are none, or if nothing
+ * is stored.
+ */
 export function doubtfulLinksOf(player: WatchingPlayer): DoubtfulLinks | null {
   const { user, changes } = player;
   const { templates } = user.service;
@@ -75,7 +87,10 @@ export function doubtfulLinksOf(player: WatchingPlayer): DoubtfulLinks | null {
   return hasDoubtfulLink && stores ? { templates: new Map(templates), doubts } : null;
 }
 
-/** Returns references to other response ids that equal this field's value. Writes come first, since they created the ids. */
+/**
+ * Returns references to other response ids that equal this field's value. Writes come first, since they
+ * created the ids.
+ */
 function equalLinks(slot: Slot, sent: Played, earlier: readonly Sent[]): Content[] {
   const { content } = slot;
   const value = String(valueOf(slot, sent));
@@ -89,7 +104,10 @@ function equalLinks(slot: Slot, sent: Played, earlier: readonly Sent[]): Content
     .filter((link) => content.kind !== "link" || linkText(link) !== linkText(content));
 }
 
-/** Replays the requests with a separate id range per table, and corrects any request that took an id from the wrong response. */
+/**
+ * Replays the requests with a separate id range per table, and corrects any request that took an id from the
+ * wrong response.
+ */
 export async function confirmLinks(
   client: Client,
   given: Omit<Service, "templates">,
@@ -134,7 +152,8 @@ export async function confirmLinks(
       templates.set(name, { ...template, slots });
       break;
     }
-    // Do not blame the id's source if the request was rate-limited, or if it works with newly created resources.
+    // Do not blame the id's source if the request was rate-limited, or if it works with newly created
+    // resources.
     if (corrections.has(name) || status === 429) continue;
     const anew = player.playAnew(template, caller);
     if (!(await works(anew, doubt.marks))) unconfirmed.set(name, await anew);
@@ -142,7 +161,10 @@ export async function confirmLinks(
   return { corrections, unconfirmed };
 }
 
-/** Lists the combinations of alternative field values to try: first those that change one field, then two, and so on. */
+/**
+ * Lists the combinations of alternative field values to try: first those that change one field, then two, and
+ * so on.
+ */
 function combinationsOf(
   slots: readonly Slot[],
   { alternatives }: Doubt,

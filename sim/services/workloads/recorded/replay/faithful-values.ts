@@ -1,7 +1,7 @@
 /**
- * A service may accept generated values but behave differently: it ignores an unknown coupon, or needs no approval for a rounded
- * amount. The script is therefore first replayed with its recorded values (the faithful replay). A generated value is used only
- * if the writes still respond and store the same way.
+ * A service may accept generated values but behave differently: it ignores an unknown coupon, or needs no
+ * approval for a rounded amount. The script is therefore first replayed with its recorded values (the
+ * faithful replay). A generated value is used only if the writes still respond and store the same way.
  */
 import type { SeenChange } from "../../../effects/has-effect.ts";
 import { fieldsOf, isObject } from "../../openapi/json.ts";
@@ -29,7 +29,8 @@ export function behavioursOf(changes: ReadonlyMap<Played, readonly SeenChange[]>
   const ofReads = accepted.filter(({ template }) => template.isRead).map((each) => changes.get(each) ?? []);
   const isRoutine = ({ place }: SeenChange): boolean =>
     ofReads.filter((all) => all.some((each) => each.place === place)).length > ofReads.length / 2;
-  // Lists where a request changed data. File paths are cut off, since they may be built from the request's values.
+  // Lists where a request changed data. File paths are cut off, since they may be built from the request's
+  // values.
   const placesOf = (played: Played): string[] =>
     (changes.get(played) ?? [])
       .filter((each) => !isRoutine(each))
@@ -39,7 +40,10 @@ export function behavioursOf(changes: ReadonlyMap<Played, readonly SeenChange[]>
   ]).toLowerCase();
   const isOfService = (word: string): boolean =>
     /^[a-z_]{1,30}$/i.test(word) && !isGenerated(word) && !recorded.includes(word.toLowerCase());
-  /** Lists the body's non-null fields, with values only for booleans and words like `pending`, which should not vary. */
+  /**
+   * Lists the body's non-null fields, with values only for booleans and words like `pending`, which should
+   * not vary.
+   */
   const outline = (body: unknown, path: readonly string[]): string[] =>
     Object.entries(fieldsOf(body)).flatMap(([name, value]) => {
       if (value === null || !isOfService(name)) return [];
@@ -63,7 +67,10 @@ export function behavioursOf(changes: ReadonlyMap<Played, readonly SeenChange[]>
   );
 }
 
-/** Finds the fields that got a generated value, except account details, passwords and UUIDs, which must be new in each run. */
+/**
+ * Finds the fields that got a generated value, except account details, passwords and UUIDs, which must be new
+ * in each run.
+ */
 function simplifiedSlots(step: RecordedStep): Slot[] {
   if (step.isSignIn || step.account === VISITOR) return [];
   return templateOf(step).slots.filter(
@@ -95,7 +102,10 @@ export async function observeFaithfully(
   return isUseful ? observe(faithful) : new Map();
 }
 
-/** Returns the requests that were rejected in the recording, and that the replay either did not reject or saw store nothing. */
+/**
+ * Returns the requests that were rejected in the recording, and that the replay either did not reject or saw
+ * store nothing.
+ */
 export function rejectionsWithoutEffect(
   steps: readonly RecordedStep[],
   faithful: Behaviours,
@@ -111,7 +121,10 @@ export function rejectionsWithoutEffect(
   });
 }
 
-/** Yields ways to restore recorded values in the request at index `at` and earlier ones, those that restore fewest first. */
+/**
+ * Yields ways to restore recorded values in the request at index `at` and earlier ones, those that restore
+ * fewest first.
+ */
 function* candidatesFor(steps: readonly RecordedStep[], at: number): Generator<RecordedStep[]> {
   const isConstant = ({ content }: Slot): boolean => content.kind === "sample";
   const isCode = ({ content }: Slot): boolean =>
@@ -127,7 +140,8 @@ function* candidatesFor(steps: readonly RecordedStep[], at: number): Generator<R
 }
 
 /**
- * Puts recorded values back into the requests until each write behaves as it does when all recorded values are used.
+ * Puts recorded values back into the requests until each write behaves as it does when all recorded values
+ * are used.
  * @param simplified the behavior observed when replaying `given`
  * @returns the steps (`given` itself if nothing changed), and the writes that still differ
  */

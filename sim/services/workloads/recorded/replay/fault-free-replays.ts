@@ -1,4 +1,7 @@
-/** Replays a recording without faults, on a new system each time, to learn how to send its requests and what to expect. */
+/**
+ * Replays a recording without faults, on a new system each time, to learn how to send its requests and what
+ * to expect.
+ */
 import { givenSecrets } from "../../../../engine/text/secrets.ts";
 import { type Client, onceWithoutFaults, type WorkloadContext } from "../../generated-workload.ts";
 import { isMessage } from "../../sockets/methods.ts";
@@ -61,7 +64,10 @@ export async function replayWithoutFaults(
     return { ...baseline, service: { ...service, templates } };
   }
 
-  /** Tests the ids that may have been taken from the wrong response, and measures the baseline again if any was wrong. */
+  /**
+   * Tests the ids that may have been taken from the wrong response, and measures the baseline again if any
+   * was wrong.
+   */
   async function withConfirmedLinks(baseline: Baseline, variant: string): Promise<Baseline> {
     const { doubtfulLinks } = baseline;
     if (doubtfulLinks === null || isInsideRun) return baseline;
@@ -112,7 +118,8 @@ export function originsOf(env: Readonly<Record<string, string>>, machine: string
   const originsIn = (urls: readonly string[]): string[] => [
     ...new Set(urls.flatMap((url) => (/^https?:/.test(url) && URL.canParse(url) ? new URL(url).origin : []))),
   ];
-  // Prefer the service's own URLs, because a variable such as `BILLING_BASE_URL` may point to another service.
+  // Prefer the service's own URLs, because a variable such as `BILLING_BASE_URL` may point to another
+  // service.
   const isOwn = (url: string): boolean =>
     originsIn([url]).some((each) => each.endsWith(`:${port}`) || each.includes("//localhost"));
   const configured = originsIn([...named.filter(isOwn), `http://localhost:${port}`]);

@@ -1,4 +1,7 @@
-/** Ranks the response values that could fill a request's placeholder. The replay then tests them against the service. */
+/**
+ * Ranks the response values that could fill a request's placeholder. The replay then tests them against the
+ * service.
+ */
 import { CSRF } from "../../login-visit.ts";
 import { isGenerated, isRead } from "../http-request.ts";
 import {
@@ -54,8 +57,9 @@ export class LinkFinder {
   private readonly identities = new Map<string, Content>();
 
   /**
-   * Tries configured origins before the machine's own. A service that compares with `Host` rejects a wrong origin at once, but
-   * one that compares with its configuration may do so only after binding the session to that origin.
+   * Tries configured origins before the machine's own. A service that compares with `Host` rejects a wrong
+   * origin at once, but one that compares with its configuration may do so only after binding the session to
+   * that origin.
    */
   constructor({ configured, others }: Origins) {
     this.origins = [
@@ -72,7 +76,10 @@ export class LinkFinder {
         this.origins.push(originContent(origin));
   }
 
-  /** Collects the values in an accepted request's response. `recorded` holds the request's fields as originally recorded. */
+  /**
+   * Collects the values in an accepted request's response. `recorded` holds the request's fields as
+   * originally recorded.
+   */
   accept(sent: Sent, recorded: readonly Slot[]): void {
     const { step, slots } = sent.template;
     this.accepted.delete(step.name);
@@ -136,7 +143,8 @@ export class LinkFinder {
         : { kind: "made-up", form: "word" };
     const good = distinct.filter(({ score }) => score >= GOOD_FIT);
     const weak = distinct.filter((each) => !good.includes(each));
-    // The id may come from no response at all: the client may have generated it, or it may belong to seed data.
+    // The id may come from no response at all: the client may have generated it, or it may belong to seed
+    // data.
     const recorded = String(slot.recorded ?? "");
     const mayBeNew =
       content.kind === "find" &&
@@ -167,7 +175,8 @@ export class LinkFinder {
   /** Scores how well a response value fits a request field. A score below 1 means that it does not fit. */
   private scoreOf({ place, content, recorded = "" }: Slot, step: RecordedStep, offer: Offer): number {
     const { name, path, value } = offer;
-    // Trust an earlier match for the same recorded value, unless it is a small number, which may be equal by chance.
+    // Trust an earlier match for the same recorded value, unless it is a small number, which may be equal by
+    // chance.
     const isUnique =
       content.kind === "find" && content.fallback === undefined && offer.step.account === step.account;
     if (isUnique && this.found.get(content.number) === linkText({ step: offer.step.name, path }))
@@ -197,7 +206,8 @@ export class LinkFinder {
         Number(offer.step.isSignIn) -
         2 * Number(path[0] === "cookie");
       if (isToken) return isOfAccount || !offer.step.isSignIn ? GOOD_FIT * Number(isWanted) + 2 + bonus : 0;
-      // Also accept any opaque value from the sign-in's response, since a token may have any name, such as `id`.
+      // Also accept any opaque value from the sign-in's response, since a token may have any name, such as
+      // `id`.
       const isOfSignIn = isOfAccount && offer.step.isSignIn && !isRead(offer.step) && path[0] === "body";
       return isOfSignIn && OPAQUE.test(String(value)) ? 2 - path.length / 20 : 0;
     }

@@ -1,4 +1,7 @@
-/** Fills the variable fields of a request template with generated values and with values from earlier responses. */
+/**
+ * Fills the variable fields of a request template with generated values and with values from earlier
+ * responses.
+ */
 import type { Data } from "../../../../engine/contract/history.ts";
 import { type Id, isId } from "../../openapi/json.ts";
 import { madeUp } from "../made-up.ts";
@@ -28,7 +31,10 @@ export interface Filling {
   readonly linked: (link: Link) => Data | undefined;
 }
 
-/** Builds an operation's input. Omits tokens, account details and environment variables, which the sender fills in. */
+/**
+ * Builds an operation's input. Omits tokens, account details and environment variables, which the sender
+ * fills in.
+ */
 export function inputOf(
   { slots, kind, variesKeys, isRead }: Template,
   { seed, offset = 0, offsetField, stepOf, linked }: Filling,
@@ -61,7 +67,8 @@ export function recordedNumbersOf({ slots }: Template): Map<string, Id> {
   const numbers = new Map<string, Id>();
   const paths = new Set<string>();
   for (const { key, place, content, recorded } of slots) {
-    // Include numbers that seem to come from responses, since an amount may equal an id or a version by coincidence.
+    // Include numbers that seem to come from responses, since an amount may equal an id or a version by
+    // coincidence.
     const linked = content.kind === "link" && place.part === "body" ? recorded : undefined;
     const value =
       content.kind === "sample" ? sampleValue(content) : "value" in content ? content.value : linked;
@@ -73,12 +80,16 @@ export function recordedNumbersOf({ slots }: Template): Map<string, Id> {
   return numbers;
 }
 
-/** Formats an amount like a recorded value: as a number, or as a string with the same number of decimal places. */
+/**
+ * Formats an amount like a recorded value: as a number, or as a string with the same number of decimal
+ * places.
+ */
 export const formattedLike = (recorded: Id | undefined, amount: number): Id =>
   typeof recorded === "string" ? amount.toFixed(recorded.split(".")[1]?.length ?? 0) : amount;
 
 /**
- * Finds a link's value in a response. Array indexes wrap around, since an array may be shorter than in the recording.
+ * Finds a link's value in a response. Array indexes wrap around, since an array may be shorter than in the
+ * recording.
  *
  * @param shift is added to the index in the outermost array that has more than one item
  */

@@ -1,6 +1,6 @@
 /**
- * Replays a script in order, and repairs the links between requests that fail on a new database. This uses trial and error, so it
- * must run only in the simulator.
+ * Replays a script in order, and repairs the links between requests that fail on a new database. This uses
+ * trial and error, so it must run only in the simulator.
  */
 import { isDeepStrictEqual } from "node:util";
 import { waitUntilListening } from "../../listening.ts";
@@ -28,7 +28,10 @@ import {
 import { type Caller, isUnauthorized, type Sent } from "./user.ts";
 
 const LINK_ATTEMPTS_MAX = 12;
-/** Retry delays by status. The replay is faster than a person, so it can hit rate limits or a service that is still starting. */
+/**
+ * Retry delays by status. The replay is faster than a person, so it can hit rate limits or a service that is
+ * still starting.
+ */
 const PAUSES_MS: Readonly<Record<number, number>> = { 429: 60_000, 503: 5000 };
 const PAUSES_MAX = 4;
 
@@ -41,7 +44,10 @@ export interface Learning {
   readonly caller: Caller;
 }
 
-/** Replays the requests in order, and returns the response to each that failed. Failed sign-in requests are dropped. */
+/**
+ * Replays the requests in order, and returns the response to each that failed. Failed sign-in requests are
+ * dropped.
+ */
 export async function learnLinks(
   steps: readonly RecordedStep[],
   learning: Learning,
@@ -50,7 +56,10 @@ export async function learnLinks(
   const { user } = player;
   const known: Known = new Map();
   const refused = new Map<RecordedStep, Sent>();
-  /** The accounts that need a bearer token added, because Chrome omits `Authorization` from exported HAR files. */
+  /**
+   * The accounts that need a bearer token added, because Chrome omits `Authorization` from exported HAR
+   * files.
+   */
   const needBearer = new Set<string>();
   const history: Sent[] = [];
   let pauseCount = 0;
@@ -104,7 +113,8 @@ export async function learnLinks(
   }
 
   for (const step of steps) await learn(step);
-  // Retry rejected requests and those with more links available now, since a later request may have created their resource.
+  // Retry rejected requests and those with more links available now, since a later request may have created
+  // their resource.
   const links = (template: Template | undefined): number =>
     template === undefined ? 0 : linksOf(template).length;
   const again = steps.filter((step) => {
@@ -119,7 +129,10 @@ export async function learnLinks(
   return refused;
 }
 
-/** Yields variants of a request, most likely first. `last` returns the rejection of the variant that was yielded last. */
+/**
+ * Yields variants of a request, most likely first. `last` returns the rejection of the variant that was
+ * yielded last.
+ */
 async function* attemptsOf(
   step: RecordedStep,
   { player, finder, numbers }: Learning,
@@ -173,17 +186,22 @@ async function* attemptsOf(
     if (count++ === LINK_ATTEMPTS_MAX) break;
     yield { template, recorded };
   }
-  // A 401 is usually about the session, so try only one variant of the request. Many failed attempts may lock the account.
+  // A 401 is usually about the session, so try only one variant of the request. Many failed attempts may lock
+  // the account.
   const others = withOtherValues(best);
   for (const template of step.isSignIn || !isUnauthorized(informative) ? others : others.slice(-1))
     yield { template, recorded };
-  // Try the recorded values, which may refer to something that no response contains, such as a row of seed data.
+  // Try the recorded values, which may refer to something that no response contains, such as a row of seed
+  // data.
   for (const template of withUnlinkedValues(best, recorded)) yield { template, recorded };
   const linked = wasRejected ? best : await numbers.withLinks(best);
   if (linked !== best) yield { template: linked, recorded, isAnew: true };
 }
 
-/** Returns variants of a request with other URL origins (scheme, host and port). Each variant uses one origin in every field. */
+/**
+ * Returns variants of a request with other URL origins (scheme, host and port). Each variant uses one origin
+ * in every field.
+ */
 function withOtherOrigins(finder: LinkFinder, best: Template, recorded: Template, refused: Sent): Template[] {
   const isOrigin = (at: number): boolean => recorded.slots[at]?.content.kind === "origin";
   const first = best.slots.findIndex((_, at) => isOrigin(at));
@@ -191,7 +209,8 @@ function withOtherOrigins(finder: LinkFinder, best: Template, recorded: Template
   for (const { content, recorded: origin } of recorded.slots)
     if (content.kind === "origin" && origin !== undefined) finder.noteOrigins(`${origin}/`);
   if (isAboutOrigin(refused)) finder.noteOrigins(refused.refusal ?? "");
-  // Whether the origin likely caused the rejection. If not, try only the machine's own origin, which matches the `Host` header.
+  // Whether the origin likely caused the rejection. If not, try only the machine's own origin, which matches
+  // the `Host` header.
   const isLikely = isAboutOrigin(refused) || [403, 419].includes(refused.reply.status);
   return finder
     .candidates(recorded.slots[first] as Slot, best.step)
@@ -200,7 +219,10 @@ function withOtherOrigins(finder: LinkFinder, best: Template, recorded: Template
     .map((content) => mapSlots(best, (slot, at) => (isOrigin(at) ? { ...slot, content } : slot)));
 }
 
-/** Yields variants that take ids from other responses. The first replaces all recorded ids, which a new database may lack. */
+/**
+ * Yields variants that take ids from other responses. The first replaces all recorded ids, which a new
+ * database may lack.
+ */
 function* withOtherLinks(
   finder: LinkFinder,
   best: Template,
@@ -240,7 +262,10 @@ const isAboutOrigin = ({ refusal = "" }: Sent): boolean =>
 const isInvalid = (sent: Sent): boolean => [400, 422].includes(sent.reply.status) && !isAboutOrigin(sent);
 const isAboutAccess = ({ place }: Slot): boolean => CSRF.test(place.name) || isCredentialName(place.name);
 
-/** Sets a field's source. If another field already has that source, the two swap, as two accounts in a transfer may need to. */
+/**
+ * Sets a field's source. If another field already has that source, the two swap, as two accounts in a
+ * transfer may need to.
+ */
 function withContent(template: Template, { key }: Slot, content: Content): Template {
   const former = template.slots.find((slot) => slot.key === key)?.content as Content;
   return mapSlots(template, (slot) => {

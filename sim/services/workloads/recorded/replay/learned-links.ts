@@ -1,4 +1,7 @@
-/** Lists the request values that a replay took from earlier responses although the request file does not say so. */
+/**
+ * Lists the request values that a replay took from earlier responses although the request file does not say
+ * so.
+ */
 import type { LearnedLink } from "../../generated-workload.ts";
 import { linkText, type RecordedStep } from "../script/script.ts";
 import { linksOf, type Template, templateOf } from "./template.ts";
@@ -16,7 +19,8 @@ export function learnedLinksOf(
     return (learned === undefined ? [] : linksOf(learned)).flatMap(({ key, content }) => {
       const written = slots.find((slot) => slot.key === key)?.content;
       if (written === undefined || !steps.slice(0, at).some(({ name }) => name === content.step)) return [];
-      // Do not report a new id source if the original create request failed, as the replay then just used another row.
+      // Do not report a new id source if the original create request failed, as the replay then just used
+      // another row.
       const isCorrection =
         written.kind !== "link" ||
         (linkText(written) !== linkText(content) &&

@@ -1,6 +1,7 @@
 /**
- * Finds by experiment which resource a small number refers to, since it may equal ids in several tables, or not be an id at all.
- * The number refers to a step's resource if the next higher id is rejected before that step runs again, and accepted afterwards.
+ * Finds by experiment which resource a small number refers to, since it may equal ids in several tables, or
+ * not be an id at all. The number refers to a step's resource if the next higher id is rejected before that
+ * step runs again, and accepted afterwards.
  */
 import { waitUntilListening } from "../../listening.ts";
 import { type Offer, offersOf, OWN_ID, sharesKind } from "../script/offers.ts";
@@ -13,13 +14,22 @@ import type { Caller } from "./user.ts";
 export const SMALL_NUMBER = /^[1-9]\d{0,8}$/;
 const CANDIDATES_MAX = 6;
 const REQUESTS_MAX = 400;
-/** The first logical time for these test requests. It seeds their generated values, which must differ from the replay's. */
+/**
+ * The first logical time for these test requests. It seeds their generated values, which must differ from the
+ * replay's.
+ */
 const OWN_TIME = 1e6;
 
 export interface NumberLinker {
-  /** Checks that each accepted request takes its ids from the right response, and corrects those that matched by coincidence. */
+  /**
+   * Checks that each accepted request takes its ids from the right response, and corrects those that matched
+   * by coincidence.
+   */
   correctAll(): Promise<void>;
-  /** Replaces a rejected request's constant ids with ids from responses. Returns the same template if no constant is an id. */
+  /**
+   * Replaces a rejected request's constant ids with ids from responses. Returns the same template if no
+   * constant is an id.
+   */
   withLinks(template: Template): Promise<Template>;
 }
 
@@ -77,7 +87,10 @@ export const typeOf = (slot: Slot, sent: Played | undefined): Link["as"] =>
 const isConstant = ({ content }: Slot): boolean =>
   "value" in content && SMALL_NUMBER.test(String(content.value));
 
-/** Returns the ids of created resources that equal the field's value, or none if it is already clear which one the field means. */
+/**
+ * Returns the ids of created resources that equal the field's value, or none if it is already clear which one
+ * the field means.
+ */
 function equalIds(
   slot: Slot,
   sent: Played,
@@ -87,7 +100,8 @@ function equalIds(
   const { content, place } = slot;
   const equal = created.filter(({ value }) => String(value) === String(valueOf(slot, sent)));
   if (content.kind !== "link") return isConstant(slot) ? equal : [];
-  // Doubt an id taken from the sign-in: in `/users/2/cancel-booking`, 2 may be a booking id that happens to equal a user id.
+  // Doubt an id taken from the sign-in: in `/users/2/cancel-booking`, 2 may be a booking id that happens to
+  // equal a user id.
   if (templates.get(content.step)?.step.isSignIn === true) return equal;
   const own = equal.find(({ step }) => step.name === content.step);
   const isClear = own === undefined || equal.length === 1 || sharesKind(place, sent.template.step, own);
@@ -127,7 +141,8 @@ async function needs(
   if (Number.isNaN(next) || (await isAccepted())) return false;
   let second = await player.play(creation, known, caller);
   if (second.refusal !== undefined) {
-    // The first create request may have used up a prerequisite, as a booking uses up a reservation, so create new prerequisites.
+    // The first create request may have used up a prerequisite, as a booking uses up a reservation, so create
+    // new prerequisites.
     const fresh: Known = new Map();
     for (const source of sourcesOf(creation, service))
       fresh.set(source.step.name, await player.playAnew(source, caller, fresh));

@@ -1,9 +1,14 @@
-/** Distinguishes an update's optional content fields from the id and version fields that a client must send. */
+/**
+ * Distinguishes an update's optional content fields from the id and version fields that a client must send.
+ */
 import type { Effect } from "../../../stores/effect.ts";
 import { isObject, leavesOf } from "../../openapi/json.ts";
 import { isNamedLikeId, isToken, type Template } from "./template.ts";
 
-/** Returns the numbers that an update stored, and those that identified its row: keys, and versions that increased by one. */
+/**
+ * Returns the numbers that an update stored, and those that identified its row: keys, and versions that
+ * increased by one.
+ */
 function numbersIn(effects: readonly Effect[]): Record<"stored" | "keys" | "versions", number[]> {
   const fieldsOf = (sign: number) =>
     effects
@@ -26,7 +31,10 @@ function numbersIn(effects: readonly Effect[]): Record<"stored" | "keys" | "vers
   };
 }
 
-/** Lists the body fields that an update may omit, judging by the rows that it changed, or else by the fields' names. */
+/**
+ * Lists the body fields that an update may omit, judging by the rows that it changed, or else by the fields'
+ * names.
+ */
 export function optionalFields({ step: { body }, slots }: Template, effects: readonly Effect[]): string[] {
   const { stored, keys, versions } = numbersIn(effects);
   const identifying = slots.some(({ place }) => place.part === "path") ? versions : [...keys, ...versions];

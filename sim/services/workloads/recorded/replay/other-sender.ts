@@ -1,9 +1,14 @@
-/** Swaps two recorded accounts in a request, so that, for example, the receiver of a transfer sends money back. */
+/**
+ * Swaps two recorded accounts in a request, so that, for example, the receiver of a transfer sends money
+ * back.
+ */
 import { VISITOR } from "../script/script.ts";
 import { isToken, linksOf, type Slot, type Template } from "./template.ts";
 import type { Service } from "./user.ts";
 
-/** Returns the sending account, followed by the other accounts whose names or resources appear in the request. */
+/**
+ * Returns the sending account, followed by the other accounts whose names or resources appear in the request.
+ */
 export function accountsIn(template: Template, { templates }: Service): string[] {
   const linked = linksOf(template).flatMap((slot) => {
     const source = templates.get(slot.content.step)?.step;
@@ -13,11 +18,16 @@ export function accountsIn(template: Template, { templates }: Service): string[]
   return [...new Set([template.step.account, ...linked, ...named])].filter((each) => each !== VISITOR);
 }
 
-/** Returns the account that replaces `account` when `sender` sends the request instead of the recorded sender. */
+/**
+ * Returns the account that replaces `account` when `sender` sends the request instead of the recorded sender.
+ */
 export const swappedAccount = ({ step }: Template, sender: string, account: string): string =>
   account === sender ? step.account : account === step.account ? sender : account;
 
-/** The template with the session of `sender`, and with the names and sign-in values of the two accounts exchanged. */
+/**
+ * The template with the session of `sender`, and with the names and sign-in values of the two accounts
+ * exchanged.
+ */
 export function sentBy(template: Template, sender: string, { templates }: Service): Template {
   function swapped(slot: Slot): Slot {
     const { content } = slot;

@@ -1,4 +1,7 @@
-/** Sends request templates as one user, creating the resources they need. Logs every request for the end-of-run check. */
+/**
+ * Sends request templates as one user, creating the resources they need. Logs every request for the
+ * end-of-run check.
+ */
 import { isUndecided } from "../../final-check.ts";
 import { inputOf, locate } from "./inputs.ts";
 import { inherited, isDeletion, lineageOf, needsOf, type Resource, shiftOf, sourcesOf } from "./sources.ts";
@@ -6,9 +9,15 @@ import type { Template } from "./template.ts";
 import { type Caller, isUnauthorized, type Sent, type User } from "./user.ts";
 
 export interface Played extends Sent, Resource {
-  /** Identifies the account that sent the request. It changes when the user has to sign up again under a new name. */
+  /**
+   * Identifies the account that sent the request. It changes when the user has to sign up again under a new
+   * name.
+   */
   readonly generation: number;
-  /** Logical timestamps of the request's start and end. `end` is `Infinity` while the request may still take effect. */
+  /**
+   * Logical timestamps of the request's start and end. `end` is `Infinity` while the request may still take
+   * effect.
+   */
   readonly start: number;
   readonly end: number;
 }
@@ -30,7 +39,10 @@ export class Player {
     [this.user, this.log] = [user, log];
   }
 
-  /** Sends one request. `known` holds the earlier requests that supply its ids, by name. `seed` defaults to a new one. */
+  /**
+   * Sends one request. `known` holds the earlier requests that supply its ids, by name. `seed` defaults to a
+   * new one.
+   */
   async play(
     template: Template,
     known: ReadonlyMap<string, Played>,
@@ -79,7 +91,10 @@ export class Player {
     });
   }
 
-  /** Sends the request with newly created resources, falling back to existing ones if the service rejects the creation. */
+  /**
+   * Sends the request with newly created resources, falling back to existing ones if the service rejects the
+   * creation.
+   */
   async playAnew(template: Template, caller: Caller, known: Known = new Map()): Promise<Played> {
     const { service } = this.user;
     for (const source of [...sourcesOf(template, service), ...needsOf(template, service)]) {
@@ -92,7 +107,10 @@ export class Player {
     return this.play(template, known, caller);
   }
 
-  /** Sends one request in a randomized run. Like a browser, it first reloads any page or list that it takes values from. */
+  /**
+   * Sends one request in a randomized run. Like a browser, it first reloads any page or list that it takes
+   * values from.
+   */
   async perform(template: Template, caller: Caller, seed: number): Promise<Played> {
     const { user } = this;
     const known: Known = new Map();
@@ -100,8 +118,8 @@ export class Player {
       const free = source.isRead
         ? []
         : this.living(source).filter((each) => ![...known.values()].includes(each));
-      // Mostly pick the two oldest resources, to cause conflicts, and sometimes the newest, which is still fresh. Leave the rest
-      // for the final check.
+      // Mostly pick the two oldest resources, to cause conflicts, and sometimes the newest, which is still
+      // fresh. Leave the rest for the final check.
       const found =
         inherited(source, known, user.service) ??
         (seed % 4 === 3 ? free.at(-1) : free[seed % Math.min(2, free.length)]);

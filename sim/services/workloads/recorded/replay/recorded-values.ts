@@ -1,4 +1,7 @@
-/** Falls back to recorded values when the service rejects generated ones. Uses as few as possible, since they cannot vary. */
+/**
+ * Falls back to recorded values when the service rejects generated ones. Uses as few as possible, since they
+ * cannot vary.
+ */
 import { plainName } from "../../openapi/json.ts";
 import { KEY_NAME } from "../script/offers.ts";
 import { type Content, mapSlots, type Slot, type Template } from "./template.ts";
@@ -25,7 +28,10 @@ const replaceable = ({ slots, step }: Template): Slot[] =>
         (content.kind === "literal" && content.isGuess === true)),
   );
 
-/** Restores the chosen recorded values. Fields that were equal, such as a password and its confirmation, are restored together. */
+/**
+ * Restores the chosen recorded values. Fields that were equal, such as a password and its confirmation, are
+ * restored together.
+ */
 function withRecorded(template: Template, chosen: readonly Slot[]): Template {
   const all = new Set(
     replaceable(template).filter((slot) => chosen.some(({ recorded }) => recorded === slot.recorded)),
@@ -45,13 +51,17 @@ export function* withNamedValues(template: Template, last: () => Sent): Generato
       typeof text === "string" && plainName(text).length > 2 && answer.includes(plainName(text));
     const named = replaceable(current).filter(({ key, place }) => isNamed(place.name) || isNamed(input[key]));
     if (named.length === 0) return;
-    // Restore a field called `name` last, because an error body may mention it only as the error object's own `name` property.
+    // Restore a field called `name` last, because an error body may mention it only as the error object's own
+    // `name` property.
     const others = named.filter(({ place }) => place.name !== "name");
     yield (current = withRecorded(current, others.length > 0 ? others : named));
   }
 }
 
-/** Variants that restore recorded values after a vague error. Names and free text come last: they are private, maybe unique. */
+/**
+ * Variants that restore recorded values after a vague error. Names and free text come last: they are private,
+ * maybe unique.
+ */
 export function withOtherValues(template: Template): Template[] {
   const all = replaceable(template);
   const isFree = ({ content, place }: Slot): boolean =>
@@ -68,7 +78,10 @@ export function withOtherValues(template: Template): Template[] {
   return choices.map((chosen) => withRecorded(template, chosen));
 }
 
-/** Returns variants that use recorded values in place of guessed ids. `script` is the template as the request file has it. */
+/**
+ * Returns variants that use recorded values in place of guessed ids. `script` is the template as the request
+ * file has it.
+ */
 export function withUnlinkedValues(template: Template, script: Template): Template[] {
   const isOpen = ({ key, content, recorded }: Slot): boolean =>
     recorded !== undefined &&
@@ -81,7 +94,10 @@ export function withUnlinkedValues(template: Template, script: Template): Templa
   return [unlinked, ...withOtherValues(unlinked).slice(-1)];
 }
 
-/** Variants that regenerate recorded values, for a write that fails when repeated because a field must be unique. */
+/**
+ * Variants that regenerate recorded values, for a write that fails when repeated because a field must be
+ * unique.
+ */
 export function withFewerRecorded(template: Template): Template[] {
   const taken = template.slots.filter(({ replaced }) => replaced?.kind === "made-up").slice(0, SINGLES_MAX);
   const restored = (chosen: readonly Slot[]): Template =>

@@ -1,4 +1,7 @@
-/** Builds a recorded request for a given state, taking its ids from the responses of the requests that built that state. */
+/**
+ * Builds a recorded request for a given state, taking its ids from the responses of the requests that built
+ * that state.
+ */
 import type { Data } from "../../../../engine/contract/history.ts";
 import type { PlanOperation } from "../../../../engine/contract/plan.ts";
 import type { Effect } from "../../../stores/effect.ts";
@@ -20,7 +23,10 @@ import { inherited, lineageOf, linksTo, type Resource, shiftOf, sourcesOf } from
 import { isToken, linksOf, type Template } from "./template.ts";
 import type { Service } from "./user.ts";
 
-/** Selects a set of resources. The first replay created resource 0 of owner 1, and all other sets are copies of it. */
+/**
+ * Selects a set of resources. The first replay created resource 0 of owner 1, and all other sets are copies
+ * of it.
+ */
 type Holder = Pick<RequestChoice, "owner" | "resource">;
 
 interface Created extends Resource, Holder {
@@ -31,7 +37,9 @@ interface Created extends Resource, Holder {
 /** What the replay had to change for the service to accept a request. */
 export interface Adjustment {
   readonly variesKeys?: boolean;
-  /** The keys of the fields that matched an earlier response only by chance, and so keep their recorded value. */
+  /**
+   * The keys of the fields that matched an earlier response only by chance, and so keep their recorded value.
+   */
   readonly unlinked?: readonly string[];
 }
 
@@ -77,7 +85,10 @@ export class RequestBuilder {
     return before.flatMap(({ id }) => this.created.get(id) ?? []);
   }
 
-  /** Chooses whose response to `source` a request takes its ids from. For a page that only supplies a token, it is the sender's. */
+  /**
+   * Chooses whose response to `source` a request takes its ids from. For a page that only supplies a token,
+   * it is the sender's.
+   */
   holderOf(source: Template, { user, owner, resource }: RequestChoice): Holder {
     return linksTo(source, this.service).length === 0 ? { owner: user, resource: 0 } : { owner, resource };
   }
@@ -89,7 +100,10 @@ export class RequestBuilder {
     );
   }
 
-  /** Whether to swap a request's two resources of one kind, as in a transfer. For such requests, `resource: 1` asks for that. */
+  /**
+   * Whether to swap a request's two resources of one kind, as in a transfer. For such requests, `resource: 1`
+   * asks for that.
+   */
   isReversed(template: Template, { resource, values, shares }: RequestChoice): boolean {
     if (shares !== undefined) return false;
     const kinds = sourcesOf(template, this.service).flatMap(({ kind, isRead }) => (isRead ? [] : kind));
@@ -97,8 +111,8 @@ export class RequestBuilder {
   }
 
   /**
-   * Picks the original resource for each step that the request depends on. When the request is sent in another request's state,
-   * that request's resources are preferred, so that the two conflict.
+   * Picks the original resource for each step that the request depends on. When the request is sent in
+   * another request's state, that request's resources are preferred, so that the two conflict.
    */
   originalsFor(template: Template, choice: RequestChoice): Map<string, Created> {
     const existing = this.createdIn(choice).filter(isOriginal);
@@ -143,7 +157,10 @@ export class RequestBuilder {
     return chosen;
   }
 
-  /** Builds the request for the race search. Returns null if the state lacks a resource that the request needs. */
+  /**
+   * Builds the request for the race search. Returns null if the state lacks a resource that the request
+   * needs.
+   */
   build(template: Template, choice: RequestChoice): TrialRequest | null {
     const { service, logins } = this;
     const { values, style, amount, amountField, offsetField } = choice;
@@ -184,7 +201,8 @@ export class RequestBuilder {
     for (const key of unlinked) input[key] = null;
     if (choice.sender !== undefined) {
       input["$as"] = choice.sender;
-      // Remove the values that came from the sign-in, since the client fills them in from the new sender's own sign-in.
+      // Remove the values that came from the sign-in, since the client fills them in from the new sender's
+      // own sign-in.
       for (const { key, content } of linksOf(template))
         if (stepOf(content.step)?.isSignIn === true) Reflect.deleteProperty(input, key);
     }
@@ -193,7 +211,8 @@ export class RequestBuilder {
     for (const { key, content } of template.step.isSignIn && style > 0 ? template.slots : [])
       if (content.kind === "user" && content.field !== "password")
         input[key] = madeUp(content.field === "name" ? "word" : content.field, `new user ${values}`);
-    // All generated passwords are equal, so a password change needs a different one to invalidate the old password.
+    // All generated passwords are equal, so a password change needs a different one to invalidate the old
+    // password.
     for (const { key, content } of template.step.isSignOut === true && style === 0 ? template.slots : [])
       if (content.kind === "made-up" && content.form === "password") input[key] = `N${MADE_UP_PASSWORD}`;
     if (choice.half !== undefined)

@@ -1,4 +1,7 @@
-/** Finds the recorded request that reads a given resource, for the fault-free baseline and the end-of-run check. */
+/**
+ * Finds the recorded request that reads a given resource, for the fault-free baseline and the end-of-run
+ * check.
+ */
 import { MARK_LENGTH_MIN } from "../../final-check.ts";
 import { textsIn } from "../../openapi/json.ts";
 import { type ExpectedResource, resultOfRead } from "../../read-back.ts";
@@ -8,7 +11,9 @@ import { linksOf, type Template } from "./template.ts";
 import type { Caller, Service } from "./user.ts";
 import { isListener } from "../../sockets/methods.ts";
 
-/** Matches a UUID or an ObjectId. Numbers and slugs are excluded because they may be reused after a deletion. */
+/**
+ * Matches a UUID or an ObjectId. Numbers and slugs are excluded because they may be reused after a deletion.
+ */
 const UNIQUE_ID = /^[\da-f-]{24,}$/i;
 
 /** Finds the recorded read that fetches the resource which `creation` creates. */
@@ -70,7 +75,10 @@ export function expectedResource(
   };
 }
 
-/** Returns strings by which a response reveals the resource: the values we generated for it, or else its id if that is unique. */
+/**
+ * Returns strings by which a response reveals the resource: the values we generated for it, or else its id if
+ * that is unique.
+ */
 function marksOf({ template, input, parts }: Played, read: Played): string[] {
   const madeUp = template.slots
     .flatMap(({ key, content }) =>

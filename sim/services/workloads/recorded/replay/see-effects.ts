@@ -1,4 +1,7 @@
-/** Finds out which writes have an effect. An accepted write may really be a read, or may hide a failure behind a redirect. */
+/**
+ * Finds out which writes have an effect. An accepted write may really be a read, or may hide a failure behind
+ * a redirect.
+ */
 import { groupBy } from "../../../../engine/kernel/collections.ts";
 import { hasEffect, type SeenChange } from "../../../effects/has-effect.ts";
 import { waitUntilListening } from "../../listening.ts";
@@ -74,7 +77,8 @@ export async function seeEffects(
   for (const [at, template] of working.entries()) {
     const { name } = template.step;
     if (!isReady(template, known, service) || (template.isRead && !linked.has(name))) continue;
-    // Whether a request can show the state before and after the write. This reveals writes that change only memory.
+    // Whether a request can show the state before and after the write. This reveals writes that change only
+    // memory.
     const isView = (each: Template): boolean =>
       (each.isRead || isReadOnlyPost(each.step) || (isSocketQuery(each) && each !== template)) &&
       !isListener(each.label) &&
@@ -100,8 +104,8 @@ export async function seeEffects(
       if ((await viewOf(read)) !== view) seen.add(name);
     }
   }
-  // Also check earlier sends of each write, since an update may change data only the first time. Delayed changes are skipped, as
-  // they may be another request's.
+  // Also check earlier sends of each write, since an update may change data only the first time. Delayed
+  // changes are skipped, as they may be another request's.
   const sentOnce = [...service.templates.values()].filter(({ isSetup }) => isSetup === true);
   for (const template of [...working, ...sentOnce])
     if (!template.isRead && (hadEffect(template) || isReadBack(template, accepted())))
@@ -116,7 +120,10 @@ const isSocketQuery = ({ step: { method, body } }: Template): boolean =>
     .filter((name) => name !== "auth" && name !== "subscribe")
     .join() === "ack";
 
-/** Whether repeating this request returned different ids that reads then fetched, which shows that it creates resources. */
+/**
+ * Whether repeating this request returned different ids that reads then fetched, which shows that it creates
+ * resources.
+ */
 function isReadBack(template: Template, accepted: readonly Played[]): boolean {
   const reads = accepted.filter(
     (each) => each.template.isRead && [...each.sources.keys()].at(-1) === template.step.name,

@@ -1,6 +1,6 @@
 /**
- * A recorded sign-in may contain ordinary writes, such as claiming a welcome bonus between sign-up and login. This module finds
- * these setup writes, so that they are counted and tested like any other write.
+ * A recorded sign-in may contain ordinary writes, such as claiming a welcome bonus between sign-up and login.
+ * This module finds these setup writes, so that they are counted and tested like any other write.
  */
 import { CSRF } from "../../login-visit.ts";
 import { suggestsSignOut } from "../../request-names.ts";
@@ -23,7 +23,10 @@ const accountSlotsOf = ({ slots }: Template): Slot[] =>
 const isSecret = ({ content, replaced = content }: Slot): boolean =>
   replaced.kind !== "user" || replaced.field === "password";
 
-/** Finds the sign-in writes that do not create an account, log in, or yield a credential. Call this after a replay. */
+/**
+ * Finds the sign-in writes that do not create an account, log in, or yield a credential. Call this after a
+ * replay.
+ */
 export function findSetupWrites({ user, log }: Player): Template[] {
   const all = [...user.service.templates.values()];
   // Ignore cookies that ordinary responses also set, since a service may renew a cookie on every response.
@@ -48,7 +51,8 @@ export function findSetupWrites({ user, log }: Player): Template[] {
   function opensAccount(template: Template): boolean {
     const own = writes.filter((each) => namedAccountOf(each) === namedAccountOf(template));
     const [first, ...later] = own.filter((each) => accountSlotsOf(each).length > 0);
-    // No request has account placeholders, as in a handwritten script, so look for a constant password or a cookie.
+    // No request has account placeholders, as in a handwritten script, so look for a constant password or a
+    // cookie.
     if (first === undefined)
       return (
         valuesOf(template.step).some(({ place }) => PASSWORD.test(place.name)) ||
@@ -58,7 +62,8 @@ export function findSetupWrites({ user, log }: Player): Template[] {
       !own.some((each) => passesCredential(each) || setsCookie(each) || accountSlotsOf(each).some(isSecret))
     )
       return false;
-    // Recognize the login by its repeating the sign-up's name and password, since it may not set a new session cookie.
+    // Recognize the login by its repeating the sign-up's name and password, since it may not set a new
+    // session cookie.
     const login = namesNewAccount(first) && later.find((each) => accountSlotsOf(each).length > 1);
     return template === first || template === login;
   }
@@ -74,7 +79,10 @@ export function firstTrailingWrite(service: Service): string | undefined {
   return signIn[signIn.findLastIndex(({ setupWrite }) => setupWrite === undefined) + 1]?.step.name;
 }
 
-/** Names the first sign-in write to test like an ordinary one, skipping those that the recording repeats after signing in. */
+/**
+ * Names the first sign-in write to test like an ordinary one, skipping those that the recording repeats after
+ * signing in.
+ */
 export function firstSetupWrite(service: Service): string | undefined {
   const forms = new Set(
     [...service.templates.values()].flatMap(({ step }) => (step.isSignIn ? [] : formOf(step))),
@@ -86,7 +94,10 @@ export function firstSetupWrite(service: Service): string | undefined {
   )?.step.name;
 }
 
-/** Ends the sign-in sequence before the request `until`. The rest of it becomes ordinary requests, in the same order. */
+/**
+ * Ends the sign-in sequence before the request `until`. The rest of it becomes ordinary requests, in the same
+ * order.
+ */
 export function withShortSignIn(service: Service, until: string | undefined): Service {
   const signIn = signInOf(service);
   const start = signIn.findIndex(({ step }) => step.name === until);
@@ -102,6 +113,8 @@ export function withShortSignIn(service: Service, until: string | undefined): Se
   return { ...service, templates };
 }
 
-/** Whether a request only serves to sign in, although `withShortSignIn` turned it into an ordinary request. */
+/**
+ * Whether a request only serves to sign in, although `withShortSignIn` turned it into an ordinary request.
+ */
 export const isSessionStep = ({ leadsToSession, setupWrite }: Template): boolean =>
   leadsToSession === true && setupWrite === undefined;

@@ -22,7 +22,10 @@ export function sourcesOf(template: Template, { templates }: Service): Template[
   return [...templates.values()].filter(({ step }) => names.has(step.name) && !step.isSignIn);
 }
 
-/** Moves writes that work only once from the sign-in back to their recorded place. Race tests roll data back, so can repeat them. */
+/**
+ * Moves writes that work only once from the sign-in back to their recorded place. Race tests roll data back,
+ * so can repeat them.
+ */
 export function inRecordedOrder(service: Service): Service {
   const restored = ({ isSetup, ...template }: Template): Template =>
     isSetup === undefined ? template : { ...template, step: { ...template.step, isSignIn: false } };
@@ -52,7 +55,10 @@ export function lineageOf<T extends Resource>(resource: T): T[] {
   return reachableFrom([resource], ({ sources }) => sources.values());
 }
 
-/** Finds the `source` resource among the ancestors of those already chosen, so that a comment is paired with its own note. */
+/**
+ * Finds the `source` resource among the ancestors of those already chosen, so that a comment is paired with
+ * its own note.
+ */
 export function inherited<T extends Resource>(
   source: Template,
   chosen: ReadonlyMap<string, T>,
@@ -70,7 +76,9 @@ export function inherited<T extends Resource>(
   return undefined;
 }
 
-/** Picks an item of a list response that no earlier read has picked, if there is one, and returns its offset. */
+/**
+ * Picks an item of a list response that no earlier read has picked, if there is one, and returns its offset.
+ */
 export function shiftOf(
   template: Template,
   parts: Parts,

@@ -1,6 +1,7 @@
 /**
- * Finds the socket messages that a connection must send first, such as a token or a room to join. A first replay keeps
- * connections open, as the recorded client did. A message that succeeds there and stores nothing counts as a subscription.
+ * Finds the socket messages that a connection must send first, such as a token or a room to join. A first
+ * replay keeps connections open, as the recorded client did. A message that succeeds there and stores nothing
+ * counts as a subscription.
  */
 import { unescape } from "node:querystring";
 import { fieldsOf } from "../../openapi/json.ts";
@@ -17,7 +18,10 @@ export const onOpenConnections = <T extends RecordedStep>(steps: readonly T[]): 
     isOnSocket(step.method) ? { ...step, headers: { ...step.headers, [KEEP_OPEN]: step.account } } : step,
   );
 
-/** Returns the names of the messages that are subscriptions, given a baseline measured with connections kept open. */
+/**
+ * Returns the names of the messages that are subscriptions, given a baseline measured with connections kept
+ * open.
+ */
 export function subscriptionsIn({ service, effective }: Baseline): string[] {
   const messages = [...service.templates.values()].filter(({ step }) => isMessage(step.method));
   const writes = new Set(
@@ -37,8 +41,8 @@ function connectionOf(step: RecordedStep): string {
 }
 
 /**
- * Attaches earlier subscriptions to each socket message. A listener gets only those before the last write, since later ones may
- * unsubscribe, and is moved after them.
+ * Attaches earlier subscriptions to each socket message. A listener gets only those before the last write,
+ * since later ones may unsubscribe, and is moved after them.
  */
 export function withSubscriptions(steps: readonly RecordedStep[], names: readonly string[]): RecordedStep[] {
   const lastWriteAt = steps.findLastIndex((step) => !isRead(step) && !names.includes(step.name));

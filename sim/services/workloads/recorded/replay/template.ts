@@ -1,4 +1,7 @@
-/** A template is a recorded request, prepared for sending. Each value that varies between requests is called a slot. */
+/**
+ * A template is a recorded request, prepared for sending. Each value that varies between requests is called a
+ * slot.
+ */
 import type { Data } from "../../../../engine/contract/history.ts";
 import { CSRF } from "../../login-visit.ts";
 import { fieldsOf, type Id, isId } from "../../openapi/json.ts";
@@ -41,19 +44,31 @@ export interface Template {
   readonly slots: readonly Slot[];
   /** If true, constant names and codes get a random suffix, because the service rejects duplicates. */
   readonly variesKeys?: boolean;
-  /** Writes that must come first even though no value is taken from them, such as filling a cart before checkout. */
+  /**
+   * Writes that must come first even though no value is taken from them, such as filling a cart before
+   * checkout.
+   */
   readonly needs?: readonly string[];
   /** True if the request works only once per account. Random runs then send it while signing in. */
   readonly isSetup?: boolean;
-  /** Set for an ordinary write that was recorded during signing in. Says whether the service accepts it more than once. */
+  /**
+   * Set for an ordinary write that was recorded during signing in. Says whether the service accepts it more
+   * than once.
+   */
   readonly setupWrite?: "once" | "repeatable";
-  /** True for a sign-in request that is tested for races on its own, but that each user must still send to get a session. */
+  /**
+   * True for a sign-in request that is tested for races on its own, but that each user must still send to get
+   * a session.
+   */
   readonly leadsToSession?: boolean;
   /** True if the request never succeeded in the fault-free replay. */
   readonly isRefused?: boolean;
 }
 
-/** A request's variable values by key. `$omit` lists body fields to drop, `$set` replaces some, and `$as` names the sender. */
+/**
+ * A request's variable values by key. `$omit` lists body fields to drop, `$set` replaces some, and `$as`
+ * names the sender.
+ */
 export type Input = Readonly<Record<string, Data>>;
 
 export const isNumeric = (value: Id): boolean => typeof value === "number" || /^-?\d+(?:\.\d+)?$/.test(value);
@@ -116,7 +131,8 @@ export function templateOf(step: RecordedStep): Template {
   const counts = new Map<string, number>();
   visit(step, (content, place) => {
     const field = place.part === "path" ? "id" : place.name || "value";
-    // Key constant ids separately, so that the other fields keep the numbering that plans saved by older versions rely on.
+    // Key constant ids separately, so that the other fields keep the numbering that plans saved by older
+    // versions rely on.
     const isApart = content.kind === "literal" && isNumeric(content.value) && isNamedLikeId(field);
     const name = isApart ? `constant ${field}` : field;
     counts.set(name, (counts.get(name) ?? 0) + 1);
@@ -137,7 +153,10 @@ export function templateOf(step: RecordedStep): Template {
   };
 }
 
-/** Subscriptions need their recorded values: a generated channel name is accepted, but never receives anything. */
+/**
+ * Subscriptions need their recorded values: a generated channel name is accepted, but never receives
+ * anything.
+ */
 const isSubscribing = ({ place }: Slot, { method, headers }: RecordedStep): boolean =>
   isOnSocket(method) && (KEEP_OPEN in headers || place.path[0] === "subscribe");
 
@@ -150,7 +169,10 @@ function asRecorded(slot: Slot): Slot {
 /** The placeholder name for the token that the replay adds when the recording omitted `Authorization`. */
 export const ADDED_TOKEN = "token";
 
-/** Attaches the recorded value to each placeholder, unless an edit has changed the request's number of placeholders. */
+/**
+ * Attaches the recorded value to each placeholder, unless an edit has changed the request's number of
+ * placeholders.
+ */
 function withRecorded(slots: readonly Slot[], { recorded = [] }: RecordedStep): readonly Slot[] {
   const placeholders = slots.filter(
     ({ content }) =>
@@ -208,7 +230,9 @@ export const isSource = ({ name }: RecordedStep, templates: ReadonlyMap<string, 
 export const usesMail = (template: Template): boolean =>
   linksOf(template).some(({ content }) => content.path[0] === "mail");
 
-/** Whether the field holds a session or CSRF token. For these, the newest value is sent, as a browser would. */
+/**
+ * Whether the field holds a session or CSRF token. For these, the newest value is sent, as a browser would.
+ */
 export const isToken = (
   { place: { part, name }, content }: Slot,
   source: RecordedStep | undefined,

@@ -9,14 +9,20 @@ import { inRecordedOrder, linksTo } from "./sources.ts";
 import type { Input, Template } from "./template.ts";
 import { isFailure, namesNewAccount, type Service, unexpectedIn, User, UserState } from "./user.ts";
 
-/** Fills in the fields listed in `$recorded` with their recorded values, which are private and so are not saved in the run's plan. */
+/**
+ * Fills in the fields listed in `$recorded` with their recorded values, which are private and so are not
+ * saved in the run's plan.
+ */
 function withRecordedValues({ slots }: Template, input: Input): Input {
   const keys = new Set([input["$recorded"] ?? []].flat());
   const kept = slots.filter(({ key }) => keys.has(key));
   return { ...input, ...Object.fromEntries(kept.map(({ key, recorded = null }) => [key, recorded])) };
 }
 
-/** Sends each planned request unchanged, as its user. Unlike other clients, this one never signs in again automatically. */
+/**
+ * Sends each planned request unchanged, as its user. Unlike other clients, this one never signs in again
+ * automatically.
+ */
 export function createTrialClient(
   learned: Service,
   operations: ReadonlyMap<string, Template>,
@@ -26,7 +32,10 @@ export function createTrialClient(
   const { versions } = new UserState();
   // Older plans lack the `inOrder` flag, and expect the login to also send the writes that work only once.
   let service = learned;
-  /** For each operation id, a function that restores cookies, tokens and versions to their state before that operation. */
+  /**
+   * For each operation id, a function that restores cookies, tokens and versions to their state before that
+   * operation.
+   */
   const restorers = new Map<unknown, () => void>();
   function saveSessions(): () => void {
     const saved = [...users.values()].map(({ state }) => [state, structuredClone(state.sessions)] as const);
@@ -77,7 +86,8 @@ export function createTrialClient(
     const template = service.templates.get(operations.get(f)?.step.name ?? f);
     if (template === undefined) throw new Error(`the recording has no request "${f}"`);
     if (isSetup) restorers.set(id, saveSessions());
-    // `$as` names another account to send as. Only setup requests update the session, since tests are rolled back.
+    // `$as` names another account to send as. Only setup requests update the session, since tests are rolled
+    // back.
     const sender = fieldsOf(input)["$as"];
     const own = typeof sender === "string" ? sentBy(template, sender, service) : template;
     const sent = await user.send(own, withRecordedValues(template, fieldsOf(input) as Input), caller, {

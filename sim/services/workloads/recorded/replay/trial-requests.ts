@@ -1,4 +1,7 @@
-/** Supplies recorded requests to the race and fault searches. Each request starts from the state in which it was recorded. */
+/**
+ * Supplies recorded requests to the race and fault searches. Each request starts from the state in which it
+ * was recorded.
+ */
 import type { Data } from "../../../../engine/contract/history.ts";
 import { fieldsOf } from "../../openapi/json.ts";
 import { logInUsers, type RequestSource, SETUP_VALUES, USUAL_CHOICE } from "../../request-source.ts";
@@ -12,10 +15,16 @@ import { inRecordedOrder } from "./sources.ts";
 import { type Template, usesMail } from "./template.ts";
 import type { Service } from "./user.ts";
 
-/** Each request has two variants. The second signs up under a new name, and shares no resources with other requests. */
+/**
+ * Each request has two variants. The second signs up under a new name, and shares no resources with other
+ * requests.
+ */
 const STYLE_COUNT = 2;
 
-/** Returns the requests that random runs never choose: the sign-in, the logout, and those that are expected to be rejected. */
+/**
+ * Returns the requests that random runs never choose: the sign-in, the logout, and those that are expected to
+ * be rejected.
+ */
 function othersOf(service: Service, operations: ReadonlyMap<string, Template>): Template[] {
   const labels = new Set([...operations.values()].map(({ label }) => label));
   return [...service.templates.values()].filter((template) => {
@@ -27,7 +36,10 @@ function othersOf(service: Service, operations: ReadonlyMap<string, Template>): 
   });
 }
 
-/** Supplies recorded requests to race and fault tests. `ordinary` holds each operation's template for randomized runs. */
+/**
+ * Supplies recorded requests to race and fault tests. `ordinary` holds each operation's template for
+ * randomized runs.
+ */
 export function createRecordedRequests(
   learned: Service,
   ordinary: ReadonlyMap<string, Template>,
@@ -86,7 +98,8 @@ export function createRecordedRequests(
         builder.logins = await logInUsers(keep, {
           input: { inOrder: true, ...(until !== undefined && { until }) },
         });
-      // Resend the requests that trigger emails, since the sign-in has used up the URLs and codes in the earlier emails.
+      // Resend the requests that trigger emails, since the sign-in has used up the URLs and codes in the
+      // earlier emails.
       for (const source of new Set(others.flatMap((each) => mailSourcesOf(each, service))))
         for (const style of [0, 1]) {
           const choice = { ...USUAL_CHOICE, style, values: SETUP_VALUES };

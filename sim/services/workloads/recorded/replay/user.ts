@@ -1,4 +1,7 @@
-/** One user of the service, with cookies and tokens for each of its accounts. Requests go only to simulated machines. */
+/**
+ * One user of the service, with cookies and tokens for each of its accounts. Requests go only to simulated
+ * machines.
+ */
 import { unescape } from "node:querystring";
 import { memoized } from "../../../../engine/kernel/collections.ts";
 import { givenSecrets } from "../../../../engine/text/secrets.ts";
@@ -56,7 +59,10 @@ interface Session {
 
 /** The user's state, which survives a crash of the client machine. */
 export class UserState {
-  /** `generation` identifies the current account, and `attempts` counts how often a sign-up was retried with a new name. */
+  /**
+   * `generation` identifies the current account, and `attempts` counts how often a sign-up was retried with a
+   * new name.
+   */
   generation = 0;
   attempts = 0;
   sessions = new Map<string, Session>();
@@ -72,7 +78,10 @@ export const isFailure = ({ reply: { status } }: Sent): boolean => status === 0 
 export const isUnauthorized = ({ reply: { status, redirect = "" }, refusal }: Sent): boolean =>
   refusal !== undefined && (status === 401 || LOGIN_PAGE.test(redirect));
 
-/** Flags a response in the operation's output if it has a success status but differs from the recorded response. */
+/**
+ * Flags a response in the operation's output if it has a success status but differs from the recorded
+ * response.
+ */
 export const unexpectedIn = ({ template, reply, refusal }: Sent): { readonly unexpected?: string } =>
   refusal !== undefined && reply.status < 400 && differenceOf(template.step, reply) !== undefined
     ? { unexpected: refusal }
@@ -175,10 +184,14 @@ export class User {
   readonly linked = (link: Link) =>
     locate(this.state.signedIn.get(link.step)?.reply.parts ?? {}, link)?.value;
 
-  /** Whether signing in can continue after this request is rejected. A repeated sign-up may fail harmlessly if a login follows. */
+  /**
+   * Whether signing in can continue after this request is rejected. A repeated sign-up may fail harmlessly if
+   * a login follows.
+   */
   private canDoWithout(template: Template): boolean {
     const { step, isRead } = template;
-    // A rejection is harmless if the request succeeded in an earlier sign-in: what it created, such as an API key, still exists.
+    // A rejection is harmless if the request succeeded in an earlier sign-in: what it created, such as an API
+    // key, still exists.
     if (this.state.signedIn.has(step.name) && !this.isLogin(template) && !namesNewAccount(template))
       return true;
     const all = this.signInSteps;
@@ -237,7 +250,8 @@ export class User {
       );
       reply = replyOf(request, { ...response, headers: [...response.headers] });
       if (earlier !== null && !isRefusal(reply)) reply = await this.withMail(reply, request, earlier);
-      // Ignore cookies from an anonymous visitor's writes, so that the visitor stays signed out after a sign-up.
+      // Ignore cookies from an anonymous visitor's writes, so that the visitor stays signed out after a
+      // sign-up.
       if (keepsSession && (step.account !== VISITOR || template.isRead)) {
         keepCookies(session.cookies, response.headers, target);
         this.noteTokens(template, reply, this.service.templates.values());
@@ -257,7 +271,10 @@ export class User {
     };
   }
 
-  /** Waits for the request's email, which a queue may send late. Prefers emails to an address that the request contains. */
+  /**
+   * Waits for the request's email, which a queue may send late. Prefers emails to an address that the request
+   * contains.
+   */
   private async withMail(reply: Reply, request: HttpRequest, earlier: ReadonlySet<Mail>): Promise<Reply> {
     const text = JSON.stringify([request.query, request.body]).toLowerCase();
     const fresh = (): Mail[] => this.client.mails().filter((mail) => !earlier.has(mail));
@@ -308,14 +325,20 @@ export class User {
     return memoized(sessions, account, () => ({ cookies: new Map(), tokens: new Map() }));
   }
 
-  /** Returns the key under which a token is stored. Tokens in bodies are kept per route, since only that route renews them. */
+  /**
+   * Returns the key under which a token is stored. Tokens in bodies are kept per route, since only that route
+   * renews them.
+   */
   private tokenKey({ step, path }: Link, { name }: Place): string {
     const source = this.service.templates.get(step);
     const owner = source?.step.isSignIn === false ? source.label : name;
     return `${path[0] === "body" ? owner : ""} ${path.join(".")}`;
   }
 
-  /** Whether a sign-in request returns an unrelated token, such as an invitation, in the same field as the login token. */
+  /**
+   * Whether a sign-in request returns an unrelated token, such as an invitation, in the same field as the
+   * login token.
+   */
   private givesOtherToken(step: RecordedStep, { path }: Link, { name }: Place): boolean {
     const uses = [...this.service.templates.values()]
       .flatMap(linksOf)
@@ -379,7 +402,8 @@ export class User {
     const sessions = [step.account, this.stepOf(content.step)?.account ?? step.account].map((account) =>
       this.sessionOf(account),
     );
-    // Fall back to cookies of any path, since the page that read the cookie may have had a different path than this request.
+    // Fall back to cookies of any path, since the page that read the cookie may have had a different path
+    // than this request.
     const cookieIn = (jar: CookieJar): string =>
       [...cookiesFor(jar, step.path), ...cookiesFor(jar)].find((each) => each.name === name)?.value ?? "";
     const values = sessions.map(({ cookies, tokens }) =>

@@ -1,4 +1,7 @@
-/** Supports optimistic locking: like a real client, a request sends the newest version of its resource seen in any response. */
+/**
+ * Supports optimistic locking: like a real client, a request sends the newest version of its resource seen in
+ * any response.
+ */
 import { type Id, isId, leavesOf, objectsIn } from "../../openapi/json.ts";
 import type { HttpRequest } from "../http-request.ts";
 import type { Parts } from "../response-parts.ts";
@@ -13,7 +16,9 @@ const versionLinksOf = (template: Template) =>
     .filter(({ place }) => place.part !== "path" && VERSION.test(place.name))
     .map(({ key, content }) => ({ key, field: content.path.at(-1) as string }));
 
-/** Records the versions in a response. Keeps only the version fields that some request in `templates` uses. */
+/**
+ * Records the versions in a response. Keeps only the version fields that some request in `templates` uses.
+ */
 export function noteVersions(
   versions: Versions,
   templates: Iterable<Template>,
@@ -36,7 +41,8 @@ export function noteVersions(
       // Different resource types share small ids, so the key for a small id includes a word from the path.
       const key = keyOf(id, path);
       const known = byResource.get(key) ?? [];
-      // Add only unseen versions, so that an old version returned by a lagging replica does not count as the newest.
+      // Add only unseen versions, so that an old version returned by a lagging replica does not count as the
+      // newest.
       if (!known.includes(version)) byResource.set(key, [...known, version]);
     }
   }

@@ -42,14 +42,16 @@ export function attribute(exchanges: readonly RecordedExchange[]): Attributed[] 
   const issued = issuedPasswords(exchanges);
   const credentials = exchanges.map(({ request }) => credentialsIn(request, issued));
   const hasCookies = exchanges.some(({ reply }) => Object.keys(reply?.parts.cookie ?? {}).length > 0);
-  // A login may show no new cookie: the service may keep the visitor's session, and Chrome omits cookies from exports.
+  // A login may show no new cookie: the service may keep the visitor's session, and Chrome omits cookies from
+  // exports.
   const mayLogIn = (exchange: RecordedExchange): boolean =>
     exchange.reply === undefined ||
     givesSession(exchange) ||
     (isLoginForm(exchange.request) &&
       (!hasCookies || SESSION.test(textOf(exchange.request.headers["cookie"]))));
   const loggedOut = new Set<Account | undefined>();
-  // An account that uses Basic auth keeps its recorded credentials, since that header cannot be built from generated ones.
+  // An account that uses Basic auth keeps its recorded credentials, since that header cannot be built from
+  // generated ones.
   const inBasic = new Set(exchanges.map(({ request }) => basicUserOf(request)));
   let current: Account | undefined;
 
@@ -76,7 +78,8 @@ export function attribute(exchanges: readonly RecordedExchange[]): Attributed[] 
           labelOf(other.request) !== label && (suggestsSignIn(labelOf(other.request)) || mayLogIn(other))
         );
       });
-    // When a signed-in user sends `POST /tokens { name }` or `POST /devices/register { name }`, `name` is not an account name.
+    // When a signed-in user sends `POST /tokens { name }` or `POST /devices/register { name }`, `name` is not
+    // an account name.
     const namesAccount =
       names.length > 0 &&
       !isRead(request) &&
@@ -108,7 +111,8 @@ export function attribute(exchanges: readonly RecordedExchange[]): Attributed[] 
       (current === undefined || (known !== undefined && fields.size === 2))
     )
       role = "login";
-    // Rule out misleading route names: `POST /register { email }` may book a seat, and `POST /tools/3/sign-out` may lend a tool.
+    // Rule out misleading route names: `POST /register { email }` may book a seat, and
+    // `POST /tools/3/sign-out` may lend a tool.
     if (role === "logout") {
       if (sender === undefined && isAnonymousWork(request)) role = undefined;
     } else if (
@@ -118,13 +122,15 @@ export function attribute(exchanges: readonly RecordedExchange[]): Attributed[] 
       !mayLeadToSession(exchanges.slice(at), names)
     )
       role = undefined;
-    // The recording may lack a login's cookie, so also recognize the first login by its route name or its redirect.
+    // The recording may lack a login's cookie, so also recognize the first login by its route name or its
+    // redirect.
     const isLoginRoute =
       loginLabels.has(label) ||
       says("sign-in", label) ||
       (loginLabels.size === 0 && (suggestsSignIn(label) || reply?.redirect !== undefined));
     const lacksSession = reply === undefined ? loginLabels.size > 0 : !givesSession(exchange);
-    // Credentials sent along with other data, as in a transfer, only confirm that request and are not a login.
+    // Credentials sent along with other data, as in a transfer, only confirm that request and are not a
+    // login.
     if (role === "login" && hasPassword && lacksSession && !isLoginRoute && hasOtherData(request, fields)) {
       const account = sender ?? known ?? { signsUp: false, fields };
       if (!accounts.includes(account)) accounts.push(account);
@@ -154,7 +160,8 @@ export function attribute(exchanges: readonly RecordedExchange[]): Attributed[] 
     for (const [, value] of leavesOf([reply?.parts.body, reply?.parts.header, reply?.parts.cookie]))
       if (String(value).length >= TOKEN_LENGTH_MIN)
         for (const form of [String(value), encodeURIComponent(value)]) byToken.set(form, account);
-    // If the login issued no new session, the cookie that the request carried now belongs to the account that logged in.
+    // If the login issued no new session, the cookie that the request carried now belongs to the account that
+    // logged in.
     if (reply !== undefined && !givesSession(exchange))
       for (const token of tokens) if (byToken.has(token)) byToken.set(token, account);
     current = account;
@@ -164,12 +171,17 @@ export function attribute(exchanges: readonly RecordedExchange[]): Attributed[] 
   return all.map((each) => ({ ...each, account: each.account ?? accounts[0] }));
 }
 
-/** Whether the request acts on some resource or data without carrying a session, and so cannot be a logout. */
+/**
+ * Whether the request acts on some resource or data without carrying a session, and so cannot be a logout.
+ */
 const isAnonymousWork = (request: HttpRequest): boolean =>
   (labelOf(request).includes("{id}") || hasOtherData(request, new Map())) &&
   !valuesOf(request).some(({ place }) => place.name === "cookie" || isCredentialName(place.name));
 
-/** Whether the first exchange, or a later one with one of these account names, may give a credential to later requests. */
+/**
+ * Whether the first exchange, or a later one with one of these account names, may give a credential to later
+ * requests.
+ */
 function mayLeadToSession(exchanges: readonly RecordedExchange[], names: readonly string[]): boolean {
   const inHeaders = new Set(
     exchanges.flatMap(({ request }) =>
@@ -182,7 +194,8 @@ function mayLeadToSession(exchanges: readonly RecordedExchange[], names: readonl
   return exchanges.some((exchange) => {
     const { request, reply } = exchange;
     if (!valuesOf(request).some(({ text }) => names.includes(text))) return false;
-    // Assume that the response starts a session: Chrome omits cookies from its exports, so only the replay can tell.
+    // Assume that the response starts a session: Chrome omits cookies from its exports, so only the replay
+    // can tell.
     if (reply === undefined || says("sign-in", labelOf(request))) return true;
     const { body, cookie, mail } = reply.parts;
     return (
@@ -228,7 +241,10 @@ const isLoginForm = (request: HttpRequest): boolean =>
   !labelOf(request).includes("{id}") &&
   valuesOf(request).filter(({ place }) => place.part === "body").length <= LOGIN_VALUES_MAX;
 
-/** Finds the passwords that the service generated: those that appear in a response before any request sends them. */
+/**
+ * Finds the passwords that the service generated: those that appear in a response before any request sends
+ * them.
+ */
 function issuedPasswords(exchanges: readonly RecordedExchange[]): Set<string> {
   const sent = exchanges.map(({ request }) => valuesOf(request));
   const open = new Set(

@@ -1,4 +1,7 @@
-/** Chooses which earlier response a request took a value from. Small numbers and common words can match by chance. */
+/**
+ * Chooses which earlier response a request took a value from. Small numbers and common words can match by
+ * chance.
+ */
 import { isCommon } from "../../../../engine/text/secret-names.ts";
 import { CSRF } from "../../login-visit.ts";
 import { stemOf } from "../../openapi/json.ts";
@@ -47,7 +50,10 @@ const isRepeated = ({ request }: Use, offer: Offer): boolean =>
   isSent(offer) && labelOf(offer.step) === labelOf(request);
 const newness = (offer: Offer, offers: readonly Offer[]): number => offers.indexOf(offer) / offers.length;
 
-/** Ranks a value's sources, preferring the earliest request. Within it, a sent value ranks highest and a cookie lowest. */
+/**
+ * Ranks a value's sources, preferring the earliest request. Within it, a sent value ranks highest and a
+ * cookie lowest.
+ */
 const byOrigin: Rule["rank"] = ({ place, request }, offer, [first]) => {
   if (offer.step !== first?.step) return -2;
   if (isSent(offer)) return 100;
@@ -72,7 +78,8 @@ const smallNumber: Rule = {
   appliesTo: ({ text }) => /^\d{1,9}$/.test(text),
   fits(use, offer) {
     const { place, request } = use;
-    // If the field is not named like an id, its name must match the resource type: `product: 7` may, `quantity: 7` does not.
+    // If the field is not named like an id, its name must match the resource type: `product: 7` may,
+    // `quantity: 7` does not.
     if (!namesResource(place)) {
       if (!isIdOffer(offer)) return false;
       const { method, path } = offer.step;
@@ -102,7 +109,10 @@ const privateValue: Rule = {
   rank: byOrigin,
 };
 
-/** A plain word is treated as a constant of the service, unless the recording created something with that name. */
+/**
+ * A plain word is treated as a constant of the service, unless the recording created something with that
+ * name.
+ */
 const plainWord: Rule = {
   appliesTo: ({ text }) => !GENERIC.test(text),
   fits(use, offer) {

@@ -1,10 +1,14 @@
-/** Handles recorded accounts that another account creates. The creating request is needed to sign in, and is also tested itself. */
+/**
+ * Handles recorded accounts that another account creates. The creating request is needed to sign in, and is
+ * also tested itself.
+ */
 import { type Draft, renamed, withMadeUpAccount } from "./draft.ts";
 import { placeholdersIn, sourcesOf } from "./script.ts";
 
 /**
- * Copies each account creation and its prerequisites into the sign-in, leaving the originals as operations. The creation is
- * repeated after the new account's last request, and later requests, such as a deletion, target that second account.
+ * Copies each account creation and its prerequisites into the sign-in, leaving the originals as operations.
+ * The creation is repeated after the new account's last request, and later requests, such as a deletion,
+ * target that second account.
  */
 export function withCreationsApart(given: readonly Draft[]): Draft[] {
   let drafts = [...given];

@@ -34,7 +34,10 @@ const fieldsFrom = (pairs: readonly FormField[]): Fields =>
     listOf(all).length > 1 || Array.isArray(listOf(all)[0]) ? all : listOf(all)[0],
   );
 
-/** Parses leniently: browsers omit file contents and cmd drops carriage returns, which a strict parser would reject. */
+/**
+ * Parses leniently: browsers omit file contents and cmd drops carriage returns, which a strict parser would
+ * reject.
+ */
 function multipartFields(text: string): FormField[] {
   const [boundary] = /^--\S+/m.exec(text) ?? [];
   return (boundary === undefined ? [] : text.split(boundary)).flatMap((part): FormField[] => {

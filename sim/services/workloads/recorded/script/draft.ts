@@ -9,7 +9,10 @@ export interface Draft {
   readonly reply: Attributed["reply"];
 }
 
-/** Returns the request with the names in its placeholders, which refer to other requests, replaced according to `names`. */
+/**
+ * Returns the request with the names in its placeholders, which refer to other requests, replaced according
+ * to `names`.
+ */
 export const renamed = (step: RecordedStep, names: ReadonlyMap<string, string>): RecordedStep =>
   withPlaceholders(step, (text) => text.replace(/^[\w-]+(?=\.)/, (name) => names.get(name) ?? name));
 

@@ -1,6 +1,6 @@
 /**
- * Drops the requests that a later run of `record` repeated, under any account. The later requests are kept because the saved
- * database copy is the state that they started from.
+ * Drops the requests that a later run of `record` repeated, under any account. The later requests are kept
+ * because the saved database copy is the state that they started from.
  */
 import { isRead } from "../http-request.ts";
 import type { Attributed } from "./accounts.ts";
@@ -24,7 +24,10 @@ export function withoutSuperseded(
   const lastSessions = new Map(all.map(({ step, session }) => [formOf(step), session]));
   const linked = new Set<string>();
   const senders = new Set<string>();
-  /** The recording sessions whose earlier writes or reads are kept: a write may need earlier writes, a login a read's cookie. */
+  /**
+   * The recording sessions whose earlier writes or reads are kept: a write may need earlier writes, a login a
+   * read's cookie.
+   */
   const [needWrites, needReads] = [new Set<number>(), new Set<number>()];
   const kept = new Set<Attributed>();
   for (const { exchange, step, session } of all.toReversed()) {

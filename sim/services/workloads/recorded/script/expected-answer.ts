@@ -1,4 +1,7 @@
-/** Describes what a successful response looks like for each recorded request, since many services report failure with a 200. */
+/**
+ * Describes what a successful response looks like for each recorded request, since many services report
+ * failure with a 200.
+ */
 import { type Fields, fieldsOf, isObject, textOf } from "../../openapi/json.ts";
 import { isGenerated, isRead } from "../http-request.ts";
 import type { Reply } from "../response-parts.ts";
@@ -30,14 +33,18 @@ function signalsOf(body: Fields): [string, unknown][] {
   });
 }
 
-/** Derives the expected response. @param mayStay whether a field name or path segment is safe to write to the script */
+/**
+ * Derives the expected response. @param mayStay whether a field name or path segment is safe to write to the
+ * script
+ */
 export function expectedOf(
   { request, reply }: RecordedExchange,
   isSignIn: boolean,
   mayStay: { readonly field: (name: string) => boolean; readonly segment: (word: string) => boolean },
 ): Expected {
   if (reply === undefined) return {};
-  // Expect no fixed response from a sign-in, since an account's first login often redirects elsewhere than later ones.
+  // Expect no fixed response from a sign-in, since an account's first login often redirects elsewhere than
+  // later ones.
   const isFixed = !isRead(request) && !isSignIn;
   if (reply.redirect !== undefined && isFixed) {
     const referer = textOf(request.headers["referer"]);

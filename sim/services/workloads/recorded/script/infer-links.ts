@@ -43,7 +43,10 @@ export class Linker {
     }
   }
 
-  /** Returns a placeholder for the value's source response, if any. `isPrivate` means that the value must not appear in the script. */
+  /**
+   * Returns a placeholder for the value's source response, if any. `isPrivate` means that the value must not
+   * appear in the script.
+   */
   linkTo(value: Id, place: Place, request: HttpRequest, isPrivate: boolean): string | undefined {
     const text = String(value);
     const use = { text, place, request, isPrivate, isHandle: this.names.isHandle(text) };
@@ -70,7 +73,10 @@ export class Linker {
 
   readonly isOffered = (text: string): boolean => (this.offers.get(text)?.length ?? 0) > 0;
 
-  /** Records values that later requests may reuse. `replaced` values became placeholders; the client generated `chosen` ones. */
+  /**
+   * Records values that later requests may reuse. `replaced` values became placeholders; the client generated
+   * `chosen` ones.
+   */
   note(
     step: RecordedStep,
     { request, reply }: Attributed,
@@ -92,14 +98,18 @@ export class Linker {
         offer.path[0] === "cookie" ? [text, encodeURIComponent(text)] : [text, text.replace(SCHEME, "")];
       for (const form of new Set(forms)) {
         const same = this.offers.get(form);
-        // When full, drop the middle entry: the first responses may have created the value, and the last are current.
+        // When full, drop the middle entry: the first responses may have created the value, and the last are
+        // current.
         if (same?.length === OFFERS_MAX) same.splice(OFFERS_MAX / 2, 1);
         same?.push(offer);
       }
     }
   }
 
-  /** Whether a placeholder may refer to this response value. It would spell out the value's key path, so no key may be private. */
+  /**
+   * Whether a placeholder may refer to this response value. It would spell out the value's key path, so no
+   * key may be private.
+   */
   private mayName({ path: [part, ...keys] }: Offer, request: HttpRequest): boolean {
     const { names, privateValues } = this;
     if (keys.some((key) => names.isHandle(key) || privateValues.isIn(key))) return false;

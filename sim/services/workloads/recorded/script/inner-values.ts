@@ -1,4 +1,7 @@
-/** Visits values nested inside strings: in GraphQL documents, in JSON strings, and next to fixed prefixes or suffixes. */
+/**
+ * Visits values nested inside strings: in GraphQL documents, in JSON strings, and next to fixed prefixes or
+ * suffixes.
+ */
 import { unescape } from "node:querystring";
 import { parsedJson } from "../../openapi/json.ts";
 import { type Change, graphqlOf, type HttpRequest, mapData, mapValues, type Place } from "../http-request.ts";
@@ -7,7 +10,10 @@ import { isOnSocket } from "../../sockets/methods.ts";
 /** Matches a comment, a string, a number, an argument name, or whitespace. */
 const GRAPHQL_TOKEN = /#.*|"""[^]*?"""|"(?:[^"\\]|\\.)*"|(?<![\w$])-?\d+(?:\.\d+)?|(\w+)\s*:|\s+/g;
 
-/** Like `mapValues`, but also visits nested values. A replacement for a number inside a string is written without quotes. */
+/**
+ * Like `mapValues`, but also visits nested values. A replacement for a number inside a string is written
+ * without quotes.
+ */
 export function mapInnerValues(request: HttpRequest, change: Change): HttpRequest {
   const isGraphql = graphqlOf(request) !== undefined;
 

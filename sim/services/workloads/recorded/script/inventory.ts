@@ -1,4 +1,7 @@
-/** Makes a request file list all of a service's write routes: with a request where one is known, and otherwise as a bare route. */
+/**
+ * Makes a request file list all of a service's write routes: with a request where one is known, and otherwise
+ * as a bare route.
+ */
 import fc from "fast-check";
 import { isSeq, parseDocument } from "yaml";
 import { fieldsOf, isObject, mapFields, textOf } from "../../openapi/json.ts";
@@ -14,10 +17,12 @@ const NOTE =
   " The service has these writing routes too. They are counted, and not sent: record them, or add a request for each.";
 
 /**
- * Returns the routes that no request calls. The most specific route wins, so `/notes/archive` does not call `/notes/:id`.
+ * Returns the routes that no request calls. The most specific route wins, so `/notes/archive` does not call
+ * `/notes/:id`.
  *
  * @param requests those that were rejected in the recording do not count
- * @param routes such as `PUT /notes/:id`. `ANY` matches every method, and a final `/*` matches the path and all below it
+ * @param routes such as `PUT /notes/:id`. `ANY` matches every method, and a final `/*` matches the path and
+ * all below it
  */
 export function uncalledAmong(
   routes: readonly string[],
@@ -58,7 +63,10 @@ export function withNotRecorded(text: string, routes: readonly string[]): string
 
 const FORMS: Readonly<Record<string, string>> = { email: "email", url: "url", uri: "url", uuid: "uuid" };
 
-/** Builds a sample value for a schema. Ids and plain strings become placeholders, which the replay looks up or generates. */
+/**
+ * Builds a sample value for a schema. Ids and plain strings become placeholders, which the replay looks up or
+ * generates.
+ */
 function valueOf(given: unknown, name: string): unknown {
   const { type, properties, format, minLength, ...rest } = fieldsOf(given);
   if (isObject(properties)) return mapFields(properties, valueOf);
@@ -73,7 +81,10 @@ function valueOf(given: unknown, name: string): unknown {
   return fc.sample(schemaArbitrary(given, name, how), { seed: 1, numRuns: 1 })[0];
 }
 
-/** Builds requests for the routes that a recording never called, using its session headers. Creates come first, deletes last. */
+/**
+ * Builds requests for the routes that a recording never called, using its session headers. Creates come
+ * first, deletes last.
+ */
 export function stepsFor(routes: readonly Route[], recorded: readonly RecordedStep[]): RecordedStep[] {
   const routeOf = ({ method, basePath, path }: Route): string =>
     `${method} ${basePath}${path.replaceAll(SLOT, ":$1")}`;

@@ -1,4 +1,7 @@
-/** Reconstructs a file upload form's fields from its HTML page, because Chromium does not give Playwright the body. */
+/**
+ * Reconstructs a file upload form's fields from its HTML page, because Chromium does not give Playwright the
+ * body.
+ */
 import { Parser } from "htmlparser2";
 import type { FormField } from "../formats/recorded-request.ts";
 
@@ -9,7 +12,10 @@ const SAMPLES: Readonly<Record<string, string>> = {
   date: "2100-01-01",
 };
 
-/** Returns the fields of the form that posts to `path`, or undefined if there is none. `pagePath` is the page's own path. */
+/**
+ * Returns the fields of the form that posts to `path`, or undefined if there is none. `pagePath` is the
+ * page's own path.
+ */
 export function fieldsOfForm(page: string, pagePath: string, path: string): FormField[] | undefined {
   const base = `http://service${pagePath}`;
   let found: FormField[] | undefined;

@@ -1,4 +1,7 @@
-/** Decides which path segments and field names are safe to keep in a script. Either can be personal data, as in `/people/marta`. */
+/**
+ * Decides which path segments and field names are safe to keep in a script. Either can be personal data, as
+ * in `/people/marta`.
+ */
 import { isRandom } from "../../../../engine/text/secret-names.ts";
 import { leavesOf } from "../../openapi/json.ts";
 import { graphqlOf, type HttpRequest, isGenerated, type Place } from "../http-request.ts";
@@ -8,7 +11,10 @@ import type { Sources } from "./project-sources.ts";
 import { EMAIL, GENERIC } from "./stand-ins.ts";
 import { isOnSocket } from "../../sockets/methods.ts";
 
-/** Finds the names that may identify an account in a path: user names, and the part of an email address before the `@`. */
+/**
+ * Finds the names that may identify an account in a path: user names, and the part of an email address before
+ * the `@`.
+ */
 export const handlesIn = (data: unknown): string[] =>
   leavesOf(data).flatMap(([name, value]) => {
     const text = String(value).toLowerCase();
@@ -31,7 +37,10 @@ export class Names {
 
   readonly isHandle = (text: string): boolean => this.handles.has(text.toLowerCase());
 
-  /** Whether a name occurs in the project or its packages. Before the program has run, packages are unknown and any name passes. */
+  /**
+   * Whether a name occurs in the project or its packages. Before the program has run, packages are unknown
+   * and any name passes.
+   */
   readonly isKnown = (name: string): boolean =>
     !this.isPrivate(name) && (this.sources.hasName(name) || (this.sources.packagesHaveName?.(name) ?? true));
 
@@ -50,8 +59,9 @@ export class Names {
   }
 
   /**
-   * Whether a key is safe to keep. Top-level keys are chosen by the client's author, so they need not appear in the service's
-   * source. Flags must, because `epilepsy: true` or `?epilepsy` reveals data by its name alone.
+   * Whether a key is safe to keep. Top-level keys are chosen by the client's author, so they need not appear
+   * in the service's source. Flags must, because `epilepsy: true` or `?epilepsy` reveals data by its name
+   * alone.
    *
    * @param place the location of the object that has the key
    */

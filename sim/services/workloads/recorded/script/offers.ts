@@ -1,4 +1,7 @@
-/** Offers are the values in a response that later requests may reuse. This module lists them, and scores their fit by field names. */
+/**
+ * Offers are the values in a response that later requests may reuse. This module lists them, and scores their
+ * fit by field names.
+ */
 import { secrecyOf, SECRECY } from "../../../../engine/text/secret-names.ts";
 import { CSRF } from "../../login-visit.ts";
 import { type Id, isId, plainName, stemOf } from "../../openapi/json.ts";
@@ -57,7 +60,10 @@ export function nounsOf(request: HttpRequest): string[] {
   );
 }
 
-/** Infers the resource type that a field refers to, from its own name, its enclosing object, or else its request. */
+/**
+ * Infers the resource type that a field refers to, from its own name, its enclosing object, or else its
+ * request.
+ */
 export function kindOf(names: readonly string[], request: HttpRequest): string[] {
   return names.map(wordsOf).findLast((words) => words.length > 0) ?? nounsOf(request);
 }
@@ -65,7 +71,10 @@ export function kindOf(names: readonly string[], request: HttpRequest): string[]
 export const isCredentialName = (name: string): boolean =>
   CSRF.test(name) || secrecyOf(name) === SECRECY.always;
 
-/** Lists a response's reusable values. Skips keys that look generated, since a placeholder needs stable field names. */
+/**
+ * Lists a response's reusable values. Skips keys that look generated, since a placeholder needs stable field
+ * names.
+ */
 export function offersOf(step: RecordedStep, parts: Parts): Offer[] {
   const offers: Offer[] = [];
   function add(value: unknown, path: Link["path"], name: string): void {
@@ -92,7 +101,10 @@ export const isIdOffer = ({ path: [part], name }: Offer): boolean =>
   part === "request" ||
   (part === "body" && /^(?:data|json|result|)$/.test(name));
 
-/** Whether the value is the name that a request gave to what it creates, like the `collection` field of `POST /collections`. */
+/**
+ * Whether the value is the name that a request gave to what it creates, like the `collection` field of
+ * `POST /collections`.
+ */
 export const namesOwnKind = ({ path, name, step }: Offer): boolean =>
   path[0] === "sent" && path.length === 2 && step.method === "POST" && nounsOf(step).at(-1) === stemOf(name);
 
@@ -105,7 +117,10 @@ export function sharesKind(place: Place, request: HttpRequest, offer: Offer): bo
   );
 }
 
-/** Scores how well a response value fits a request field. A new resource's id scores about 7 if its type matches, else about 3. */
+/**
+ * Scores how well a response value fits a request field. A new resource's id scores about 7 if its type
+ * matches, else about 3.
+ */
 export function fitOf(place: Place, request: HttpRequest, offer: Offer): number {
   const { name, path, step } = offer;
   const isOwnId = OWN_ID.test(name) || path[0] === "location";

@@ -1,4 +1,7 @@
-/** Collects a recording's secrets and personal data. A value that is private in one field is kept out of all files meant for git. */
+/**
+ * Collects a recording's secrets and personal data. A value that is private in one field is kept out of all
+ * files meant for git.
+ */
 import { isCommon, isRandom, isSecret, isSecretName } from "../../../../engine/text/secret-names.ts";
 import { WorkloadError } from "../../generated-workload.ts";
 import { isId } from "../../openapi/json.ts";
@@ -11,7 +14,10 @@ import { EMAIL, GENERIC, PASSWORD, PHONE } from "./stand-ins.ts";
 const LENGTH_MIN = 4;
 /** A path segment shorter than this is never treated as private, even if it equals somebody's password. */
 const SEGMENT_LENGTH_MIN = 6;
-/** Matches UI text and URLs, which settings and translations store under names such as `resetPassword`. These are not secrets. */
+/**
+ * Matches UI text and URLs, which settings and translations store under names such as `resetPassword`. These
+ * are not secrets.
+ */
 const ABOUT_SECRETS = /\s|^\/|pass|token|secret/i;
 
 export class PrivateValues {
@@ -47,7 +53,8 @@ export class PrivateValues {
       visit([body, header, cookie, html, location], "", false);
     }
     for (const text of found) {
-      // A value that is also a field name is not private. For a password, that must hold in both requests and responses.
+      // A value that is also a field name is not private. For a password, that must hold in both requests and
+      // responses.
       const uses = Object.values(fieldNames).filter((names) => names.has(text)).length;
       const isField = uses >= (passwords.has(text) ? 2 : 1);
       const isOfProgram = GENERIC.test(text) || (isField && /^[a-z_]+$/i.test(text) && !isRandom(text));
@@ -62,7 +69,10 @@ export class PrivateValues {
     return isWord || this.texts.some((each) => text.includes(each));
   }
 
-  /** Checks, as a last safeguard, that no private value is in the text to be written. @throws WorkloadError without the value */
+  /**
+   * Checks, as a last safeguard, that no private value is in the text to be written. @throws WorkloadError
+   * without the value
+   */
   requireAbsent(steps: readonly RecordedStep[]): void {
     const at = steps.findIndex(
       (step) =>

@@ -1,6 +1,7 @@
 /**
- * The text of a project's own code and schemas. Only values found there may stay in a script, since git has them anyway.
- * Comments, tests, data files and git-ignored files do not count, because recorded values can end up in those too.
+ * The text of a project's own code and schemas. Only values found there may stay in a script, since git has
+ * them anyway. Comments, tests, data files and git-ignored files do not count, because recorded values can
+ * end up in those too.
  */
 import { type Dirent, readdirSync, readFileSync, statSync } from "node:fs";
 import { tryOr } from "../../../../engine/kernel/try-or.ts";
@@ -14,11 +15,18 @@ import { fieldsOf, stemOf } from "../../openapi/json.ts";
 export interface Sources {
   /** Whether the sources contain exactly this text, as whole words. */
   has(text: string): boolean;
-  /** Whether the number appears near its field name. Almost any number appears somewhere in a large program. */
+  /**
+   * Whether the number appears near its field name. Almost any number appears somewhere in a large program.
+   */
   hasNumber(text: string, field: string): boolean;
-  /** Whether the sources or their file paths contain this route word or field name, ignoring case and plurals. */
+  /**
+   * Whether the sources or their file paths contain this route word or field name, ignoring case and plurals.
+   */
   hasName(name: string): boolean;
-  /** Like `hasName`, but also searches the loaded packages, which may add routes and fields. Undefined before the program has run. */
+  /**
+   * Like `hasName`, but also searches the loaded packages, which may add routes and fields. Undefined before
+   * the program has run.
+   */
   readonly packagesHaveName?: ((name: string) => boolean) | undefined;
   /** Whether a loaded package has this word as a string literal, as an SDK has its API's status names. */
   readonly packagesQuote?: ((word: string) => boolean) | undefined;
@@ -55,7 +63,10 @@ const ENTRIES_MAX = 50_000;
 
 interface SourceFile {
   readonly text: string;
-  /** Returns the text without comments and SQL dump rows. It is lazy because parsing is slow, and needed only after a match. */
+  /**
+   * Returns the text without comments and SQL dump rows. It is lazy because parsing is slow, and needed only
+   * after a match.
+   */
   readonly meant: () => string;
 }
 
@@ -127,14 +138,20 @@ export function readSources({ folders, recording, countsTests = false, loaded }:
   };
 }
 
-/** Returns the package name, since a service is often named after its resource. Omits the scope, which may be a person's user name. */
+/**
+ * Returns the package name, since a service is often named after its resource. Omits the scope, which may be
+ * a person's user name.
+ */
 function packageNameIn(path: string): string[] {
   if (basename(path) !== "package.json") return [];
   const { name } = fieldsOf(tryJson(textOf(path).trim()));
   return typeof name === "string" ? [name.replace(/^@.*\//, "")] : [];
 }
 
-/** Checks a name whole or part by part, since programs compose names such as `createOneNote`, `note_ids` or `notes.list`. */
+/**
+ * Checks a name whole or part by part, since programs compose names such as `createOneNote`, `note_ids` or
+ * `notes.list`.
+ */
 function isMadeOf(name: string, has: (word: string) => boolean): boolean {
   const hasAll = (parts: readonly string[]): boolean =>
     parts.every((part) => /^\d{0,2}$/.test(part) || has(part));
@@ -189,7 +206,10 @@ function isSameFile(path: string, other: string | undefined): boolean {
   return a?.ino === b?.ino && a?.dev === b?.dev;
 }
 
-/** Lists the source files that git does not ignore. Walks level by level, to call git once per level and skip ignored folders. */
+/**
+ * Lists the source files that git does not ignore. Walks level by level, to call git once per level and skip
+ * ignored folders.
+ */
 export function filesIn(root: string): string[] {
   let [folders, files, count] = [[root], [] as string[], 0];
   while (folders.length > 0 && count < ENTRIES_MAX) {

@@ -1,10 +1,16 @@
-/** Keeps rejected writes, since they may still store something (a failed login, a declined payment). Only a replay can tell. */
+/**
+ * Keeps rejected writes, since they may still store something (a failed login, a declined payment). Only a
+ * replay can tell.
+ */
 import { isRead } from "../http-request.ts";
 import { type Account, type Attributed } from "./accounts.ts";
 import { valuesOf } from "./inner-values.ts";
 import type { RecordedExchange } from "./select-requests.ts";
 
-/** Whether a write got a 4xx. A 429 does not count, since it depends only on how fast the requests were recorded. */
+/**
+ * Whether a write got a 4xx. A 429 does not count, since it depends only on how fast the requests were
+ * recorded.
+ */
 function isRejectedWrite({ request, reply }: RecordedExchange): boolean {
   const status = reply?.status ?? 0;
   return !isRead(request) && status >= 400 && status < 500 && status !== 429;
@@ -14,7 +20,9 @@ export function asRejected(exchange: RecordedExchange, account?: Account): Attri
   return { ...exchange, account, role: undefined, issued: new Set(), isRejected: true };
 }
 
-/** Merges the rejected writes back among the accepted requests in recorded order, and infers who sent each. */
+/**
+ * Merges the rejected writes back among the accepted requests in recorded order, and infers who sent each.
+ */
 export function withRejectedWrites(
   accepted: readonly Attributed[],
   all: readonly RecordedExchange[],

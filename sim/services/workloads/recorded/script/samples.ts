@@ -1,14 +1,17 @@
 /** Constants that replace recorded numbers and dates. They preserve ordering, which services check. */
 import { WALL_START_MS } from "../../../../engine/world/clocks/machine-clock.ts";
 
-/** Numbers up to this size (quantities, pages, ratings) are kept: they identify nobody, and the bug search needs them. */
+/**
+ * Numbers up to this size (quantities, pages, ratings) are kept: they identify nobody, and the bug search
+ * needs them.
+ */
 const SMALL_MAX = 20;
 export const NUMBER = /^-?(?:0|[1-9]\d{0,8})(?:\.\d+)?$/;
 export const isSmall = (text: string): boolean => /^-?\d+$/.test(text) && Math.abs(Number(text)) <= SMALL_MAX;
 
 /**
- * Keeps only a number's first digit and magnitude, so that two withdrawals of 80 still overdraw 100. A digit string that does not
- * end in 0 may be a code, so it keeps only its length.
+ * Keeps only a number's first digit and magnitude, so that two withdrawals of 80 still overdraw 100. A digit
+ * string that does not end in 0 may be a code, so it keeps only its length.
  */
 export function sampleNumber(value: string | number): string {
   const [, sign = "", first = "", rest = "", fraction] =
@@ -24,7 +27,10 @@ export function sampleNumber(value: string | number): string {
 const MOMENT = /^(?=.)(\d{4}-\d\d-\d\d)?(?:(^|[T ])(\d\d?:\d\d)(:\d\d(?:\.\d+)?)?(Z|[+-]\d\d:?\d\d)?)?$/;
 /** Dates before the recording are moved to 1990, early enough to be an adult's birthday. */
 const PAST = Date.UTC(1990, 0, 1);
-/** Dates from the recording's day onward are moved this many years past both the recording and the start of a run. */
+/**
+ * Dates from the recording's day onward are moved this many years past both the recording and the start of a
+ * run.
+ */
 const YEARS_AHEAD = 4;
 const DAY_MS = 86_400_000;
 const [FIRST_MINUTE, MINUTES] = [9 * 60, 8 * 60];
@@ -35,7 +41,10 @@ export interface Times {
   readonly startMs: number;
 }
 
-/** Given all values of a recording, returns a function that maps a date or time to its replacement, and other text to undefined. */
+/**
+ * Given all values of a recording, returns a function that maps a date or time to its replacement, and other
+ * text to undefined.
+ */
 export function createSampleDates(
   texts: readonly string[],
   { recordedMs, startMs }: Times = { recordedMs: WALL_START_MS, startMs: WALL_START_MS },

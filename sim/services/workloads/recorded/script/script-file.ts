@@ -179,7 +179,10 @@ export function parseScript(text: string): RecordedStep[] {
   return steps;
 }
 
-/** Rejects pasted code fences and no-break spaces. YAML treats the latter as letters, so they can silently end up in a key. */
+/**
+ * Rejects pasted code fences and no-break spaces. YAML treats the latter as letters, so they can silently end
+ * up in a key.
+ */
 function refusePasted(text: string, document: Document): void {
   const PASTED = /^```|^[ -]*\u00A0|:\u00A0/m;
   let offset = document.errors.length > 0 ? text.search(PASTED) : -1;

@@ -1,4 +1,7 @@
-/** A script is a recording with placeholders for its ids, secrets and personal data. `init` writes it for later replay. */
+/**
+ * A script is a recording with placeholders for its ids, secrets and personal data. `init` writes it for
+ * later replay.
+ */
 import type { Fields, Id } from "../../openapi/json.ts";
 import { numbered } from "../../request-names.ts";
 import type { HttpRequest } from "../http-request.ts";
@@ -11,7 +14,10 @@ export interface RecordedStep extends HttpRequest {
   readonly account: string;
   /** Whether the request is part of the sign-in sequence, which each user sends first. */
   readonly isSignIn: boolean;
-  /** Whether the request ends the session. It is sent only in race and partial-failure tests, which can undo it. */
+  /**
+   * Whether the request ends the session. It is sent only in race and partial-failure tests, which can undo
+   * it.
+   */
   readonly isSignOut?: boolean | undefined;
   /** Whether this is a socket message that must be sent before later messages on the same socket. */
   readonly isSubscription?: boolean;
@@ -19,11 +25,20 @@ export interface RecordedStep extends HttpRequest {
   readonly sendsMail?: boolean | undefined;
   /** The recorded status, unless it was 2xx. */
   readonly status?: number | undefined;
-  /** The request was rejected in the recording. It is kept only if its replay stores something, such as a failed attempt. */
+  /**
+   * The request was rejected in the recording. It is kept only if its replay stores something, such as a
+   * failed attempt.
+   */
   readonly onlyIfStored?: boolean | undefined;
-  /** The keys of the placeholders that must keep their recorded values, because the service treats generated ones differently. */
+  /**
+   * The keys of the placeholders that must keep their recorded values, because the service treats generated
+   * ones differently.
+   */
   readonly pinned?: readonly string[];
-  /** Fields and values that the response must have. Of the fields whose value is `*`, at least one must be present. */
+  /**
+   * Fields and values that the response must have. Of the fields whose value is `*`, at least one must be
+   * present.
+   */
   readonly answer?: Fields | undefined;
   /** The path that the response must redirect to. `*` matches any segment, and `back` matches any path. */
   readonly redirect?: string | undefined;
@@ -56,13 +71,19 @@ export interface Link extends Typed {
 /** Formats a reference to a response value as placeholder text, without the braces. */
 export const linkText = ({ step, path }: Pick<Link, "step" | "path">): string => [step, ...path].join(".");
 
-/** Whether values in this part of a response are addressed by a dotted path. In the other parts, dots belong to the name. */
+/**
+ * Whether values in this part of a response are addressed by a dotted path. In the other parts, dots belong
+ * to the name.
+ */
 export const isNested = (part: string): part is keyof Parts =>
   /^(?:body|sent|href|option|embedded)$/.test(part);
 const isFlat = (part: string): part is keyof Parts =>
   /^(?:header|cookie|location|html|mail|request)$/.test(part);
 
-/** A value whose source the replay must find. In `{{find.note.2=17}}`, 2 identifies the value and 17 is a fallback. */
+/**
+ * A value whose source the replay must find. In `{{find.note.2=17}}`, 2 identifies the value and 17 is a
+ * fallback.
+ */
 export interface Find extends Typed {
   readonly kind: "find";
   readonly name: string;
@@ -76,11 +97,17 @@ export const RECORDED_ID = "?";
 export type Placeholder =
   | Link
   | Find
-  /** A generated value: `{{email}}`, `{{text.20}}` for 20 characters, or `{{like.AAA-000}}` for a pattern of letters and digits. */
+  /**
+   * A generated value: `{{email}}`, `{{text.20}}` for 20 characters, or `{{like.AAA-000}}` for a pattern of
+   * letters and digits.
+   */
   | (Typed & { readonly kind: "made-up"; readonly form: string })
   /** `{{sample.700}}`: a constant in place of the recorded value. */
   | (Typed & { readonly kind: "sample"; readonly value: string })
-  /** An account field: `{{user.email}}` for the sender, or `{{user2.email}}` for an account that the request creates. */
+  /**
+   * An account field: `{{user.email}}` for the sender, or `{{user2.email}}` for an account that the request
+   * creates.
+   */
   | (Typed & { readonly kind: "user"; readonly field: string; readonly account?: string })
   /** An environment variable, such as `{{env.API_KEY}}`. */
   | (Typed & { readonly kind: "env"; readonly variable: string })

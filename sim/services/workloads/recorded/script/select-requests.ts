@@ -1,4 +1,6 @@
-/** Filters a recording down to the requests to the service, dropping assets, CORS preflights and other hosts. */
+/**
+ * Filters a recording down to the requests to the service, dropping assets, CORS preflights and other hosts.
+ */
 import { counted } from "../../../../engine/check/wording.ts";
 import { wallStartOf } from "../../../nodejs/time/wall-start.ts";
 import { noteOf, WorkloadError } from "../../generated-workload.ts";
@@ -87,7 +89,10 @@ export class Selector {
     }
   };
 
-  /** @param wanted the service's host. Defaults to the host with the most kinds of writes @throws WorkloadError */
+  /**
+   * @param wanted the service's host. Defaults to the host with the most kinds of writes @throws
+   * WorkloadError
+   */
   select(wanted: string | undefined): Selection {
     const ranked = [...this.hosts].sort(([, a], [, b]) => b.score - a.score);
     const names = ranked.map(([name]) => name);
@@ -130,7 +135,8 @@ export function isCall({ method, response, resourceType = "", headers }: Recorde
   if (isOnSocket(method)) return true;
   const type = response?.headers.findLast(([name]) => name === "content-type")?.[1] ?? "";
   if (!/^https?:$/.test(url.protocol) || !/^(?:GET|POST|PUT|PATCH|DELETE)$/.test(method)) return false;
-  // Drop protocol upgrades, polling and CDN requests. Also drop 301, 307 and 308 redirects, as the same request follows them.
+  // Drop protocol upgrades, polling and CDN requests. Also drop 301, 307 and 308 redirects, as the same
+  // request follows them.
   if (
     [101, 301, 307, 308].includes(response?.status ?? 0) ||
     [SOCKET_POLLING, OF_A_CDN].some((each) => each.test(url.pathname))

@@ -1,4 +1,7 @@
-/** A recorded value stays in a script only if it appears in the project's sources. Any other gets a placeholder of the same shape. */
+/**
+ * A recorded value stays in a script only if it appears in the project's sources. Any other gets a
+ * placeholder of the same shape.
+ */
 import { isSecret } from "../../../../engine/text/secret-names.ts";
 import type { Id } from "../../openapi/json.ts";
 import { isUnknown } from "../formats/recorded-request.ts";
@@ -18,7 +21,9 @@ export const GENERIC =
 
 /** Matches JSON and JavaScript literals, a checkbox's `on`, and the wildcard. */
 const LITERAL = /^(?:|true|false|null|undefined|on|\*)$/;
-/** Fields whose values are code identifiers set by GraphQL, jQuery, Next.js or Remix, rather than user data. */
+/**
+ * Fields whose values are code identifiers set by GraphQL, jQuery, Next.js or Remix, rather than user data.
+ */
 const OF_PROTOCOL =
   /^(?:operationName|sha256Hash|__typename|_method|x-http-method-override|x-requested-with|next-action|_data|_routes)$/;
 const FILE = /\.(?:png|jpe?g|gif|webp|svg|pdf|txt|csv|json|md|zip|docx?|xlsx?|mp[34])$/i;
@@ -79,7 +84,8 @@ export class StandIns {
   }
 
   private isInSources(text: string, { part }: Place): boolean {
-    // Split a query value that may be a field list or a filter: `tags,authors.roles`, `-createdAt` or `type:paid+active:true`.
+    // Split a query value that may be a field list or a filter: `tags,authors.roles`, `-createdAt` or
+    // `type:paid+active:true`.
     const words = part === "query" && !/\d/.test(text) ? text.split(/[,.:+*()-]| (?=asc|desc)/i) : [text];
     return this.sources.has(text) || words.every((word) => LITERAL.test(word) || this.sources.has(word));
   }

@@ -21,7 +21,9 @@ const DROPPED_HEADERS = new Set(
 export const cookiePairs = (header: string): [name: string, value: string][] =>
   header.split(/; */).map((pair) => [pair.replace(/=.*/, ""), unescape(pair.replace(/^[^=]*=?/, ""))]);
 
-/** Whether the replay's default `Accept` (prefer JSON, accept anything) is equivalent to the recorded header. */
+/**
+ * Whether the replay's default `Accept` (prefer JSON, accept anything) is equivalent to the recorded header.
+ */
 const isLikeDefault = (accept: string, reply: Attributed["reply"]): boolean =>
   /^(?:application\/json, *(?:text\/plain, *)?)?\*\/\*(?:;q=[\d.]+)?$/.test(accept) &&
   (!accept.startsWith("*") ||

@@ -1,4 +1,7 @@
-/** Condenses recorded requests into a script: links values to earlier responses, drops repeats, and separates the sign-in. */
+/**
+ * Condenses recorded requests into a script: links values to earlier responses, drops repeats, and separates
+ * the sign-in.
+ */
 import { groupBy, reachableFrom } from "../../../../engine/kernel/collections.ts";
 import { noteOf } from "../../generated-workload.ts";
 import { CSRF } from "../../login-visit.ts";
@@ -33,7 +36,10 @@ import { StepWriter } from "./write-step.ts";
 
 export interface Script {
   readonly steps: readonly RecordedStep[];
-  /** The recorded value of each environment variable that the steps use. Empty if the recording itself had only a variable. */
+  /**
+   * The recorded value of each environment variable that the steps use. Empty if the recording itself had
+   * only a variable.
+   */
   readonly variables: ReadonlyMap<string, string>;
   /** The placeholders' recorded values, by step name. */
   readonly recorded: ReadonlyMap<string, RecordedValues>;
@@ -50,7 +56,10 @@ const STEPS_MAX = 300;
 const WIZARD_STEPS_MAX = 6;
 /** At most this many preceding reads are kept as possible sources of the values in a sign-in request. */
 const SOURCES_MAX = 3;
-/** How many writes that differ only in their values are always kept. More are kept if referenced, or if `STEPS_MAX` allows. */
+/**
+ * How many writes that differ only in their values are always kept. More are kept if referenced, or if
+ * `STEPS_MAX` allows.
+ */
 const REPEATS_MAX = 2;
 
 export function toScript(
@@ -153,21 +162,28 @@ function isRefused({ request, reply }: RecordedExchange): boolean {
   if (reply === undefined) return false;
   // Keep a read that sets a cookie, since even a 401 may set the cookie that the login needs.
   if (isRead(request) && reply.status < 500 && Object.keys(reply.parts.cookie ?? {}).length > 0) return false;
-  // A redirect from the login page back to itself also counts as a rejection, since it means a wrong password.
+  // A redirect from the login page back to itself also counts as a rejection, since it means a wrong
+  // password.
   return (
     isRefusal(reply) ||
     (!isRead(request) && LOGIN_PAGE.test(request.path) && LOGIN_PAGE.test(reply.redirect ?? ""))
   );
 }
 
-/** Whether a rejected login returned a token that a later request uses, for example to accept the terms of service. */
+/**
+ * Whether a rejected login returned a token that a later request uses, for example to accept the terms of
+ * service.
+ */
 function leadsOn({ request, reply }: RecordedExchange, later: readonly RecordedExchange[]): boolean {
   if (reply === undefined || !valuesOf(request).some(({ place }) => PASSWORD.test(place.name))) return false;
   const tokens = new Set(pendingTokensOf(reply));
   return tokens.size > 0 && later.some((each) => valuesOf(each.request).some(({ text }) => tokens.has(text)));
 }
 
-/** Adds a GET of the page that supplies a form's CSRF token, which is missing if the user copied only the form's request. */
+/**
+ * Adds a GET of the page that supplies a form's CSRF token, which is missing if the user copied only the
+ * form's request.
+ */
 function withFormPages(exchanges: readonly RecordedExchange[]): RecordedExchange[] {
   return exchanges.flatMap((exchange, at) => {
     const { request, reply } = exchange;
@@ -187,14 +203,16 @@ function withFormPages(exchanges: readonly RecordedExchange[]): RecordedExchange
 }
 
 /**
- * Finds the writes, besides sign-up and login, that may be needed to get from an empty database to a working user. This only
- * decides what is sent first. The replay finds the ordinary writes among them, and tests those like any other.
+ * Finds the writes, besides sign-up and login, that may be needed to get from an empty database to a working
+ * user. This only decides what is sent first. The replay finds the ordinary writes among them, and tests
+ * those like any other.
  */
 function setupOf(drafts: readonly Draft[]): Set<Draft> {
   const writes = drafts.filter(({ step, role }) => !isRead(step) || role === "login");
   const first = writes.findIndex(({ role }) => role === "login" || role === "sign-up");
   if (first < 0) return new Set();
-  // Find the login that ends the setup. One that follows a logout or many writes does not, as the user had a session before.
+  // Find the login that ends the setup. One that follows a logout or many writes does not, as the user had a
+  // session before.
   const entrance = drafts.findIndex(({ role }) => role === "login" || role === "logout");
   const at = drafts[entrance]?.role === "login" ? writes.indexOf(drafts[entrance]) : -1;
   const loginAt = at - first > WIZARD_STEPS_MAX ? -1 : at;
@@ -218,7 +236,10 @@ function setupOf(drafts: readonly Draft[]): Set<Draft> {
   return new Set(setup.filter((each) => each.role === undefined));
 }
 
-/** Marks the sign-in steps, including those that supply a cookie or token to the sign-in, or a token to other requests. */
+/**
+ * Marks the sign-in steps, including those that supply a cookie or token to the sign-in, or a token to other
+ * requests.
+ */
 function markSignIn(drafts: readonly Draft[]): void {
   const byName = new Map(drafts.map((draft) => [draft.step.name, draft]));
   function mark(draft: Draft | undefined, account?: string): void {
@@ -237,7 +258,8 @@ function markSignIn(drafts: readonly Draft[]): void {
     const { step, role } = draft;
     const before = drafts.slice(0, at);
     const previous = before.at(-1);
-    // Treat the page that the login redirects to as part of signing in, since the session may start only there.
+    // Treat the page that the login redirects to as part of signing in, since the session may start only
+    // there.
     const isFollowed = previous?.step.isSignIn === true && previous.reply?.redirect !== undefined;
     if (isFollowed && isRead(step) && draft.reply?.redirect !== undefined && draft.setsCookie) mark(draft);
     if ((role !== undefined && role !== "logout") || setup.has(draft)) {
@@ -272,7 +294,10 @@ function markSignIn(drafts: readonly Draft[]): void {
   }
 }
 
-/** Tests often sign up a new account per case. Merges accounts that never interact, so that their requests can conflict. */
+/**
+ * Tests often sign up a new account per case. Merges accounts that never interact, so that their requests can
+ * conflict.
+ */
 function mergeAccounts(drafts: readonly Draft[]): void {
   const accountOf = new Map(drafts.map(({ step }) => [step.name, step.account]));
   const meetings = new Set(
@@ -285,7 +310,8 @@ function mergeAccounts(drafts: readonly Draft[]): void {
   );
   const groups: { readonly form: string; readonly accounts: string[] }[] = [];
   for (const { step } of drafts.filter(({ role }) => role === "sign-up")) {
-    // Merge accounts only if their sign-ups have the same fields and constants, since a role, for example, makes them differ.
+    // Merge accounts only if their sign-ups have the same fields and constants, since a role, for example,
+    // makes them differ.
     const form = formOf({ ...step, account: "", headers: {} });
     const group = groups.find(
       (each) =>
@@ -300,7 +326,9 @@ function mergeAccounts(drafts: readonly Draft[]): void {
   }
 }
 
-/** Keeps only each account's first sign-up and login, and redirects references from the later ones to those. */
+/**
+ * Keeps only each account's first sign-up and login, and redirects references from the later ones to those.
+ */
 function withoutRepeatedSignIn(drafts: readonly Draft[]): Draft[] {
   const first = new Map<string, string>();
   const aliases = new Map<string, string>();
@@ -340,7 +368,10 @@ function endsSession({ step, role }: Draft, drafts: readonly Draft[]): boolean {
   );
 }
 
-/** Picks one request per route that changes credentials or deletes the account. They are sent only by tests that undo them. */
+/**
+ * Picks one request per route that changes credentials or deletes the account. They are sent only by tests
+ * that undo them.
+ */
 function accountChangesAmong(harmful: readonly Draft[], kept: readonly RecordedStep[]): RecordedStep[] {
   const names = new Set(kept.map(({ name }) => name));
   const byLabel = new Map<string, RecordedStep>();
@@ -364,7 +395,10 @@ export function formOf(step: RecordedStep): string {
   return JSON.stringify([step.account, labelOf(step), [...new Set([...fields, ...flags])].sort()]);
 }
 
-/** Returns a key shared by reads of the same rows. Ignores millisecond timestamps in the query, which only make the URL unique. */
+/**
+ * Returns a key shared by reads of the same rows. Ignores millisecond timestamps in the query, which only
+ * make the URL unique.
+ */
 export function targetOf(step: RecordedStep): string {
   const { account, path, query, headers, body, recorded = [] } = step;
   let at = 0;
@@ -374,7 +408,10 @@ export function targetOf(step: RecordedStep): string {
   return JSON.stringify([account, inPath, inQuery.replaceAll(/\b1\d{12}\b/g, ""), inBody]);
 }
 
-/** Drops repeated requests. @param all also has the steps dropped earlier, which are restored if a kept step needs a value */
+/**
+ * Drops repeated requests. @param all also has the steps dropped earlier, which are restored if a kept step
+ * needs a value
+ */
 function withoutRepeats(steps: readonly RecordedStep[], all: readonly Draft[]): RecordedStep[] {
   const counts = new Map<string, number>();
   const needed = new Set<string>();
@@ -382,7 +419,8 @@ function withoutRepeats(steps: readonly RecordedStep[], all: readonly Draft[]): 
   const setUpAt = steps.findLastIndex((step) => step.isSignIn && !isRead(step));
   const workAt = steps.findIndex((step) => !step.isSignIn && !isRead(step) && step.onlyIfStored !== true);
   for (const [at, step] of steps.entries()) {
-    // The key by which repeats are counted. A write may repeat, since it may concern another resource, such as a second order.
+    // The key by which repeats are counted. A write may repeat, since it may concern another resource, such
+    // as a second order.
     const form = `${step.isSignIn} ${formOf(step)}`;
 
     // Drop login and setup pages, which redirect a signed-in user away.
@@ -415,7 +453,10 @@ function readsOfOtherRows(
   return [...groupBy(others, targetOf).values()].map(([first]) => first);
 }
 
-/** Returns each distinct rejected write once, and all accepted repeats, since a purchase may need all earlier top-ups. */
+/**
+ * Returns each distinct rejected write once, and all accepted repeats, since a purchase may need all earlier
+ * top-ups.
+ */
 function otherWritesAmong(
   essential: readonly RecordedStep[],
   steps: readonly RecordedStep[],
@@ -426,7 +467,8 @@ function otherWritesAmong(
   for (const step of steps.filter((each) => !each.isSignIn && !isRead(each))) {
     if (step.onlyIfStored === true) {
       const form = `${step.status} ${formOf(step)}`;
-      // Skip a rejected write that needs an extra environment variable, so that users are not asked for an expired token.
+      // Skip a rejected write that needs an extra environment variable, so that users are not asked for an
+      // expired token.
       const needsVariable = placeholdersIn(step).some((text) => text.startsWith("env.") && !used.has(text));
       if (rejections.has(form) || needsVariable) continue;
       rejections.add(form);
@@ -455,7 +497,10 @@ function withOthers(
   };
 }
 
-/** Copies the sign-up as an operation for an anonymous visitor, since two visitors may choose the same name at once. */
+/**
+ * Copies the sign-up as an operation for an anonymous visitor, since two visitors may choose the same name at
+ * once.
+ */
 function asVisitor(signUp: RecordedStep, signIn: readonly RecordedStep[]): RecordedStep[] {
   const end = signIn.findIndex(({ name }) => name === signUp.name);
   const before = signIn.slice(0, end);

@@ -1,4 +1,6 @@
-/** The git-ignored file that holds the recorded values of a request file's placeholders. It may be missing. */
+/**
+ * The git-ignored file that holds the recorded values of a request file's placeholders. It may be missing.
+ */
 import { existsSync } from "node:fs";
 import { readUserText, UnreadableError } from "../../../../engine/files/env-file.ts";
 import { WorkloadError } from "../../generated-workload.ts";

@@ -1,4 +1,7 @@
-/** Turns a recorded request into a script step, replacing private values and values from earlier responses with placeholders. */
+/**
+ * Turns a recorded request into a script step, replacing private values and values from earlier responses
+ * with placeholders.
+ */
 import { memoized } from "../../../../engine/kernel/collections.ts";
 import { isCommon, isRandom, isSecret } from "../../../../engine/text/secret-names.ts";
 import { CSRF } from "../../login-visit.ts";
@@ -30,7 +33,10 @@ import { cookiePairs, headersOf, publicMediaTypes } from "./step-headers.ts";
 export interface RecordingFacts {
   /** The service's host in the recording. */
   readonly host: string;
-  /** The service's environment variables. A recorded secret that equals one of them is replaced by the variable's name. */
+  /**
+   * The service's environment variables. A recorded secret that equals one of them is replaced by the
+   * variable's name.
+   */
   readonly env: Readonly<Record<string, string>>;
   readonly privateValues: PrivateValues;
   readonly sources: Sources;
@@ -54,7 +60,10 @@ export class StepWriter {
   readonly names: Names;
   private readonly standIns: StandIns;
   private readonly linker: Linker;
-  /** Values that were sent twice to one route, so their replacements need not be unique. Each maps to its replacement's seed. */
+  /**
+   * Values that were sent twice to one route, so their replacements need not be unique. Each maps to its
+   * replacement's seed.
+   */
   private readonly choices = new Map<string, number>();
   private readonly accounts: (Account | undefined)[];
   private readonly numbers = new Map<string, number>();
@@ -66,7 +75,9 @@ export class StepWriter {
   private readonly written = new Set<string>();
   /** The resource nouns in the labels of all earlier requests, including reads. */
   private readonly kinds = new Set<string>();
-  /** Whether the recording lacks the response to an earlier write, which may have contained an id or a token. */
+  /**
+   * Whether the recording lacks the response to an earlier write, which may have contained an id or a token.
+   */
   private lacksResponse = false;
 
   constructor(exchanges: readonly Attributed[], facts: RecordingFacts) {
@@ -86,7 +97,8 @@ export class StepWriter {
     for (const [at, { request, isRejected }] of exchanges.entries()) {
       const label = isRead(request) || isRejected === true ? undefined : labelOf(request);
       for (const { text, place } of values[at] ?? []) {
-        // Derive slugs from titles in advance, since a client may check whether a slug is free before it sends the title.
+        // Derive slugs from titles in advance, since a client may check whether a slug is free before it
+        // sends the title.
         if (place.part === "body" && /\w \w/.test(text) && !sources.has(text))
           this.slugs.add(text.toLowerCase().replaceAll(/\W+/g, "-").replace(/-$/, ""));
         if (label === undefined || place.part !== "body" || !/^[\p{L}_/-]+$/u.test(text)) continue;
@@ -117,7 +129,8 @@ export class StepWriter {
       return written;
     };
     const { privateValues } = this.facts;
-    // Escape a colon that is part of a value, or the rest would be mistaken for a route verb, as in `/notes/7:archive`.
+    // Escape a colon that is part of a value, or the rest would be mistaken for a route verb, as in
+    // `/notes/7:archive`.
     const path = request.path.replaceAll(/([^/]+):([A-Za-z]+)(?=\/|$)/g, (all, id: string, verb: string) =>
       (privateValues.isIn(all, true) && !privateValues.isIn(id, true)) || !this.names.isRouteWord(verb)
         ? `${id}%3A${verb}`
@@ -155,7 +168,10 @@ export class StepWriter {
     return index === 0 ? MAIN_ACCOUNT : `user${index + 1}`;
   }
 
-  /** @param taken the placeholders already used for other keys. Equal placeholders would collapse into one field */
+  /**
+   * @param taken the placeholders already used for other keys. Equal placeholders would collapse into one
+   * field
+   */
   private writeKey(key: string, place: Place, request: HttpRequest, taken: Set<string>): string {
     if (this.names.isField(key, place, request)) return key;
     const link = this.linker.linkTo(key, { ...place, name: "id" }, request, true);
@@ -191,7 +207,8 @@ export class StepWriter {
         .join("; ");
     const own = this.ofAccount(text, place, exchange);
     if (own !== undefined) return own;
-    // Keep a rejected password wrong. The usual `{{password}}` is every generated account's password, so would be accepted.
+    // Keep a rejected password wrong. The usual `{{password}}` is every generated account's password, so
+    // would be accepted.
     if (exchange.isRejected === true && part === "body" && PASSWORD.test(name)) return WRONG_PASSWORD;
     const usual = part === "path" ? this.inPath(text, place) : this.standInFor(value, place);
     const isPrivate = privateValues.isIn(text, part === "path");
@@ -201,7 +218,8 @@ export class StepWriter {
       return standIn ?? value;
     if (REQUEST_ID.test(name) && part !== "path") return "{{uuid}}";
     const { request } = exchange;
-    // A value is not private if it is replaced by a constant such as `{{sample.700}}`, which is the same in every request.
+    // A value is not private if it is replaced by a constant such as `{{sample.700}}`, which is the same in
+    // every request.
     const mustBeHidden = standIn !== undefined && (part === "path" || !isSample(standIn));
     const link = this.linker.linkTo(value, place, request, mustBeHidden);
     if (link !== undefined) return link;
@@ -220,7 +238,10 @@ export class StepWriter {
     return EMAIL.test(text) || isSample(standIn) ? standIn : this.find(value, place);
   }
 
-  /** Whether this is a JSON-RPC envelope field that is safe to keep. Method names follow the same rule as path segments. */
+  /**
+   * Whether this is a JSON-RPC envelope field that is safe to keep. Method names follow the same rule as path
+   * segments.
+   */
   private isRpcEnvelope(text: string, { part, path, name }: Place, { body }: HttpRequest): boolean {
     const isBatch = Array.isArray(body);
     const call = fieldsOf(isBatch ? body[Number(path[0])] : body);
@@ -274,7 +295,10 @@ export class StepWriter {
     );
   }
 
-  /** Returns an `{{env.NAME}}` placeholder. A common word is matched only to service variables whose names match `fitting`. */
+  /**
+   * Returns an `{{env.NAME}}` placeholder. A common word is matched only to service variables whose names
+   * match `fitting`.
+   */
   private variable(suffix: string, value: string, fitting = /key|token|secret|id/i): string {
     const own = Object.entries(this.facts.env).filter(
       ([name, each]) => each === value && (fitting.test(name) || !isCommon(value)),
@@ -307,7 +331,10 @@ export class StepWriter {
     return `{{find.${(isNamed && place.name.replaceAll(/[^\w-]/g, "")) || "id"}.${number}${fallback}${typeOf(value, place)}}}`;
   }
 
-  /** Whether the value may have come from a response that the recording lacks. API keys and passwords never do. */
+  /**
+   * Whether the value may have come from a response that the recording lacks. API keys and passwords never
+   * do.
+   */
   private isIssued(text: string, { name }: Place, { headers }: HttpRequest): boolean {
     const isFixed = name === "cookie" || FIXED_KEY.test(name) || textOf(headers[name]).startsWith("Basic ");
     return !isFixed && this.accounts[0] !== undefined && (this.lacksResponse || isUnknown(text));
@@ -324,10 +351,12 @@ export class StepWriter {
     )
       return this.find(value, place);
     if (standIn === undefined) return value;
-    // Use an environment variable only for values that may be API keys, since every such variable must be set for a run.
+    // Use an environment variable only for values that may be API keys, since every such variable must be set
+    // for a run.
     const isOfService = Object.values(this.facts.env).includes(text);
     if (!isOfService && !isRandom(text) && !UUID.test(text)) return standIn;
-    // Each distinct value of a header becomes an environment variable. Limit them, since every request may have its own.
+    // Each distinct value of a header becomes an environment variable. Limit them, since every request may
+    // have its own.
     const values = this.headerValues.get(name) ?? [];
     if (!values.includes(text)) this.headerValues.set(name, [...values, text]);
     const index = values.includes(text) ? values.indexOf(text) : values.length;
@@ -355,7 +384,8 @@ export class StepWriter {
       !EMAIL.test(text) &&
       (ID_NAME.test(name) || (isGenerated(text) && !isSample(standIn)));
     if (namesResource(place) && (SMALL_ID.test(text) || isId)) return this.find(value, place);
-    // A field such as `product: 7` may hold an id, if an earlier write to products has a response that was not recorded.
+    // A field such as `product: 7` may hold an id, if an earlier write to products has a response that was
+    // not recorded.
     const namesKind = this.lacksResponse && this.written.has(stemOf(name));
     if (OBJECT_ID.test(text) || (namesKind && (SMALL_ID.test(text) || UUID.test(text))))
       return this.find(value, place);
@@ -369,7 +399,10 @@ export class StepWriter {
   }
 }
 
-/** Returns the recorded value of each placeholder in `written`. Tokens become null, since they are useless in another session. */
+/**
+ * Returns the recorded value of each placeholder in `written`. Tokens become null, since they are useless in
+ * another session.
+ */
 function replacedBy(written: string, value: Id, { part, name }: Place): (Id | null)[] {
   const text = String(value);
   return [...written.matchAll(PLACEHOLDER)].map(({ 0: all, index }, _, { length }) => {

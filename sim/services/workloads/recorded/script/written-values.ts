@@ -1,7 +1,12 @@
-/** Restores values as their author wrote them, since YAML reads `01234` as 1234, `1.10` as 1.1 and `0x10` as 16. */
+/**
+ * Restores values as their author wrote them, since YAML reads `01234` as 1234, `1.10` as 1.1 and `0x10`
+ * as 16.
+ */
 import { fieldsOf, isObject, listOf, LONG_INTEGER, mapFields, textOf } from "../../openapi/json.ts";
 
-/** Matches JSON numbers, and `.5`. A leading zero or plus sign indicates a postcode or a phone number instead. */
+/**
+ * Matches JSON numbers, and `.5`. A leading zero or plus sign indicates a postcode or a phone number instead.
+ */
 const NUMBER = /^-?(?:(?:0|[1-9]\d*)(?:\.\d*)?|\.\d+)(?:e[-+]?\d+)?$/i;
 
 type Restore = (value: unknown, texts: unknown) => unknown;
@@ -18,7 +23,10 @@ const inJson: Restore = (value, texts) => {
   return NUMBER.test(text) && isExact ? value : text;
 };
 
-/** Restores a query or form field, which is sent as text. An array repeats the name, and an object is sent as JSON. */
+/**
+ * Restores a query or form field, which is sent as text. An array repeats the name, and an object is sent as
+ * JSON.
+ */
 const inField: Restore = (value, texts) => {
   if (Array.isArray(value)) return inItems(value, texts, inField);
   if (isObject(value)) return inJson(value, texts);

@@ -114,7 +114,10 @@ export class State {
     return output;
   }
 
-  /** Runs every branch, though a real run would take only one. Variables that differ between branches become unknown. */
+  /**
+   * Runs every branch, though a real run would take only one. Variables that differ between branches become
+   * unknown.
+   */
   inEach(branches: readonly (() => unknown)[]): undefined {
     const { variables: before, args } = this;
     this.doubtCount++;
@@ -170,5 +173,8 @@ export class State {
 
 const bounded = (text: string): string => (text.length > TEXT_LENGTH_MAX ? UNREAD : text);
 
-/** Merges differing branch values. Prefers an unknown value (such as an id from a response) over another branch's default. */
+/**
+ * Merges differing branch values. Prefers an unknown value (such as an id from a response) over another
+ * branch's default.
+ */
 const oneOf = (texts: readonly string[]): string => texts.find(isUnknown) ?? UNREAD;

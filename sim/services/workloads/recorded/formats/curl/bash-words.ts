@@ -1,10 +1,16 @@
-/** Bash word expansion: variables, arrays, arithmetic and braces. Used for curl scripts, and by `init` for start commands. */
+/**
+ * Bash word expansion: variables, arrays, arithmetic and braces. Used for curl scripts, and by `init` for
+ * start commands.
+ */
 import type { ArithmeticExpression, ParameterExpansionPart, ParsedScript, Word, WordPart } from "unbash";
 import { tryOr } from "../../../../../engine/kernel/try-or.ts";
 import { hasUnknown } from "../recorded-request.ts";
 import { UNREAD } from "./options.ts";
 
-/** A variable's items by key. A scalar has only the key `0`. Assignments replace the map instead of mutating it. */
+/**
+ * A variable's items by key. A scalar has only the key `0`. Assignments replace the map instead of mutating
+ * it.
+ */
 export type Variable = ReadonlyMap<string, string>;
 
 export interface Scope {
@@ -23,9 +29,15 @@ export interface Scope {
   outputOf(script: ParsedScript | undefined): string;
   /** Returns the name of a virtual file that holds the script's output, for `<(...)`. */
   fileOf(script: ParsedScript | undefined): string;
-  /** The result of `${NAME:?}` where bash would stop with an error. By default the variable expands as `$NAME` does. */
+  /**
+   * The result of `${NAME:?}` where bash would stop with an error. By default the variable expands as `$NAME`
+   * does.
+   */
   readonly missing?: string;
-  /** Whether the text contains a secret. A secret is not cut or changed, since the result would not be recognized as one. */
+  /**
+   * Whether the text contains a secret. A secret is not cut or changed, since the result would not be
+   * recognized as one.
+   */
   hasSecret?(text: string): boolean;
 }
 
@@ -35,7 +47,10 @@ export const listed = (items: readonly string[]): Variable =>
 /** Whether the text contains a value that only a real run of the script could determine. */
 export const isUndetermined = (text: string): boolean => hasUnknown(text) || text.includes(UNREAD);
 
-/** A quoted string, unquoted (`loose`) text that is subject to word splitting, or null for the gap between two array items. */
+/**
+ * A quoted string, unquoted (`loose`) text that is subject to word splitting, or null for the gap between two
+ * array items.
+ */
 type Piece = string | { readonly loose: string } | null;
 
 const ITEMS_MAX = 1000;
@@ -79,7 +94,10 @@ function itemsInBraces(inner: string): string[] {
   );
 }
 
-/** Stops after `ITEMS_MAX` items and appends `UNREAD`, so that a command which needs more is reported as left out. */
+/**
+ * Stops after `ITEMS_MAX` items and appends `UNREAD`, so that a command which needs more is reported as left
+ * out.
+ */
 export function sequence(from: number, to: number, step: number): string[] {
   const length = Math.min(Math.floor((to - from) / step) + 1, ITEMS_MAX + 1);
   return Array.from({ length }, (_, at) => (at === ITEMS_MAX ? UNREAD : String(from + at * step)));

@@ -1,6 +1,6 @@
 /**
- * Interprets a bash script without running any program. A program's output is treated as an unknown value. If a condition depends
- * on an unknown value, every branch is interpreted.
+ * Interprets a bash script without running any program. A program's output is treated as an unknown value. If
+ * a condition depends on an unknown value, every branch is interpreted.
  */
 import { plainText } from "@phyxius/text";
 import {
@@ -38,7 +38,8 @@ const WRAPPER = /^(?:command|builtin|exec|env|sudo|doas|timeout|gtimeout|time|ni
 const SHELL = /^(?:ba|da|z)?sh$/;
 
 export function readBash(source: string, transcript: Transcript, readFile: ReadFile): void {
-  // Trim spaces after a here-document's closing delimiter, or the here-document would swallow the rest of the script.
+  // Trim spaces after a here-document's closing delimiter, or the here-document would swallow the rest of the
+  // script.
   const ends = new Set([...source.matchAll(/<<-? *['"\\]?(\w+)/g)].map(([, word]) => word));
   const closed = source.replaceAll(/^(\t*(\w+))[^\S\n]+$/gm, (line, kept: string, word: string) =>
     ends.has(word) ? kept : line,
@@ -107,7 +108,8 @@ class Bash {
     const script = parse(text);
     const queue: [SyntaxNode, number | undefined][] = [[script, undefined]];
     for (const [node, outer] of queue) {
-      // A nested script's offsets refer to its own source, so report its errors at `outer`, its offset in the whole text.
+      // A nested script's offsets refer to its own source, so report its errors at `outer`, its offset in the
+      // whole text.
       const [error] = node.type === "Script" ? (node.errors ?? []) : [];
       if (error !== undefined) return outer ?? error.pos;
       if (node.type === "HereDoc" && node.closing === undefined) return outer ?? node.pos;
@@ -134,8 +136,8 @@ class Bash {
   }
 
   /**
-   * Returns the context for expanding words. With `isCondition`, variables that the script does not set expand to the empty
-   * string.
+   * Returns the context for expanding words. With `isCondition`, variables that the script does not set
+   * expand to the empty string.
    */
   private scope(isCondition = false): Scope {
     const { state, transcript } = this;
@@ -235,7 +237,10 @@ class Bash {
     return status ? onSuccess() : onFailure();
   }
 
-  /** Evaluates `&&` and `||`. Each command is interpreted at most once, so a long chain does not take exponential time. */
+  /**
+   * Evaluates `&&` and `||`. Each command is interpreted at most once, so a long chain does not take
+   * exponential time.
+   */
   private andOr({ commands, operators }: AndOr): Status {
     return commands.reduce<Status>((status, command, at) => {
       const run = (): Status => this.run(command);
@@ -413,14 +418,18 @@ class Bash {
     return status;
   }
 
-  /** Runs a shell built-in. Returns undefined if the command is not an emulated built-in, or if its status is unknown. */
+  /**
+   * Runs a shell built-in. Returns undefined if the command is not an emulated built-in, or if its status is
+   * unknown.
+   */
   private builtIn([name = "", ...args]: readonly string[]): Status {
     const { state } = this;
     const [first] = args;
     if (name === "[" || name === "test") return testOf(name === "[" ? args.slice(0, -1) : args);
     if (name === "read") return state.readLine(args, this.transcript.output);
     if (name === "break" || name === "continue" || name === "return") state.jump = name;
-    // Ignore an unconditional failing `exit`. It usually means that a variable is missing, which the replay will ask for.
+    // Ignore an unconditional failing `exit`. It usually means that a variable is missing, which the replay
+    // will ask for.
     else if (name === "exit") state.jump = (first ?? "0") === "0" || state.doubtCount > 0 ? name : undefined;
     else if (name === "trap" && args.includes("EXIT")) this.onExit = { text: first ?? "", place: this.place };
     else if (name === "shift") state.args &&= state.args.slice(Number(first ?? 1));
@@ -490,7 +499,10 @@ class Bash {
     this.mayWrite(args.filter((_, at) => /^(?:-[a-zA-Z]*o|--output)$/.test(args[at - 1] ?? "")));
   }
 
-  /** Runs a nested script (`eval`, `source`, `sh -c`). Its problems are reported at the line of the calling command. */
+  /**
+   * Runs a nested script (`eval`, `source`, `sh -c`). Its problems are reported at the line of the calling
+   * command.
+   */
   private script(text: string | undefined, args: readonly string[] | undefined): Status {
     const { state, place } = this;
     const script = text === undefined || /^\d+\s*$/.test(text) ? 0 : this.load(plainText(text), () => place);
@@ -500,7 +512,10 @@ class Bash {
   }
 }
 
-/** Returns the command that a wrapper such as `env` or `timeout` runs, skipping options, durations and assignments. */
+/**
+ * Returns the command that a wrapper such as `env` or `timeout` runs, skipping options, durations and
+ * assignments.
+ */
 function wrappedIn(args: readonly string[]): readonly string[] {
   const at = args.findIndex(
     (each, index) => isCurl(each) || !(/^[-\d]|^\w+=/.test(each) || /^-[a-z]$/i.test(args[index - 1] ?? "")),

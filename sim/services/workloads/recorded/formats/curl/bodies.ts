@@ -33,7 +33,10 @@ const FILE_NAME = new RegExp(String.raw`;\s*filename=${WORD}`, "s");
 const wordOf = (quoted: string | undefined, bare: string | undefined): string | undefined =>
   quoted?.replaceAll(/\\(["\\])/g, "$1") ?? bare?.trim();
 
-/** Parses `--form` and `--form-string`. Uploaded files are not read, since their content is generated later. @throws NotUnderstood */
+/**
+ * Parses `--form` and `--form-string`. Uploaded files are not read, since their content is generated
+ * later. @throws NotUnderstood
+ */
 export function formFieldOf(option: Option, read: ReadFile): FormField {
   const [name = "", text] = option.value.split(/=(.*)/s);
   if (text === undefined)

@@ -3,7 +3,10 @@ import { type ReadFile, UNREAD } from "./options.ts";
 import { rangesOf, repaired } from "./pasted.ts";
 import { isCurl, placesIn, type Transcript } from "./transcript.ts";
 
-/** Matches one command. A caret escapes the next character, even a quote. At the end of a line, it escapes a second line break too. */
+/**
+ * Matches one command. A caret escapes the next character, even a quote. At the end of a line, it escapes a
+ * second line break too.
+ */
 const COMMAND = /(?:\^\n\n|\^[^]|"[^"\n]*"?|>&|[^\n&|])+/g;
 const SYNTAX = /\^\n(\n?)|\^(.)|("[^"\n]*"?)|(?:(?<= )\d)?>>?\s*(?:"[^"\n]*"|\S+)/g;
 

@@ -1,4 +1,7 @@
-/** Parses `curl` arguments into options, following the curl manual. Options that are not listed here are rejected. */
+/**
+ * Parses `curl` arguments into options, following the curl manual. Options that are not listed here are
+ * rejected.
+ */
 import { isUnknown } from "../recorded-request.ts";
 
 /** Thrown to leave out a command that cannot be parsed. The message never quotes the command's values. */
@@ -19,7 +22,10 @@ export interface Option {
   readonly shown: string;
 }
 
-/** Options as `name:letter`. Here and in `SWITCHES`, the first list affects the request, and the second does not. */
+/**
+ * Options as `name:letter`. Here and in `SWITCHES`, the first list affects the request, and the second does
+ * not.
+ */
 const WITH_VALUE = [
   `request:X request-target url url-query header:H user:u oauth2-bearer cookie:b referer:e user-agent:A range:r config:K
   data:d data-raw data-binary data-ascii data-urlencode json form:F form-string upload-file:T`,
@@ -60,7 +66,10 @@ export function optionsOf(args: readonly string[], read: ReadFile, depth = 0): O
   const options: Option[] = [];
   const rest = args.toReversed();
 
-  /** Adds an option, and returns whether it takes a value. `attached` is the rest of the same word, as in `-XPOST`. */
+  /**
+   * Adds an option, and returns whether it takes a value. `attached` is the rest of the same word, as in
+   * `-XPOST`.
+   */
   function add(shown: string, attached: string | undefined): boolean {
     const negated = KNOWN.get(shown.replace(/^--no-/, "--"));
     const known = KNOWN.get(shown) ?? (negated?.hasValue === false ? negated : undefined);
@@ -103,7 +112,10 @@ export function contentOf({ shown }: Option, path: string, read: ReadFile): stri
 
 const CONFIG_ESCAPES: Readonly<Record<string, string>> = { t: "\t", n: "\n", r: "\r", v: "\v" };
 
-/** Parses a `--config` file. Each line has one option (dashes are optional), and maybe a value after a space, `=` or `:`. */
+/**
+ * Parses a `--config` file. Each line has one option (dashes are optional), and maybe a value after a space,
+ * `=` or `:`.
+ */
 function configWords(text: string): string[] {
   return text.split("\n").flatMap((line) => {
     const [, name, quoted, bare] =

@@ -1,11 +1,17 @@
-/** Cleans up commands pasted from web pages, chats and READMEs. Each repair preserves text length and line numbers. */
+/**
+ * Cleans up commands pasted from web pages, chats and READMEs. Each repair preserves text length and line
+ * numbers.
+ */
 
 export type Range = readonly [start: number, end: number];
 
 const blank = (text: string): string => text.replaceAll(/./g, " ");
 const FENCE = /^ *(?:```|~~~).*$/gm;
 
-/** In Markdown, keeps only the code blocks that contain `curl` or set a variable. Any other text is returned unchanged. */
+/**
+ * In Markdown, keeps only the code blocks that contain `curl` or set a variable. Any other text is returned
+ * unchanged.
+ */
 export function withoutProse(text: string): string {
   const blocks = text.split(/(^ *(?:```|~~~).*$)/m);
   const isCode = (at: number): boolean => at % 4 === 2;

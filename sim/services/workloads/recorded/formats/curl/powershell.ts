@@ -80,7 +80,9 @@ export function readPowerShell(source: string, transcript: Transcript, readFile:
     return value;
   }
 
-  /** The stack of unfinished statements, innermost last. Each opening parenthesis starts a nested statement. */
+  /**
+   * The stack of unfinished statements, innermost last. Each opening parenthesis starts a nested statement.
+   */
   const open: Statement[] = [{ offset: 0, words: [] }];
   for (const { 0: token, 1: ignored, 3: sign, index } of `${text}\n`.matchAll(TOKEN)) {
     if (ignored !== undefined) continue;

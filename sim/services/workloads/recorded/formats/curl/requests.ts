@@ -76,7 +76,10 @@ function requestsWith(options: readonly Option[], read: ReadFile): RecordedReque
   );
 }
 
-/** A `--cookie` value without `=` is a file name. It is ignored, since the replay keeps cookies from earlier responses anyway. */
+/**
+ * A `--cookie` value without `=` is a file name. It is ignored, since the replay keeps cookies from earlier
+ * responses anyway.
+ */
 const cookiesOf = ({ value }: Option): string[] => (value.includes("=") ? [value] : []);
 
 function authorizationOf(token: string | undefined, user: string | undefined): string | undefined {
@@ -143,7 +146,8 @@ function checked(request: RecordedRequest): RecordedRequest {
     throw new NotUnderstood("its method is not known, or cannot be replayed");
   if (method === "GET" && body !== undefined && body !== "")
     throw new NotUnderstood("a GET with a body cannot be replayed: -G puts the data into the query");
-  // Reject only invalid JSON that looks like a quoting mistake. Other invalid JSON may be deliberate, to test the service.
+  // Reject only invalid JSON that looks like a quoting mistake. Other invalid JSON may be deliberate, to test
+  // the service.
   const isSuspect = typeof body === "string" && (hasUnknown(body) || /^\s*(?:'|[[{]+\s*[\\\w])/.test(body));
   if (isSuspect && /[/+]json\b/.test(headers["content-type"] ?? "") && parsedJson(body) === undefined)
     throw new NotUnderstood(

@@ -1,4 +1,7 @@
-/** Collects a shell parser's results: the requests of each `curl` command, and the lines that could not be parsed. */
+/**
+ * Collects a shell parser's results: the requests of each `curl` command, and the lines that could not be
+ * parsed.
+ */
 import { countWhile } from "../../../../../engine/kernel/collections.ts";
 import { createUnknowns, type RecordedRequest } from "../recorded-request.ts";
 import { NotUnderstood, type ReadFile } from "./options.ts";
@@ -40,7 +43,10 @@ export class Transcript {
     this.leftOut.push({ place, problem });
   }
 
-  /** Handles a command other than `curl`. Reports it if it may send a request, or looks like the rest of the previous command. */
+  /**
+   * Handles a command other than `curl`. Reports it if it may send a request, or looks like the rest of the
+   * previous command.
+   */
   other(place: string, [name = "", ...args]: readonly string[]): void {
     if (/^(?:--?|[–—])[a-z]/i.test(name) && this.last !== undefined) {
       this.requests.length = this.last.countBefore;

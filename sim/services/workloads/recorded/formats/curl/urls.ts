@@ -11,7 +11,10 @@ export interface Address {
 }
 
 const URLS_MAX = 1000;
-/** Matches curl's URL globs, and brackets escaped by browsers. Other brackets (`filter[name]`) are kept, though curl rejects them. */
+/**
+ * Matches curl's URL globs, and brackets escaped by browsers. Other brackets (`filter[name]`) are kept,
+ * though curl rejects them.
+ */
 const GLOB = /\\([[\]{}])|\{([^{}]*)\}|\[(?:(\d+)-(\d+)|([a-z])-([a-z]))(?::([1-9]\d*))?\]/gi;
 
 /** Expands `{a,b}` and `[1-3]` as curl does. @throws NotUnderstood */
@@ -39,8 +42,8 @@ export function globbed(pattern: string): string[] {
 }
 
 /**
- * Parses a URL argument. Unless it is the command's only URL (`isAlone`), a bare word such as `POST` is an error. @throws
- * NotUnderstood
+ * Parses a URL argument. Unless it is the command's only URL (`isAlone`), a bare word such as `POST` is an
+ * error. @throws NotUnderstood
  */
 export function addressOf(word: string, isAlone: boolean): Address {
   const [, scheme = "", user, host = "", rest = ""] =
