@@ -67,7 +67,11 @@ describe("the linter, in code that runs in a simulation,", () => {
   afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
   beforeAll(async () => {
-    const config = JSON.parse(readFileSync(join(root, ".oxlintrc.json"), "utf8")) as { options: object };
+    const config = JSON.parse(readFileSync(join(root, ".oxlintrc.json"), "utf8")) as {
+      options: object;
+      jsPlugins: string[];
+    };
+    config.jsPlugins = config.jsPlugins.map((plugin) => join(root, plugin));
     // Types would need a project, and no rule about this needs them.
     config.options = { ...config.options, typeAware: false };
     writeFileSync(join(folder, ".oxlintrc.json"), JSON.stringify(config));
