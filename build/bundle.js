@@ -39,7 +39,7 @@ const REQUIRED_SIM = `try {
  * Users load these by the exports of the package, threads by their names: see
  * `sim/engine/files/package-files.ts`.
  */
-const modules = {
+export const modules = {
   cli: "sim/cli/main.ts",
   worker: "sim/cli/worker.ts",
   replayer: "sim/cli/commands/replay-thread.ts",

@@ -1,9 +1,9 @@
-import { execFile } from "node:child_process";
+import { execFile, spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 
 /** What the linter says of files that are planted where code runs in a simulation. */
 
@@ -105,4 +105,34 @@ describe("the linter, in code that runs in a simulation,", () => {
   test("accepts deterministic code", () => {
     expect(FOLDERS.filter((place) => complained.has(fileOf(place, PLANTED.length)))).toEqual([]);
   });
+});
+
+test("the linter wraps wide comments, and keeps lists, indented code, directives and strings", () => {
+  const words = (count: number): string => Array(count).fill("ninechars").join(" ");
+  const kept = [
+    `// oxlint-disable-next-line no-var -- ${words(12)}`,
+    "var text = `",
+    `// ${words(12)}`,
+    "`;",
+  ];
+  const code = [" *", ` *     ${words(12)}`, " */"];
+  const folder = mkdtempSync(join(tmpdir(), "lint-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const config = { jsPlugins: [join(root, "build/comment-width.js")], rules: { "comments/width": "error" } };
+  writeFileSync(join(folder, ".oxlintrc.json"), JSON.stringify(config));
+  const wide = [`// ${words(12)}`, "// end", "/**", ` * - ${words(11)}`, " * - next", ...code, ...kept];
+  writeFileSync(join(folder, "wide.js"), wide.join("\n"));
+
+  spawnSync(join(root, "node_modules/.bin/oxlint"), ["--fix"], { cwd: folder });
+
+  expect(readFileSync(join(folder, "wide.js"), "utf8").split("\n")).toEqual([
+    `// ${words(10)}`,
+    `// ${words(2)} end`,
+    "/**",
+    ` * - ${words(10)}`,
+    ` *   ${words(1)}`,
+    " * - next",
+    ...code,
+    ...kept,
+  ]);
 });
