@@ -2,6 +2,8 @@
  * Detects measures that have not reached a steady state before the first fault. Their figures depend on the
  * length of the run.
  */
+import { measureByName } from "../../engine/check/measures/index.ts";
+import type { Followed } from "../../engine/check/measures/measure.ts";
 import type { TimeCounts } from "../../engine/check/measures/timeline.ts";
 import type { Rate } from "../../engine/contract/traffic.ts";
 import { sumOf } from "../../engine/kernel/collections.ts";
@@ -19,8 +21,8 @@ export interface Drift {
  */
 interface Quantity {
   readonly name: string;
-  /** Matches the names of the measures that depend on the quantity. */
-  readonly measures: RegExp;
+  /** Omitted for the latency, which all quantiles follow. */
+  readonly id?: Followed;
   /** Whether `part` returns a number of events, such as misses or queries, rather than a measured amount. */
   readonly isCount: boolean;
   readonly part: (interval: Interval) => number;
@@ -30,28 +32,27 @@ interface Quantity {
 const QUANTITIES: readonly Quantity[] = [
   {
     name: "the miss ratio",
-    measures: /^hit-ratio$/,
+    id: "misses",
     isCount: true,
     part: ({ reads, hits }) => reads - hits,
     whole: ({ reads }) => reads,
   },
   {
     name: "the origin's load",
-    measures: /^origin-load|^time-to-recover$/,
+    id: "origin-load",
     isCount: true,
     part: ({ originQueries }) => originQueries,
     whole: ({ due }) => due,
   },
   {
     name: "the failure rate",
-    measures: /availability|^goodput$|^time-to-recover$/,
+    id: "failures",
     isCount: true,
     part: ({ due, succeeded }) => due - succeeded,
     whole: ({ due }) => due,
   },
   {
     name: "the latency",
-    measures: /-p\d/,
     isCount: false,
     part: ({ latencies }) => sumOf([...latencies], ([ms, count]) => ms * count),
     whole: ({ succeeded }) => succeeded,
@@ -75,7 +76,12 @@ export function findDrifts(runs: readonly TimeCounts[], measures: readonly strin
   const late = calm.flatMap((own) => own.slice(Math.ceil(own.length / 2)));
   if (early.length < INTERVALS_MIN) return [];
   return QUANTITIES.flatMap((quantity): Drift[] => {
-    if (!measures.some((name) => quantity.measures.test(name))) return [];
+    if (
+      !measures
+        .map(measureByName)
+        .some((each) => (quantity.id ? each?.follows?.includes(quantity.id) : each?.quantile))
+    )
+      return [];
     const [before, after] = [ratioOf(quantity, early), ratioOf(quantity, late)];
     const larger = Math.max(before.value, after.value);
     // A cold start makes the early counts vary widely, so estimate their variance from the late half, with

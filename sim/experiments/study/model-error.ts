@@ -19,7 +19,6 @@ const ASSUMED_ERROR = 2.6;
  * about 2.
  */
 const BORROWED_ERROR = 1;
-const PROPORTIONAL_TO_CPU = /^(?:throughput|cpu-time|cpu-utilisation|price)$/;
 
 export interface Capacity {
   /** The origin of the CPU costs. They are `borrowed` if the shipped calibration lacks the policy. */
@@ -66,13 +65,17 @@ export function withOtherSpeeds(plan: Plan, error: number): Plan[] {
  * The CPU cost model, if a measure is proportional to the costs. So is the latency of clients that never
  * pause.
  */
-export function cpuModelOf({ name, quantile }: Measure, scenario: Scenario, policy: string): CpuModel | null {
+export function cpuModelOf(
+  { follows, unit, quantile }: Measure,
+  scenario: Scenario,
+  policy: string,
+): CpuModel | null {
   const { cpu, workload } = scenario;
   // Clients that pause or follow a schedule decide the throughput themselves, until a node nears saturation.
-  if (name === "throughput" && cpu?.calibration?.isDefault && workload.think?.max !== 0) return null;
+  if (unit === "ops/s" && cpu?.calibration?.isDefault && workload.think?.max !== 0) return null;
   const model = modelOf(cpu, policy);
   const isUnderLoad = quantile !== undefined && workload.think?.max === 0 && model.cpu !== "none";
-  return PROPORTIONAL_TO_CPU.test(name) || isUnderLoad ? model : null;
+  return follows?.includes("cpu-cost") || isUnderLoad ? model : null;
 }
 
 function isBorrowed(cpu: Scenario["cpu"], policy: string): boolean {

@@ -122,7 +122,7 @@ export function shortRunOf(
         "the runs are too short to see the values of the warm-up expire. Set application.warm, or measure for several TTLs",
     };
   const staleMs = endings.reduce((oldest, each) => Math.max(oldest, each.staleMs), 0);
-  if (measure !== "origin-stale-age-max" || staleMs === 0) return undefined;
+  if (!measureByName(measure)?.follows?.includes("expiry") || staleMs === 0) return undefined;
   const { ttl, stale = 0 } = scenario.application ?? {};
   return {
     reason:
@@ -140,8 +140,8 @@ function fillingOf(measure: string, scenario: Scenario, endings: readonly RunTai
   const { recordsMax = Infinity, bytesMax = Infinity, stubsMax } = { ...nodeOptions?.limits, ...thresholds };
   const evicts = stubsMax !== undefined || nodeOptions?.eviction === "lru";
   // Full nodes either evict values, which causes misses, or reject writes, which also causes failures.
-  const { needs = [], countsFailures = false, quantile } = measureByName(measure) ?? {};
-  const countsMisses = measure === "hit-ratio" || needs.includes("origin");
+  const { needs = [], follows, countsFailures = false, quantile } = measureByName(measure) ?? {};
+  const countsMisses = follows?.includes("misses") || needs.includes("origin");
   const isAffected = countsMisses || (!evicts && (countsFailures || quantile !== undefined));
   if (application?.warm === true || !isAffected) return undefined;
   const { min = 8, max = 8 } = workload.valueLength ?? {};

@@ -168,8 +168,8 @@ function estimatesIn(
     const measure = measureByName(name) as Measure;
     const perRun = perRunOf(measure, figures[index] ?? [], { bounds, firstSeed: cell.runs[0]?.seed ?? 1 });
     const shortRun =
-      (name === "lost-writes" && dataLoss) ||
-      (tolerance && zoneOutageOf(name, scenario, tolerance)) ||
+      (measure.follows?.includes("data-loss") && dataLoss) ||
+      (tolerance && zoneOutageOf(measure, scenario, tolerance)) ||
       shortRunOf(name, scenario, endingsOf(cell));
     const model = cpuModelOf(measure, scenario, cell.candidate.policy);
     const isRerun =

@@ -2,7 +2,7 @@
  * Finds the figures that the partition shape `zone-outage` makes look too good. It only cuts a zone off, so a
  * zone that holds a quorum keeps serving its own clients, although a real outage would take that quorum down.
  */
-import { measureByName } from "../../engine/check/measures/index.ts";
+import type { Measure } from "../../engine/check/measures/measure.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import type { ShortRun } from "./short-run.ts";
 import type { Tolerance } from "./study-row.ts";
@@ -11,13 +11,12 @@ import type { Tolerance } from "./study-row.ts";
  * Returns why the runs cannot show that a bound on `measure` holds, if the design does not survive a zone
  * that they cut off.
  */
-export function zoneOutageOf(measure: string, scenario: Scenario, nodes: Tolerance): ShortRun | undefined {
+export function zoneOutageOf(measure: Measure, scenario: Scenario, nodes: Tolerance): ShortRun | undefined {
   const { zones = {}, spares, replication, durability } = scenario.cluster;
   const { readNodes, writeNodes } = nodes;
-  const isLoss = measure === "lost-writes" && durability === "memory";
-  if (!isLoss && measureByName(measure)?.countsFailures !== true) return undefined;
-  const kind = measure.split("-")[0] ?? "";
-  const ofRequests = { read: readNodes, write: writeNodes }[kind] ?? Math.min(readNodes, writeNodes);
+  const isLoss = measure.follows?.includes("data-loss") && durability === "memory";
+  if (!isLoss && measure.countsFailures !== true) return undefined;
+  const ofRequests = measure.requests ? nodes[`${measure.requests}Nodes`] : Math.min(readNodes, writeNodes);
   // A write in memory is lost together with all the replicas that acknowledged it.
   const tolerated = isLoss ? replication - writeNodes - 1 : ofRequests;
   // A key has a replica in as many zones as possible. At worst, all its further replicas are in the failed

@@ -50,37 +50,32 @@ const LATENCIES = [
 /** A measure whose `better` may be omitted, and then defaults to "less". */
 type Definition = Omit<Measure, "better"> & Partial<Pick<Measure, "better">>;
 
-const LATENCIES_AND_AVAILABILITY: readonly Definition[] = [
-  ...LATENCIES.flatMap(([name, what, figure, needs]) =>
-    percentiles(name, `${what} do not exceed, from their due time; failures rank last`, figure, needs),
-  ),
+const AVAILABILITIES: readonly Definition[] = [
   share("availability", "Share of operations that succeeded within the deadline.", availability, [
     "operations",
   ]),
-  share("read-availability", "Share of reads that succeeded within the deadline.", readAvailability, READS),
-  share(
-    "write-availability",
-    "Share of operations other than reads that succeeded within the deadline.",
-    writeAvailability,
-    WRITES,
-  ),
+  ...LATENCIES.map(([name, what, , needs]) => ({
+    ...share(
+      `${name}-availability`,
+      `Share of ${what} that succeeded within the deadline.`,
+      name === "read" ? readAvailability : writeAvailability,
+      needs,
+    ),
+    requests: name,
+  })),
   share(
     "fault-availability",
     "Share of operations called during a fault that succeeded within the deadline.",
     faultAvailability,
     ["operations", "faults"],
   ),
-  share(
-    "majority-availability",
-    "Share of operations that succeeded within the deadline, during a partition, on the side of a majority.",
-    sideAvailability("majority"),
-    ["operations", "partitions"],
-  ),
-  share(
-    "minority-availability",
-    "Share of operations that succeeded within the deadline, during a partition, on a side without a majority.",
-    sideAvailability("minority"),
-    ["operations", "partitions"],
+  ...(["majority", "minority"] as const).map((side) =>
+    share(
+      `${side}-availability`,
+      `Share of operations that succeeded within the deadline, during a partition, on ${side === "majority" ? "the side of" : "a side without"} a majority.`,
+      sideAvailability(side),
+      ["operations", "partitions"],
+    ),
   ),
 ];
 
@@ -88,13 +83,30 @@ const LATENCIES_AND_AVAILABILITY: readonly Definition[] = [
  * All measures that policies can be compared by and that bounds can refer to. Register a new measure here.
  */
 const DEFINITIONS: readonly Definition[] = [
-  ...LATENCIES_AND_AVAILABILITY.map((each): Definition => ({ ...each, countsFailures: true })),
-  share(
-    "hit-ratio",
-    "Share of answered reads that found a value. With an origin, the share of all reads.",
-    hitRatio,
-    READS,
+  ...LATENCIES.flatMap(([name, what, figure, needs]) =>
+    percentiles(name, `${what} do not exceed, from their due time; failures rank last`, {
+      figure,
+      needs,
+      countsFailures: true,
+      requests: name,
+    }),
   ),
+  ...AVAILABILITIES.map((each): Definition => ({
+    ...each,
+    countsFailures: true,
+    follows: ["failures"],
+    sampling: "same",
+  })),
+  {
+    ...share(
+      "hit-ratio",
+      "Share of answered reads that found a value. With an origin, the share of all reads.",
+      hitRatio,
+      READS,
+    ),
+    follows: ["misses"],
+    sampling: "same",
+  },
   {
     name: "stale-hits",
     summary: "Share of hits whose value had certainly been replaced before the read was called.",
@@ -144,6 +156,7 @@ const DEFINITIONS: readonly Definition[] = [
     summary: "Share of acknowledged writes that the system discarded.",
     unit: "share",
     figure: lostWrites,
+    follows: ["data-loss"],
     companion: "probed-writes",
     needs: WRITES,
   },
@@ -204,6 +217,7 @@ const DEFINITIONS: readonly Definition[] = [
     summary: `The longest period during or after a fault in which ${what} were attempted and failed.`,
     unit: "ms",
     figure: (outcome) => longestOutage(outcome, name === "read" ? isRead : isWrite),
+    requests: name,
     isOfRun: true,
     countsFailures: true,
     needs: ["faults"],
@@ -223,6 +237,8 @@ const DEFINITIONS: readonly Definition[] = [
     unit: "ops/s",
     better: "more",
     figure: throughput,
+    follows: ["cpu-cost"],
+    sampling: "scaled",
     countsFailures: true,
     needs: ["operations"],
   },
@@ -244,7 +260,7 @@ const DEFINITIONS: readonly Definition[] = [
   })),
   ...LATENCIES.flatMap(([name, what, latency, needs]) => {
     const ending = `successful ${what} do not exceed; failures are left out`;
-    return percentiles(`${name}-ok`, ending, ofSuccesses(latency), needs);
+    return percentiles(`${name}-ok`, ending, { figure: ofSuccesses(latency), needs });
   }),
   {
     name: "goodput",
@@ -252,6 +268,8 @@ const DEFINITIONS: readonly Definition[] = [
     unit: "ops/s",
     better: "more",
     figure: goodput,
+    follows: ["failures"],
+    sampling: "scaled",
     countsFailures: true,
     needs: ["operations"],
   },
@@ -261,6 +279,8 @@ const DEFINITIONS: readonly Definition[] = [
       "The longest time from a fault or a rate change until reads, writes and the origin's queue did as well as without it.",
     unit: "ms",
     ...durationBy(timeToRecoverUs),
+    follows: ["origin-load", "failures"],
+    sampling: "same",
     isOfRun: true,
     countsFailures: true,
     needs: ["operations", "triggers"],
@@ -271,6 +291,8 @@ const DEFINITIONS: readonly Definition[] = [
     summary: "Queries sent to the origin per second, including rejected and abandoned ones.",
     unit: "ops/s",
     figure: originLoad,
+    follows: ["origin-load"],
+    sampling: "same",
     needs: ["origin"],
   },
   {
@@ -278,6 +300,7 @@ const DEFINITIONS: readonly Definition[] = [
     summary: "The most queries sent to the origin in any one second.",
     unit: "ops/s",
     figure: peakOriginLoad,
+    follows: ["origin-load"],
     isOfRun: true,
     needs: ["origin"],
   },
@@ -293,16 +316,22 @@ const DEFINITIONS: readonly Definition[] = [
     summary: "How long ago the origin had replaced the value of the stalest read.",
     unit: "ms",
     figure: oldestOriginRead,
+    follows: ["expiry"],
     isOfRun: true,
     needs: ["origin", ...READS],
   },
-  { ...perOperation("cpu-time", "CPU time of all machines", "ms", "cpuMs"), needs: ["cpu"] },
+  {
+    ...perOperation("cpu-time", "CPU time of all machines", "ms", "cpuMs"),
+    follows: ["cpu-cost"],
+    needs: ["cpu"],
+  },
   perOperation("cross-zone-bytes", "Bytes sent between zones", "bytes", "crossZoneBytes"),
   {
     name: "price",
     summary: `Cost of a billion operations, at $${DOLLARS.perCpuHour} per CPU hour and $${DOLLARS.perGigabyte} per GB between zones.`,
     unit: "dollars",
     figure: costPerSuccess("nanodollars"),
+    follows: ["cpu-cost"],
     needs: ["cpu"],
   },
   {
@@ -310,6 +339,7 @@ const DEFINITIONS: readonly Definition[] = [
     summary: "Share of its busiest second in which the busiest machine was working.",
     unit: "share",
     figure: cpuUtilisation,
+    follows: ["cpu-cost"],
     isOfRun: true,
     needs: ["cpu"],
   },
@@ -326,7 +356,7 @@ export const measures: readonly Measure[] = withSampling(
 export function measureByName(name: string): Measure | undefined {
   const [, ms] = /^t-visibility-((?:0|[1-9]\d{0,4})(?:\.\d{0,2}[1-9])?)ms$/.exec(name) ?? [];
   const listed = measures.find((measure) => measure.name === name);
-  return listed ?? (ms === undefined ? undefined : visibilityMeasure(Number(ms)));
+  return listed ?? (ms === undefined ? undefined : withSampling([visibilityMeasure(Number(ms))])[0]);
 }
 
 export function visibilityMeasure(ms: number): Measure {
@@ -344,12 +374,11 @@ function share(name: string, summary: string, figure: Measure["figure"], needs: 
 function percentiles(
   name: string,
   end: string,
-  figure: Measure["figure"],
-  needs: readonly Need[],
+  shared: Omit<Definition, "name" | "summary" | "unit">,
 ): Definition[] {
   return QUANTILES.map(([label, quantile]) => {
     const summary = `Latency that ${percent(quantile)} of the ${end}.`;
-    return { name: `${name}-${label}`, summary, unit: "ms", figure, quantile, needs };
+    return { name: `${name}-${label}`, summary, unit: "ms", quantile, ...shared };
   });
 }
 

@@ -85,6 +85,12 @@ export interface Measure {
   readonly isOfRun?: true;
   /** True if the measure gets worse when requests fail. */
   readonly countsFailures?: true;
+  /** The only requests whose failures it counts. Default: all. */
+  readonly requests?: "read" | "write";
+  /** The quantities that the measure follows. A study checks that its runs represent them well. */
+  readonly follows?: readonly Followed[];
+  /** The figure of a run of sampled keys stays the `same`, or is `scaled` up. Default: it has no value. */
+  readonly sampling?: "same" | "scaled";
   /** The features that a scenario must have for this measure to apply. */
   readonly needs?: readonly Need[];
   /**
@@ -100,8 +106,18 @@ export interface Measure {
   readonly isEndless?: (outcome: Outcome) => boolean;
 }
 
+export type Followed = "misses" | "origin-load" | "failures" | "cpu-cost" | "data-loss" | "expiry";
+
 export type Need =
-  "operations" | "faults" | "triggers" | "crashes" | "partitions" | "reads" | "writes" | "cpu" | "origin";
+  | "operations"
+  | "faults"
+  | "triggers"
+  | "crashes"
+  | "partitions"
+  | "reads"
+  | "writes"
+  | "cpu"
+  | "origin";
 
 /**
  * Pools the figures of one or more runs into a value in the measure's unit. Returns null if they hold no

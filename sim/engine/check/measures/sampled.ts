@@ -1,24 +1,9 @@
 /** Adjusts measures for runs that simulate only a sample of their keys. */
 import { memoized } from "../../kernel/collections.ts";
 import { type Figure, type Measure, ratio, samples, value } from "./measure.ts";
-import { TOLERANCES } from "./tolerance.ts";
 
 /**
- * Measures that need no correction, because all sampled requests have the same weight, and the origin records
- * unsampled counts.
- */
-const UNCHANGED: ReadonlySet<string> = new Set([
-  ...["", "read-", "write-", "fault-", "majority-", "minority-"].map((kind) => `${kind}availability`),
-  "hit-ratio",
-  "origin-load",
-  "time-to-recover",
-  ...TOLERANCES.map(({ name }) => name),
-]);
-const SCALED: ReadonlySet<string> = new Set(["goodput", "throughput"]);
-
-/**
- * Wraps the measures for sampled runs: `UNCHANGED` ones stay, and `SCALED` ones are multiplied by the
- * sampling factor. All others give no evidence, because they depend on extremes, on races for hot keys, on
+ * Applies each measure's `sampling`. Measures without it depend on extremes, on races for hot keys, on
  * messages that delay each other, or on background work that does not shrink with the sample.
  */
 export function withSampling(measures: readonly Measure[]): Measure[] {
@@ -26,9 +11,9 @@ export function withSampling(measures: readonly Measure[]): Measure[] {
   // computed once per run.
   const blanked = new Map<Measure["figure"], Measure["figure"]>();
   return measures.map((measure): Measure => {
-    const { name, figure, isEndless } = measure;
-    if (UNCHANGED.has(name)) return measure;
-    if (SCALED.has(name))
+    const { sampling, figure, isEndless } = measure;
+    if (sampling === "same") return measure;
+    if (sampling === "scaled")
       return {
         ...measure,
         figure: (outcome) => scaled(figure(outcome), outcome.record.plan.sampling?.factor ?? 1),

@@ -14,6 +14,7 @@ export const TOLERANCES: readonly Measure[] = (["node", "zone"] as const).flatMa
     better: "more",
     figure: (outcome) => tolerance(kind, domain, outcome),
     isOfRun: true,
+    sampling: "same",
   })),
 );
 

@@ -16,6 +16,7 @@ import { SEEDS_ENOUGH, unseenOf, withFailures } from "../../study/statistics.ts"
 import { ONLY } from "../../study/study.ts";
 import { endlessText, measured, percent, valueText, withInterval } from "./figures.ts";
 import { riskText } from "./risks.ts";
+import { measureByName } from "../../../engine/check/measures/index.ts";
 
 /** The conclusion of a study, with which its report begins in every format. */
 export interface StudyConclusion {
@@ -180,7 +181,7 @@ function freshText(report: StudyReport, { firstSeed, lastSeed, bounds, eliminate
 
 function metText(report: StudyReport, { bound, measure, condition, estimate }: JudgedBound): string {
   const where = whereText(report, condition);
-  if (estimate.perRun === undefined || measure.endsWith("-tolerance"))
+  if (estimate.perRun === undefined || measureByName(measure)?.unit === "failures")
     return `"${bound}" is met: ${withInterval(measure, estimate).replace(", at most", ", and with 95% confidence at most")}${where}.`;
   const { runCount, worst } = estimate.perRun;
   return `"${bound}" is met: at worst ${measured(measure, worst.value)}${where}. It fails in 0 of ${counted(runCount, "run")}, so with 95% confidence in at most ${percent(unseenOf(runCount))} of all runs.`;
