@@ -7,6 +7,7 @@ import type { NetworkPort } from "../../engine/world/machines/machine-env.ts";
 import type { Incarnation } from "./incarnation.ts";
 import { healthMsOf } from "./silence-causes.ts";
 import { hasApiOperations, hasFault, mayChangeEpoch } from "./uses.ts";
+import { kindOfFault } from "../../engine/world/faults/index.ts";
 
 export interface IsolationWatch {
   /** The network to give to the node. */
@@ -19,7 +20,8 @@ export function watchIsolation({ machine, plan, policy }: Incarnation, network: 
   const pingsOnTime =
     policy.background.includes("health") &&
     plan.cpu === undefined &&
-    !hasFault(plan, "pause", "slow-cpu", "kill-process", "clock-drift", "aimed", "term");
+    !hasFault(plan, "clock-drift") &&
+    !plan.faults.some((fault) => ["cpu", "process", "varies"].includes(kindOfFault(fault).scope));
   if (!hasApiOperations(plan) || !pingsOnTime || mayChangeEpoch(plan))
     return { network, mustSuspectAll: () => false };
   const { suspectedAfter = DEFAULT_HEALTH.suspectedAfter } = plan.thresholds ?? {};

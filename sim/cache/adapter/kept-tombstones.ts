@@ -7,11 +7,11 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import { steadyLoss } from "../../engine/run/loss-budget.ts";
 import { mayLackCapacity } from "./cache-settings.ts";
 import { mayFlush, spoilsLog } from "./uses.ts";
+import { type AnyFaultKind, kindOfFault } from "../../engine/world/faults/index.ts";
 
-type FaultKind = Plan["faults"][number]["kind"];
-
-/** The faults that restart a node without partitioning it from its peers. */
-const RESTARTS: ReadonlySet<FaultKind> = new Set(["crash", "crash-at", "crash-loop", "rolling-restart"]);
+/** Whether a fault restarts a node without partitioning it from its peers. */
+const onlyRestarts = ({ scope, needsConnections }: AnyFaultKind): boolean =>
+  scope === "machine" && !needsConnections;
 
 /** Returns the simulated time until which the cluster must remember every delete. */
 export function tombstonesKeptUntilMs(plan: Plan): number {
@@ -25,7 +25,8 @@ export function tombstonesKeptUntilMs(plan: Plan): number {
   const hasLog = cluster.durability === "journal";
   if (!hasLog && steadyLoss(plan) > 0) return 0;
   const harmful = faults.filter(
-    (fault) => fault.kind === "clock-drift" || (hasLog ? spoilsLog(fault) : !RESTARTS.has(fault.kind)),
+    (fault) =>
+      fault.kind === "clock-drift" || (hasLog ? spoilsLog(fault) : !onlyRestarts(kindOfFault(fault))),
   );
   // Replicas drop a tombstone half a grace period after all have confirmed it, by their monotonic clocks.
   const collectedMs = (timing?.["graceMs"] ?? DEFAULT_TIMING.graceMs) / 2;

@@ -6,6 +6,7 @@ import { DEFAULT_TIMING } from "../../../src/index.ts";
 import type { RunRecord } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { firstFaultUs } from "../../engine/run/first-fault.ts";
+import { kindOfFault } from "../../engine/world/faults/index.ts";
 
 type Fault = Plan["faults"][number];
 
@@ -29,7 +30,9 @@ export function maySuspectAt(plan: Plan, nowMs: number): boolean {
   const sinceMs = nowMs - LINGERING_ROUNDS * healthMsOf(plan);
   return faults.some(
     (fault) =>
-      reachesNodes(fault) && fault.startMs <= nowMs && (outlastsItsEnd(fault) || fault.endMs >= sinceMs),
+      kindOfFault(fault).scope !== "origin" &&
+      fault.startMs <= nowMs &&
+      (outlastsItsEnd(fault) || fault.endMs >= sinceMs),
   );
 }
 
@@ -42,14 +45,10 @@ export function mayHaveSuspectedAt({ plan, longJourneys }: RunRecord, atUs: numb
   );
 }
 
-function reachesNodes({ kind }: Fault): boolean {
-  return kind !== "slow-origin" && kind !== "origin-outage";
-}
-
 /**
  * Whether the fault can still have effects after it ends. A clock may stay wrong, and a connection that one
  * side has lost stays open until the other side notices.
  */
 function outlastsItsEnd({ kind }: Fault): boolean {
-  return kind === "clock-jump" || kind === "clock-offset" || kind === "clock-drift" || kind === "half-open";
+  return kindOfFault({ kind }).scope === "clock" || kind === "half-open";
 }

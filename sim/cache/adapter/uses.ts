@@ -10,6 +10,7 @@ import { injects } from "../../engine/world/faults/simple-case.ts";
 import { evicts, usesLru } from "./cache-settings.ts";
 import { isApiOperation } from "../workload/api-names.ts";
 import { isRedisOperation } from "../workload/redis-input.ts";
+import { type Fault, kindOfFault } from "../../engine/world/faults/index.ts";
 
 const names = new WeakMap<Plan["operations"], readonly string[]>();
 
@@ -86,7 +87,7 @@ const NOTICED_MS = 5000;
  * from now.
  */
 export function isCalmAt(plan: Plan, nowMs: number): boolean {
-  const isOver = ({ startMs, endMs, when }: Plan["faults"][number]): boolean =>
+  const isOver = ({ startMs, endMs, when }: Fault): boolean =>
     when === undefined && (endMs + NOTICED_MS < nowMs || startMs > nowMs + plan.deadlineMs);
   const mayBeKept = plan.progress?.keepMs !== undefined && nowMs + plan.deadlineMs >= plan.phases.healMs;
   return steadyLoss(plan) === 0 && plan.faults.every((fault) => !mayBeKept && isOver(fault));
@@ -113,11 +114,8 @@ export function corrupts({ faults, network }: Pick<Plan, "faults" | "network">):
   return faults.some(({ kind }) => kind === "corrupt") || settings.some((each) => (each?.corrupt ?? 0) > 0);
 }
 
-export function hasFault(
-  { faults }: Pick<Plan, "faults">,
-  ...kinds: readonly Plan["faults"][number]["kind"][]
-): boolean {
-  return faults.some((fault) => kinds.some((kind) => injects(fault, kind)));
+export function hasFault({ faults }: Pick<Plan, "faults">, kind: Fault["kind"]): boolean {
+  return faults.some((fault) => injects(fault, kind));
 }
 
 const scriptFaults = new WeakMap<Plan, Plan["faults"]>();
@@ -141,8 +139,14 @@ export function mayHaveSpoiledLog(plan: Plan, nowMs = Infinity): boolean {
   return knownFaults(plan).some((fault) => spoilsLog(fault) && fault.startMs <= nowMs);
 }
 
-export function spoilsLog({ kind }: Plan["faults"][number]): boolean {
-  return kind === "bit-rot" || kind === "older-disk" || kind === "foreign-disk";
+export function spoilsLog(fault: Fault): boolean {
+  return kindOfFault(fault).destroys === "integrity";
+}
+
+/** Whether a fault isolates machines without changing their values until they restart. */
+export function isAbsence(fault: Fault): boolean {
+  const { effect, isOneCrash = false, needsDiscovery } = kindOfFault(fault);
+  return effect === "pause" || (isOneCrash && !needsDiscovery) || fault.kind === "partition";
 }
 
 /** Whether the run may flush the cluster, which deletes keys without leaving tombstones. */

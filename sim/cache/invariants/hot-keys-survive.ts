@@ -9,10 +9,8 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import type { TimeSpan } from "../../engine/kernel/time-span.ts";
 import { announces, evicts } from "../adapter/cache-settings.ts";
-import { hasApiOperations } from "../adapter/uses.ts";
-
-/** Faults that isolate a machine without changing its values until it restarts. */
-const FAILOVERS: ReadonlySet<string> = new Set(["crash", "pause", "partition"]);
+import { hasApiOperations, isAbsence } from "../adapter/uses.ts";
+import { kindOfFault } from "../../engine/world/faults/index.ts";
 
 /**
  * A replica evicts a value only after `recordsMax` other keys were used. A miss is therefore wrong if all of
@@ -120,8 +118,9 @@ function mayBeDeleted(miss: Operation, sinceUs: number, { history }: RunRecord):
 }
 
 function hasOnlyFailovers({ faults }: Plan, sinceUs: number, untilUs: number): boolean {
-  return faults.every(({ kind, startMs, endMs }) => {
+  return faults.every((fault) => {
+    const { startMs, endMs } = fault;
     if (!overlaps({ fromUs: 1000 * startMs, untilUs: 1000 * endMs }, sinceUs, untilUs)) return true;
-    return FAILOVERS.has(kind) && (kind !== "crash" || 1000 * endMs > untilUs);
+    return isAbsence(fault) && (kindOfFault(fault).effect !== "stop" || 1000 * endMs > untilUs);
   });
 }

@@ -14,8 +14,8 @@ import type { Operation } from "../../engine/contract/history.ts";
 import type { Invariant, RunRecord } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { evicts } from "../adapter/cache-settings.ts";
+import { isAbsence } from "../adapter/uses.ts";
 
-const ABSENCES: ReadonlySet<string> = new Set(["crash", "pause", "partition"]);
 /** The fewest rejections that count as one stall. Fewer could belong to separate short stalls. */
 const REJECTIONS_MIN = 5;
 
@@ -65,9 +65,9 @@ function isSteady({ faults }: Plan, fromUs: number, untilUs: number): boolean {
   const active = faults.filter(({ startMs, endMs }) => 1000 * startMs <= untilUs && 1000 * endMs >= fromUs);
   return (
     active.length <= 1 &&
+    active.every(isAbsence) &&
     active.every(
-      ({ kind, when, startMs, endMs }) =>
-        ABSENCES.has(kind) && when === undefined && 1000 * startMs <= fromUs && 1000 * endMs >= untilUs,
+      ({ when, startMs, endMs }) => when === undefined && 1000 * startMs <= fromUs && 1000 * endMs >= untilUs,
     )
   );
 }

@@ -12,6 +12,7 @@ import type { Alarms, StatusSample } from "../../engine/contract/node-status.ts"
 import { time } from "../../engine/text/time-text.ts";
 import { evicts } from "../adapter/cache-settings.ts";
 import { hasFault, mayChangeEpoch } from "../adapter/uses.ts";
+import { type Fault, faultKinds } from "../../engine/world/faults/index.ts";
 
 /** How long before or after an incident the node may report it. */
 const DELAY_US = 1_000_000;
@@ -41,7 +42,10 @@ export const noSilentFailure = defineInvariant({
     const incidents = incidentsIn(run);
     const hasMissed =
       incidents.length === 0 &&
-      hasFault(run.plan, "full-disk", "sync-failure") &&
+      faultKinds.some(
+        ({ kind, scope, effect }) =>
+          scope === "disk" && effect === "error" && hasFault(run.plan, kind as Fault["kind"]),
+      ) &&
       run.disks?.bytesWritten !== 0;
     if (hasMissed) return { checked: 0, waived: 1 };
     const waived = incidents.filter(({ missing }) => missing === null).length;

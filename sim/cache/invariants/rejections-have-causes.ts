@@ -12,7 +12,7 @@ import type { RunRecord } from "../../engine/contract/invariant.ts";
 import { lastingMembers, latestMembers } from "../../engine/contract/members.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { time } from "../../engine/text/time-text.ts";
-import { kindOfFault } from "../../engine/world/faults/index.ts";
+import { kindOfFault, type AnyFaultKind } from "../../engine/world/faults/index.ts";
 import { findStreaks, type Streak } from "./streaks.ts";
 
 /**
@@ -27,8 +27,6 @@ const FULL_SHARE = 1 / 2;
  * amount. The operating guide recommends a larger fixed amount.
  */
 const DISK = { factor: 2.5, fixedBytes: 131_072, bytesPerKey: 100 };
-/** Faults that remove one machine without affecting the others. */
-const ABSENCES: ReadonlySet<string> = new Set(["crash", "pause", "bit-rot", "new-name", "foreign-disk"]);
 
 export const rejectionsHaveCauses = defineInvariant({
   name: "rejections-have-causes",
@@ -100,7 +98,9 @@ function isDisturbed({ plan, ownersLost = 0 }: RunRecord, { machine, callUs, ret
   const active = plan.faults.filter(
     ({ startMs, endMs }) => 1000 * startMs <= returnUs && 1000 * endMs >= callUs,
   );
-  if (active.some(({ kind }) => !ABSENCES.has(kind))) return true;
+  const removesOneMachine = ({ effect, isOneCrash, destroys, isDeferred }: AnyFaultKind): boolean =>
+    effect === "pause" || isOneCrash || (destroys === "integrity" && !isDeferred);
+  if (!active.map(kindOfFault).every(removesOneMachine)) return true;
   const absent = new Set(active.flatMap((fault) => kindOfFault(fault).machines(fault)));
   return absent.has(machine) || absent.size > ownersLost;
 }

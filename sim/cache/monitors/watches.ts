@@ -10,7 +10,7 @@ import type { Contents } from "../adapter/cache-node.ts";
 import { openFolder } from "../adapter/wal-folder.ts";
 import { evicts, keepingOf, refuses } from "../adapter/cache-settings.ts";
 import { sharedInRun } from "../adapter/shared-in-run.ts";
-import { hasFault, isRegular } from "../adapter/uses.ts";
+import { isRegular } from "../adapter/uses.ts";
 import { checkedIn, mistakeIn, stateIn } from "../adapter/cache-states.ts";
 import { type Incarnation, isJoining, LOG_SLACK_BYTES } from "../adapter/incarnation.ts";
 import { StatusWatch, reportsStatus } from "../adapter/cache-status.ts";
@@ -26,6 +26,7 @@ import { countingHolders } from "./acknowledged.ts";
 import { countingStarts } from "./counted-starts.ts";
 import { namingIncarnations } from "./reported-restarts.ts";
 import { reporterOf } from "./watching.ts";
+import { kindOfFault } from "../../engine/world/faults/index.ts";
 
 type Hooks = NonNullable<CacheOptions["hooks"]>;
 
@@ -77,7 +78,7 @@ export function watchIncarnation(
  * because they assume that a machine keeps its name and that its disk holds what it last wrote.
  */
 function swapsIdentities(plan: Plan): boolean {
-  return hasFault(plan, "older-disk", "foreign-disk", "new-name");
+  return plan.faults.some((fault) => kindOfFault(fault).needsDiscovery);
 }
 
 function hasOrdinaryDisks(plan: Plan): boolean {

@@ -243,14 +243,7 @@ export function duration(method: string, ms: number): number {
   throw new RangeError(`${method}: expected a number of milliseconds, from 0 to 30 days, got ${shown(ms)}`);
 }
 
-/**
- * Whether a fault affects the network. `impairsNetwork` is also true for disk and CPU faults, so those are
- * excluded here.
- */
 function isNetworkFault(fault: Fault): boolean {
-  const kind = kindOfFault(fault);
-  const isOfProcessor = ["pause", "slow-cpu", "kill-process"].includes(fault.kind);
-  return (
-    fault.kind === "stale-dns" || (kind.impairsNetwork && kind.needsJournal === undefined && !isOfProcessor)
-  );
+  const { impairsNetwork, scope } = kindOfFault(fault);
+  return impairsNetwork && !["cpu", "process", "disk"].includes(scope);
 }

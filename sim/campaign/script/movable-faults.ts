@@ -7,7 +7,7 @@ import { withinLimits } from "../../engine/plan/draw/draw-plan-faults.ts";
 import type { FaultSpec } from "../../engine/plan/scenario/scenario-faults.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import type { Simulation } from "../../engine/run/simulation.ts";
-import { type Fault, kindOfFault, outagesOf } from "../../engine/world/faults/index.ts";
+import { type Fault, kindOfFault } from "../../engine/world/faults/index.ts";
 import { withLeader } from "../../engine/world/faults/leader-faults.ts";
 import { ANYWHERE } from "../../engine/world/network/places.ts";
 import { type Range, wholeMicros } from "../../engine/world/quantities/quantity-text.ts";
@@ -20,7 +20,9 @@ import { waitsForStep } from "../report/run/fault-times.ts";
 const RECENT_MS = 60_000;
 
 const downBy = (fault: Fault, plan: Plan): string[] =>
-  outagesOf(kindOfFault(fault), fault, clusterOf(plan)).map(({ machine }) => machine);
+  kindOfFault(fault)
+    .outages(fault, clusterOf(plan))
+    .map(({ machine }) => machine);
 
 /**
  * Returns the period in which the user wants a fault to begin. A built-in scenario's `between` is ignored,

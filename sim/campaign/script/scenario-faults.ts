@@ -202,7 +202,7 @@ export class ScenarioFaults {
       // pauses must not send it.
       if (placed.moment === "response" && "machine" in fault && fault.machine === this.senderOf(placed)) {
         if (kindOfFault(fault).isOneCrash === true) message?.lose();
-        if (fault.kind === "pause" && message !== undefined) {
+        if (kindOfFault(fault).effect === "pause" && message !== undefined) {
           message.holdUntil(untilUs);
           this.lateUntilUs = Math.max(this.lateUntilUs, untilUs);
         }

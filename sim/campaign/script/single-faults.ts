@@ -10,7 +10,13 @@ import { checkFault } from "../../engine/plan/load/load-plan-check.ts";
 import type { FaultSpec } from "../../engine/plan/scenario/scenario-faults.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { isNamed } from "../../engine/world/faults/aimed.ts";
-import { type Fault, kindOfFault } from "../../engine/world/faults/index.ts";
+import {
+  type Fault,
+  kindOfFault,
+  type AnyFaultKind,
+  faultKind,
+  faultKinds,
+} from "../../engine/world/faults/index.ts";
 import { createPlaces, machinesAt } from "../../engine/world/network/places.ts";
 import type { Range } from "../../engine/world/quantities/quantity-text.ts";
 import { redirected, userTimesOf } from "./movable-faults.ts";
@@ -33,16 +39,17 @@ export interface Candidate {
 }
 
 type Spec = FaultSpec & Readonly<Record<string, unknown>>;
-type Effect = keyof typeof KINDS;
+type Effect = AnyFaultKind["effect"] | "origin";
 
-/** The kinds of faults by their effect on a call. In each list, the most reliable kind comes first. */
-const KINDS = {
-  stop: ["crash", "half-open", "power-loss", "crash-loop", "torn-write", "bit-rot", "rolling-restart"],
-  cut: ["partition", "clog", "accept-only", "rolling-partition", "swizzle-clog", "loss", "corrupt", "reset"],
-  pause: ["pause"],
-  slow: ["slow", "slow-cpu", "slow-link", "jitter", "congestion", "slow-reader", "slow-disk"],
-  origin: ["origin-outage", "slow-origin"],
-};
+/** The kinds that have an effect. Those that act at random or in several steps come last. */
+function kindsWith(wanted: Effect): AnyFaultKind[] {
+  const rank = ({ effect, isTimed }: AnyFaultKind): number => (effect === "drop" ? 2 : isTimed ? 1 : 0);
+  return faultKinds
+    .filter(
+      ({ effect, scope }) => wanted === (scope === "origin" ? scope : effect === "drop" ? "cut" : effect),
+    )
+    .sort((a, b) => rank(a) - rank(b));
+}
 
 /**
  * An `aimed` fault strikes at a chosen step of a program. This maps each of its effects to the ordinary fault
@@ -76,6 +83,7 @@ export class SingleFaults {
       (spec) =>
         spec.count.max > 0 &&
         spec.when === undefined &&
+        !kindOfFault(spec).needsDiscovery &&
         userTimesOf(spec, scenario) === undefined &&
         !(typeof spec["target"] === "string" && isNamed(spec["target"])),
     );
@@ -96,8 +104,15 @@ export class SingleFaults {
           : call.caller === undefined
             ? this.forCall(call)[outcome]()
             : this.forProgramCall(call)[outcome]();
+    // A deferred fault may miss the call, so it must not displace another candidate.
+    const rank = ({ place, lastsMs }: Candidate): number =>
+      faultKind(place(lastsMs)?.kind ?? "")?.isDeferred ? 1 : 0;
     return variants
-      .map((candidates) => candidates.filter(({ place, lastsMs }) => place(lastsMs) !== undefined))
+      .map((candidates) =>
+        candidates
+          .filter(({ place, lastsMs }) => place(lastsMs) !== undefined)
+          .sort((a, b) => rank(a) - rank(b)),
+      )
       .filter((candidates) => candidates.length > 0);
   }
 
@@ -131,7 +146,7 @@ export class SingleFaults {
     // Peers see a crash and a partition differently, so try both even if the caller sees the same outcome.
     if (call.isExport === true)
       return {
-        fails: () => [at("stop", "before"), at("cut", "before")],
+        fails: () => [at("stop", "before"), at("cut", "before"), at("error", "before")],
         "loses its response": () => [
           at("stop", "response"),
           at("stop", "last-message"),
@@ -152,6 +167,7 @@ export class SingleFaults {
           ...at("slow", "before"),
         ],
         this.atLeaderOf(call),
+        at("error", "before"),
       ],
       "loses its response": () => [
         [...at("stop", "response"), ...at("cut", "last-message"), ...at("pause", "last-message")],
@@ -193,6 +209,7 @@ export class SingleFaults {
           ...at("stop", callee, "before"),
           ...cuts("before"),
         ],
+        at("error", callee, "before"),
       ],
       "loses its response": () => [
         [...response("lose"), ...at("stop", callee, "response"), ...cuts("response")],
@@ -242,7 +259,7 @@ export class SingleFaults {
         spec,
       }));
     });
-    return KINDS[effect].flatMap((kind) =>
+    return kindsWith(effect).flatMap(({ kind }) =>
       entries
         .filter(({ spec }) => spec.kind === kind)
         .map(({ source, spec }) =>

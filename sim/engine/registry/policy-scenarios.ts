@@ -40,8 +40,7 @@ const lengthMs = ({ phases }: Scenario): number => phases.safetyMs + phases.sett
 const hasJournal = ({ durability }: Declarations): boolean => durability?.includes("journal") !== false;
 
 function crashes(fault: FaultSpec): boolean {
-  if (fault.kind !== "aimed")
-    return kindOfFault(fault).outages !== undefined || "disk" in kindOfFault(fault).specShape;
+  if (fault.kind !== "aimed") return kindOfFault(fault).effect === "stop";
   const { effect } = fault as FaultSpec & { readonly effect: readonly AimedFault["effect"][] };
   return effect.some((each) => CRASHING.includes(each));
 }

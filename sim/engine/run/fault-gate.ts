@@ -1,7 +1,7 @@
 import { membersAtFirst, movesMachines } from "../contract/members.ts";
 import { clusterOf } from "../contract/plan.ts";
 import type { System } from "../contract/system.ts";
-import { type Fault, kindOfFault, outagesOf } from "../world/faults/index.ts";
+import { type Fault, kindOfFault } from "../world/faults/index.ts";
 import type { BuiltWorld } from "../world/world.ts";
 import { minorityOf } from "../plan/scenario/scenario.ts";
 import type { BudgetedRun, FaultBudget } from "./fault-budget.ts";
@@ -154,7 +154,7 @@ function createCrashGate(
   return {
     take(fault) {
       const kind = kindOfFault(fault);
-      const machines = outagesOf(kind, fault, cluster).map(({ machine }) => machine);
+      const machines = kind.outages(fault, cluster).map(({ machine }) => machine);
       if (machines.length === 0) return true;
       if (nowMs() < reservedUntilMs || machines.some(isDown)) return false;
       const forgotten = budget.victimsOf(fault);

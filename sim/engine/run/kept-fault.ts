@@ -7,7 +7,8 @@ import { parseSubject } from "../contract/subject-text.ts";
 import type { SubjectGuarantees, SubjectParameters } from "../contract/system.ts";
 import { createDraw } from "../kernel/draw.ts";
 import { minorityOf } from "../plan/scenario/scenario.ts";
-import { type Fault, kindOfFault, outagesOf } from "../world/faults/index.ts";
+import type { LinksSpec } from "../world/faults/fault-places.ts";
+import { type Fault, kindOfFault } from "../world/faults/index.ts";
 
 export interface KeptFault {
   /** The fault to keep. The caller sets its start and end times. */
@@ -38,29 +39,6 @@ export function spareCountOf(
   }
   if (replicaCount < plan.cluster.replication) return 0;
   return Math.min(replicaCount - 1, ownersLost?.(replicaCount, parameters) ?? 0);
-}
-
-/** The fault kinds that lose, corrupt or delay messages on the links named by `from` and `to`. */
-const ON_LINKS = ["slow-link", "loss", "corrupt", "congestion", "jitter", "duplicate", "reorder"] as const;
-/** The fault kinds that impair one machine for as long as they last. */
-const ON_MACHINE = [
-  "pause",
-  "slow",
-  "slow-cpu",
-  "slow-disk",
-  "full-disk",
-  "sync-failure",
-  "accept-only",
-  "slow-reader",
-] as const;
-/** The fault kinds that cannot be prolonged, and are replaced by a partition. */
-const CUTTING = ["rolling-partition", "swizzle-clog", "clog"] as const;
-
-function isOf<Kind extends Fault["kind"]>(
-  kinds: readonly Kind[],
-  fault: Fault,
-): fault is Extract<Fault, { kind: Kind }> {
-  return kinds.some((kind) => kind === fault.kind);
 }
 
 /**
@@ -96,6 +74,7 @@ export function keptFaultOf(
   function confined(given: Fault): KeptFault | null {
     const { when: _, ...rest } = { when: undefined, ...given };
     const fault = rest as Fault;
+    const { effect, scope, specShape } = kindOfFault(fault);
     const named = kindOfFault(fault).machines(fault);
     const outsiders = outsidersOf(named);
     const machine = outsiders[0] as string;
@@ -107,14 +86,16 @@ export function keptFaultOf(
       // a machine that can send but not receive is more disruptive to leaders.
       return cut(side, isLeftSmaller && createDraw(plan.seed).uniform("deaf") < 0.5 ? "out" : "in");
     }
-    if (isOf(CUTTING, fault)) return cut(outsiders);
-    if (isOf(ON_MACHINE, fault)) return { fault: { ...fault, machine }, outsiders };
-    if (isOf(ON_LINKS, fault)) {
-      const end = members.includes(fault.from ?? "") || !members.includes(fault.to ?? "") ? "from" : "to";
-      const [at = machine] = outsidersOf([fault[end]]);
+    // These cuts cannot be prolonged, so a partition replaces them.
+    if (scope === "network" && effect === "cut") return cut(outsiders);
+    if (scope === "network" && "from" in specShape) {
+      const link = fault as LinksSpec;
+      const end = members.includes(link.from ?? "") || !members.includes(link.to ?? "") ? "from" : "to";
+      const [at = machine] = outsidersOf([link[end]]);
       return { fault: { ...fault, [end]: at }, outsiders: [at] };
     }
-    if (outagesOf(kindOfFault(fault), fault, cluster).length === 0) return null;
+    if (effect !== "stop")
+      return effect !== "none" && "machine" in fault ? { fault: { ...fault, machine }, outsiders } : null;
     const kind = fault.kind === "half-open" ? "half-open" : "crash";
     const crash: Fault = { kind, startMs: 0, endMs: 0, machine, keepsDisk: true };
     const forgets = kindOfFault(crash).forgets(crash, cluster).length > 0;
@@ -122,7 +103,7 @@ export function keptFaultOf(
   }
 
   for (const fault of plan.faults.toSorted((a, b) => b.endMs - a.endMs)) {
-    const kept = fault.kind === "aimed" ? null : confined(fault);
+    const kept = confined(fault);
     if (kept !== null) return kept;
   }
   return null;

@@ -1,6 +1,6 @@
 /** Finds the faults of a plan that did not happen, so that no verdict claims to have tested them. */
 import { ANY_PROCESS } from "../world/faults/cpu-faults.ts";
-import type { Fault } from "../world/faults/index.ts";
+import { type Fault, kindOfFault } from "../world/faults/index.ts";
 import type { Simulation } from "./simulation.ts";
 
 export function missedFaultsOf({ plan, observed, world }: Simulation): Fault[] {
@@ -23,5 +23,5 @@ export function missedFaultsOf({ plan, observed, world }: Simulation): Fault[] {
  * it names.
  */
 export function hasTrigger({ kind, when }: Fault): boolean {
-  return when !== undefined || kind === "crash-point" || kind === "kill-process";
+  return when !== undefined || kindOfFault({ kind }).real === "instrumented";
 }

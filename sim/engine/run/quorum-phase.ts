@@ -6,7 +6,7 @@ import { latestMembers, membersAtLast, movesMachines, withMembers } from "../con
 import { clusterOf } from "../contract/plan.ts";
 import { backgroundCause } from "../kernel/cause.ts";
 import { WORLD_LANE } from "../kernel/kernel.ts";
-import { type Fault, kindOfFault, outagesOf } from "../world/faults/index.ts";
+import { type Fault, kindOfFault } from "../world/faults/index.ts";
 import { type KeptFault, keptFaultOf, spareCountOf } from "./kept-fault.ts";
 import { createProgressClients } from "./progress-clients.ts";
 import { runUntil } from "./run-until.ts";
@@ -41,7 +41,7 @@ export async function runQuorumPhase(
   async function waitForAllMembers(): Promise<boolean> {
     if (system.tellsRecovery !== true) {
       const cluster = clusterOf(plan);
-      const hasOutages = plan.faults.some((each) => outagesOf(kindOfFault(each), each, cluster).length > 0);
+      const hasOutages = plan.faults.some((each) => kindOfFault(each).outages(each, cluster).length > 0);
       return !hasOutages || serve(membersNow(), []);
     }
     const hasRecovered = (machine: string): boolean => nodes.get(machine)?.hasRecovered?.() === true;

@@ -1,7 +1,7 @@
 import { clocksBeyondSkew } from "../plan/clock-band.ts";
 import { certainFaults, clusterOf, type Plan } from "../contract/plan.ts";
 import { minorityOf } from "../plan/scenario/scenario.ts";
-import { kindOfFault, outagesOf } from "../world/faults/index.ts";
+import { kindOfFault } from "../world/faults/index.ts";
 import type { FaultWindow, Outage } from "../world/faults/fault-kind.ts";
 
 /**
@@ -64,7 +64,7 @@ function outages(plan: Plan): Outage[] {
     const kind = kindOfFault(fault);
     const { startMs, endMs } = fault;
     const impairment = kind.impairsNetwork ? [{ machine: "", startMs, endMs }] : [];
-    return [...outagesOf(kind, fault, cluster), ...impairment];
+    return [...kind.outages(fault, cluster), ...impairment];
   });
 }
 

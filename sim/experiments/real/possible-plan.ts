@@ -1,55 +1,14 @@
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { Programs } from "../../engine/contract/programs.ts";
 import { counted, listed } from "../../engine/check/wording.ts";
-import type { Fault } from "../../engine/world/faults/index.ts";
+import { type Fault, kindOfFault } from "../../engine/world/faults/index.ts";
 import { ownDiskProblem } from "./own-disk.ts";
 
-/** The kinds of faults that can always be injected into real processes. */
-const POSSIBLE: ReadonlySet<string> = new Set([
-  "partition",
-  "crash",
-  "crash-at",
-  "crash-loop",
-  "rolling-restart",
-  "half-open",
-  "power-loss",
-  "pause",
-  "slow",
-  "slow-cpu",
-  "slow-link",
-  "loss",
-  "congestion",
-  "clog",
-  "swizzle-clog",
-  "reset",
-  "accept-only",
-  "slow-reader",
-  "stale-dns",
-  "dns-failure",
-  "slow-dns",
-  "idle-timeout",
-  "jitter",
-  "corrupt",
-  "bit-rot",
-]);
-
-/** The kinds of faults that need an instrumented program (`Programs.inside`). */
-const INSIDE: ReadonlySet<string> = new Set(["crash-point", "kill-process"]);
-
-const ONE_CLOCK = "all processes share this computer's clock";
-const ONE_DISK = "this fault cannot be injected into a real disk";
-
-/** The reason why each other kind of fault cannot be injected into real processes. */
+/** Why a simulated fault cannot be injected into real processes, by its scope. */
 const REASONS: Readonly<Record<string, string>> = {
-  aimed: "only simulated calls are decoded",
-  duplicate: "connections hide it",
-  reorder: "connections hide it",
-  "clock-offset": ONE_CLOCK,
-  "clock-drift": ONE_CLOCK,
-  "clock-jump": ONE_CLOCK,
-  "slow-disk": ONE_DISK,
-  "sync-failure": ONE_DISK,
-  "torn-write": ONE_DISK,
+  network: "connections hide it",
+  clock: "all processes share this computer's clock",
+  disk: "this fault cannot be injected into a real disk",
 };
 
 /**
@@ -113,8 +72,10 @@ export function possiblePlan(plan: Plan, programs: Programs): PossiblePlan {
 
 function whyNot(kind: string, hasInside: boolean): string | null {
   if (kind === "full-disk") return ownDiskProblem();
-  if (INSIDE.has(kind)) return hasInside ? null : "it happens inside a program";
-  return POSSIBLE.has(kind) ? null : (REASONS[kind] ?? "it has no equivalent for real processes");
+  const { real, scope, needsPrograms } = kindOfFault({ kind });
+  if (needsPrograms) return "only simulated calls are decoded";
+  if (real === "instrumented") return hasInside ? null : "it happens inside a program";
+  return real ? null : (REASONS[scope] ?? "it has no equivalent for real processes");
 }
 
 /** Describes the plan's settings that only instrumented programs can apply. */

@@ -5,7 +5,7 @@ import { checkPlan } from "../../../sim/engine/plan/load/load-plan-check.ts";
 import { clusterOf, type Plan, planSchema } from "../../../sim/engine/contract/plan.ts";
 import { checkScenario } from "../../../sim/engine/plan/scenario/scenario-check.ts";
 import { type Scenario, scenarioSchema } from "../../../sim/engine/plan/scenario/scenario.ts";
-import { type AnyFaultKind, faultKind, outagesOf } from "../../../sim/engine/world/faults/index.ts";
+import { type AnyFaultKind, faultKind } from "../../../sim/engine/world/faults/index.ts";
 import { plainCache } from "../../support/plain-cache.ts";
 import { testProperty } from "../../support/property.ts";
 
@@ -70,9 +70,9 @@ function forgottenBy(plan: Plan, fault: Fault): readonly string[] {
 }
 
 function stoppedBy(plan: Plan, fault: Fault): readonly string[] {
-  return outagesOf(faultKind(fault.kind) as AnyFaultKind, fault, clusterOf(plan)).map(
-    ({ machine }) => machine,
-  );
+  return (faultKind(fault.kind) as AnyFaultKind)
+    .outages(fault, clusterOf(plan))
+    .map(({ machine }) => machine);
 }
 
 /**

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { drawPlan } from "../../../sim/cli/entries/index.ts";
 import { loadPlan } from "../../../sim/engine/plan/load/load-plan.ts";
 import { loadScenario } from "../../../sim/engine/plan/load/load-scenario.ts";
-import { kindOfFault, outagesOf } from "../../../sim/engine/world/faults/index.ts";
+import { kindOfFault } from "../../../sim/engine/world/faults/index.ts";
 import { defined } from "../../support/defined.ts";
 import { known } from "./known-names.ts";
 
@@ -23,7 +23,7 @@ test.each([
     expect(rollout(down, true).ok).toBe(false);
     const plan = drawPlan(rollout(down, false), { policy: "abd", seed: 1 });
     const fault = defined(plan.faults[0]);
-    const outages = outagesOf(kindOfFault(fault), fault, {
+    const outages = kindOfFault(fault).outages(fault, {
       machines: plan.cluster.machines,
       durability: "memory",
     });

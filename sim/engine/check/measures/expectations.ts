@@ -5,7 +5,8 @@ import type { Outcome } from "../../run/outcome.ts";
 import { type Bound, meets, parseBound, shareProblem } from "./bounds.ts";
 import { measureByName } from "./index.ts";
 import { estimate, type Figure, type Measure, type Need, type Unit } from "./measure.ts";
-import { CRASHES, hasTriggers } from "./triggers.ts";
+import { hasTriggers } from "./triggers.ts";
+import { kindOfFault } from "../../world/faults/index.ts";
 
 export type Measured = Pick<Scenario, "faults" | "policies" | "workload" | "cpu" | "origin">;
 
@@ -114,7 +115,7 @@ const NEEDS: Readonly<Record<Need, { why: string; isMet: (scenario: Measured) =>
   origin: { why: "the scenario has no origin", isMet: ({ origin }) => origin !== undefined },
   crashes: {
     why: "the scenario has no faults that crash a machine",
-    isMet: ({ faults }) => faults.some(({ kind }) => CRASHES.has(kind)),
+    isMet: ({ faults }) => faults.some((fault) => kindOfFault(fault).effect === "stop"),
   },
   partitions: {
     why: "the scenario has no partitions",

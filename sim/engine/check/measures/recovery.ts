@@ -5,7 +5,7 @@ import { staleReads } from "../register/register-staleness.ts";
 import { isHit } from "../sessions/session-reads.ts";
 import { type Figure, value } from "./measure.ts";
 import { neverRecovers } from "./time-to-recover.ts";
-import { CRASHES, recoveryPeriods } from "./triggers.ts";
+import { recoveryPeriods } from "./triggers.ts";
 import {
   dueUsOf,
   isAnswered,
@@ -14,6 +14,7 @@ import {
   withoutCalls,
   workloadOperations,
 } from "./workload-operations.ts";
+import { kindOfFault } from "../../world/faults/index.ts";
 
 /**
  * The operations in the measurement window, sorted by due time, without those that the policy does not
@@ -87,7 +88,7 @@ export function longestOutage(outcome: Outcome, counts: (operation: Operation) =
   const { plan, crashedAtUs, endUs } = outcome.record;
   // Take the start times of crashes from the run instead of the plan, because a planned crash may happen late
   // or never.
-  const others = plan.faults.filter(({ kind }) => !CRASHES.has(kind));
+  const others = plan.faults.filter((fault) => kindOfFault(fault).effect !== "stop");
   const startsUs = [...crashedAtUs.values(), ...others.map(({ startMs }) => Math.round(startMs * 1000))];
   const firstStartUs = Math.min(...startsUs);
   const attempts = attemptsOf(outcome).filter((each) => counts(each) && receivedUsOf(each) >= firstStartUs);

@@ -3,23 +3,6 @@ import type { Outcome, RateChange } from "../../run/outcome.ts";
 import type { Scenario } from "../../plan/scenario/scenario.ts";
 import type { TimeSpan } from "../../kernel/time-span.ts";
 
-/** Kinds of faults that end a machine's incarnation. */
-export const CRASHES: ReadonlySet<string> = new Set([
-  "crash",
-  "crash-at",
-  "crash-loop",
-  "crash-point",
-  "rolling-restart",
-  "power-loss",
-  "torn-write",
-  "bit-rot",
-  "half-open",
-  "stale-dns",
-  "older-disk",
-  "foreign-disk",
-  "new-name",
-]);
-
 type Triggered = Pick<Scenario, "faults" | "workload">;
 
 /** The changes of the request rate, not counting the start of the traffic and its final stop. */

@@ -1,6 +1,6 @@
 import type { Plan } from "../../contract/plan.ts";
 import type { Draw } from "../../kernel/draw.ts";
-import { type Fault, kindOfFault, outagesOf } from "../../world/faults/index.ts";
+import { type Fault, kindOfFault } from "../../world/faults/index.ts";
 import type { Outage } from "../../world/faults/fault-kind.ts";
 import { ANYWHERE, createPlaces, machinesAt } from "../../world/network/places.ts";
 import { drawStep, type StepNames } from "../../world/faults/when.ts";
@@ -189,7 +189,7 @@ function withinBudget(
   onDropped: OnDropped,
 ): Fault[] {
   const forgottenBy = (fault: Fault): readonly string[] => kindOfFault(fault).forgets(fault, cluster);
-  const downBy = (fault: Fault): readonly Outage[] => outagesOf(kindOfFault(fault), fault, cluster);
+  const downBy = (fault: Fault): readonly Outage[] => kindOfFault(fault).outages(fault, cluster);
   const impairing = faults.filter(
     (fault) =>
       kindOfFault(fault).impairsNetwork || (downBy(fault).length > 0 && forgottenBy(fault).length === 0),

@@ -13,6 +13,7 @@ import {
 } from "../../world/faults/simple-case.ts";
 import { asksForCases } from "../../world/faults/term.ts";
 import type { Scenario } from "../scenario/scenario.ts";
+import { faultKind } from "../../world/faults/index.ts";
 
 const { shape } = simpleCaseSchema;
 
@@ -47,7 +48,7 @@ export function listCases(
     const testsLeases = ["others-restart", "late-responses", "voter-restarts"].includes(fault);
     if (isSequence(fault) && (machines.length < 3 || (system.machines && !testsLeases))) return false;
     if (fault === "expiry") return system.workload?.expiringWrite !== undefined;
-    if (["full-disk", "sync-failure", "slow-disk", "diverged-log"].includes(fault)) return isDurable;
+    if (faultKind(fault)?.scope === "disk" || fault === "diverged-log") return isDurable;
     return mayCrash || !crashesIn(fault);
   }
 

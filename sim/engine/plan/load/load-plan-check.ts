@@ -1,4 +1,4 @@
-import { type Fault, kindOfFault, outagesOf } from "../../world/faults/index.ts";
+import { type Fault, kindOfFault } from "../../world/faults/index.ts";
 import { PRESENT } from "../../world/machines/release.ts";
 import { membersAtFirst } from "../../contract/members.ts";
 import { isSubjectFile, systemFileOf } from "../../contract/subject-file.ts";
@@ -314,7 +314,7 @@ function certainOutages(plan: Plan): (Outage & { readonly index: number; readonl
     if (!certain.has(fault) || fault.leader !== undefined) return [];
     const kind = kindOfFault(fault);
     const forgotten = kind.forgets(fault, cluster);
-    return outagesOf(kind, fault, cluster).map((outage) => ({
+    return kind.outages(fault, cluster).map((outage) => ({
       index,
       isForgetting: forgotten.includes(outage.machine),
       ...outage,

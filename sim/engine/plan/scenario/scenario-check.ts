@@ -1,6 +1,6 @@
 import { createDraw } from "../../kernel/draw.ts";
 import { PLACE_FIELDS } from "../../world/faults/fault-places.ts";
-import { type AnyFaultKind, faultKind, outagesOf } from "../../world/faults/index.ts";
+import { type AnyFaultKind, faultKind } from "../../world/faults/index.ts";
 import { createPlaces, machinesAt } from "../../world/network/places.ts";
 import { DURATION_MS_MAX, durationText } from "../../world/quantities/quantity-text.ts";
 import { checkHookNames, checkProtocol } from "../load/load-settings-check.ts";
@@ -433,7 +433,7 @@ function faultCountProblem(
   { kind, fault, targetCount }: Sample,
 ): string | null {
   const { count, lasts } = spec;
-  const outages = outagesOf(kind, fault, scenario.cluster);
+  const outages = kind.outages(fault, scenario.cluster);
   const isThroughout = outages.every(
     ({ startMs, endMs }) => startMs === fault.startMs && endMs === fault.endMs,
   );

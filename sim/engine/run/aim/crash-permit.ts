@@ -4,7 +4,7 @@
  */
 import { clusterOf } from "../../contract/plan.ts";
 import { minorityOf } from "../../plan/scenario/scenario.ts";
-import { kindOfFault, outagesOf } from "../../world/faults/index.ts";
+import { kindOfFault } from "../../world/faults/index.ts";
 import type { Simulation } from "../simulation.ts";
 
 /**
@@ -17,7 +17,7 @@ export function mayCrash(simulation: Simulation, victims: readonly string[], unt
   const { plan, kernel, world, budget, observed } = simulation;
   const { forgettingMax = minorityOf(plan.cluster.replication) } = plan;
   const outages = (observed.outages ??= plan.faults.flatMap((fault) =>
-    outagesOf(kindOfFault(fault), fault, clusterOf(plan)),
+    kindOfFault(fault).outages(fault, clusterOf(plan)),
   ));
   const [startMs, endMs] = [kernel.nowUs / 1000, untilUs / 1000];
   const isFree = (machine: string): boolean =>

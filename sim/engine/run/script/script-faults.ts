@@ -208,9 +208,7 @@ function triggerOf({ world }: Simulation, faults: ScriptFaults, fault: Fault): O
 
 function parseFault({ plan, kernel }: Simulation, method: string, given: ScriptFault): Fault {
   const invalid = (message: string): RangeError => new RangeError(`${method}: ${message}`);
-  const kinds = faultKinds
-    .filter(({ kind, needsPrograms }) => kind === "aimed" || (needsPrograms !== true && kind !== "term"))
-    .map(({ kind }) => kind);
+  const kinds = faultKinds.filter(({ kind }) => kind !== "term").map(({ kind }) => kind);
   if (!kinds.includes(given?.kind)) {
     const meant = typeof given?.kind === "string" ? didYouMean(given.kind, kinds) : "";
     throw invalid(`kind: expected ${oneOf("faults", kinds)}, got ${shown(given?.kind)}${meant}`);

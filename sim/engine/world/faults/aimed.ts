@@ -97,6 +97,10 @@ export const aimed = defineFault({
   kind: "aimed",
   summary:
     "A fault hits one call, disk sync or log line of a Node.js program, or one message of a policy. Each kind of step that the run has shown is equally likely, however often it happens. Other systems do not notice it.",
+  effect: "varies",
+  scope: "varies",
+  destroys: "memory",
+  real: false,
   specShape: {
     effect: z
       .union([effect, z.array(effect).min(1)])
@@ -156,7 +160,6 @@ export const aimed = defineFault({
     /** How long the effect lasts, until `endMs` at most. */
     lastsMs: millis,
   },
-  impairsNetwork: true,
   needsPrograms: true,
   checkSpec: misplacedFields,
   checkFault: misplacedFields,

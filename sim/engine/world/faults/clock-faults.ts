@@ -9,7 +9,10 @@ import { amongShape } from "./fault-places.ts";
 /** Builds the parts that all clock faults share, from a function that gives a fault's effect on the clock. */
 function clockEffect<Fault extends MachineFault>(clockFault: (fault: Fault) => ClockFault) {
   return {
-    impairsNetwork: false,
+    effect: "none",
+    scope: "clock",
+    destroys: "nothing",
+    real: false,
     isTimed: true,
     clockFault,
     start(world: World, fault: Fault) {
@@ -20,7 +23,7 @@ function clockEffect<Fault extends MachineFault>(clockFault: (fault: Fault) => C
       const { machine, staysWrong } = clockFault(fault);
       if (!staysWrong) world.machine(machine).hardware.lift(fault);
     },
-  };
+  } as const;
 }
 
 function checkSkewBudget(kind: string, { clockSkewMs }: Setting): readonly FieldProblem[] {

@@ -22,6 +22,10 @@ export const clog = defineFault({
   kind: "clog",
   summary:
     "Messages are held, and then all arrive together, in order. Causes: a switch that learns its routes again, a virtual machine that is moved, a proxy that stops reading.",
+  effect: "cut",
+  scope: "network",
+  destroys: "nothing",
+  real: true,
   specShape: { ...amongShape, ...linksShape },
   fields: {
     /**
@@ -32,7 +36,6 @@ export const clog = defineFault({
     ...linksFields,
   },
   machinesMin: 2,
-  impairsNetwork: true,
   checkSpec(spec, { places }) {
     if (!hasLinks(spec)) return [];
     if (spec.among !== undefined) {
@@ -59,7 +62,6 @@ export const clog = defineFault({
         : clogOf(machine);
     world.network.impose(fault, condition);
   },
-  stop: (world, fault) => world.network.lift(fault),
 });
 
 function hasLinks({ from, to }: LinksSpec): boolean {
@@ -72,6 +74,10 @@ export const swizzleClog = defineFault({
   kind: "swizzle-clog",
   summary:
     "The links of some machines are clogged one machine after the other, and released in another order, so that machines know different states of the cluster. Cause: a change of the network, step by step. (This fault comes from FoundationDB.)",
+  effect: "cut",
+  scope: "network",
+  destroys: "nothing",
+  real: true,
   specShape: {
     size: countRange.optional().describe("How many machines. Default: from two to all."),
   },
@@ -83,7 +89,6 @@ export const swizzleClog = defineFault({
       .max(1000),
   },
   machinesMin: 2,
-  impairsNetwork: true,
   isTimed: true,
   checkSpec({ size }, { places }) {
     const machineCount = places.machines.length;

@@ -11,22 +11,26 @@ export const acceptOnly = machineFault({
   kind: "accept-only",
   summary:
     "A machine's connections are reset, and whoever connects to it again is accepted but never gets an answer. It can still connect to others. Causes: a proxy that has lost the machine, or a full accept queue.",
+  effect: "cut",
+  scope: "connections",
+  destroys: "nothing",
+  real: true,
   specShape: amongShape,
   machinesMin: 2,
-  impairsNetwork: true,
-  needsConnections: true,
   start(world, fault) {
     const { machine } = fault;
     world.sockets.impose(fault, { matches: (_from, to) => to === machine, isUnanswered: true });
     world.sockets.breakAll(world.machine(machine));
   },
-  stop: (world, fault) => world.sockets.lift(fault),
 });
 
 export const reset = linkFault({
   kind: "reset",
   summary:
     "Connections break with some probability while something is sent, often in the middle of it. Causes: a proxy that restarts, a firewall that loses its state, a load balancer that closes old connections.",
+  effect: "drop",
+  scope: "connections",
+  real: true,
   specShape: { share: shareRange.prefault("1%..20%") },
   fields: {
     /**
@@ -35,16 +39,17 @@ export const reset = linkFault({
      */
     share: probability,
   },
-  needsConnections: true,
   draw: (spec, { draw }) => ({ share: drawShare(draw, spec.share) }),
   start: (world, fault, matches) => world.sockets.impose(fault, { matches, breaks: fault.share }),
-  stop: (world, fault) => world.sockets.lift(fault),
 });
 
 export const idleTimeout = linkFault({
   kind: "idle-timeout",
   summary:
     "Connections on which nothing was sent for a while are forgotten without notice, and everything that is sent on them afterwards is lost. Causes: a load balancer, a firewall or a NAT gateway with an idle timeout.",
+  effect: "drop",
+  scope: "connections",
+  real: true,
   specShape: {
     after: durationRange.prefault("200ms..2s").describe("How long a connection may be idle."),
   },
@@ -52,7 +57,6 @@ export const idleTimeout = linkFault({
     /** A connection that is idle for longer than this is silently dropped. */
     afterMs: positiveMillis,
   },
-  needsConnections: true,
   checkSpec: ({ after }) => (after.min === 0 ? [{ field: "after", message: "expected more than 0ms" }] : []),
   // Subtract the random share from the maximum, so that a smaller random number gives a milder fault, which
   // here means a longer idle time.
@@ -61,13 +65,16 @@ export const idleTimeout = linkFault({
   }),
   start: (world, fault, matches) =>
     world.sockets.impose(fault, { matches, idleUsMax: Math.round(fault.afterMs * 1000) }),
-  stop: (world, fault) => world.sockets.lift(fault),
 });
 
 export const slowReader = machineFault({
   kind: "slow-reader",
   summary:
     "A machine reads its sockets so slowly that senders get backpressure or time out. Causes: a program that is busy with other work, a slow line, a slow disk.",
+  effect: "slow",
+  scope: "connections",
+  destroys: "nothing",
+  real: true,
   specShape: {
     bandwidth: bandwidthRange
       .prefault("1KB/s..20KB/s")
@@ -79,12 +86,9 @@ export const slowReader = machineFault({
     bytesPerSecond: z.number().min(1).max(BYTES_MAX),
   },
   machinesMin: 2,
-  impairsNetwork: true,
-  needsConnections: true,
   draw: (spec, { draw }) => ({ bytesPerSecond: drawRest(draw, "bandwidth", spec.bandwidth) }),
   start(world, fault) {
     const { machine, bytesPerSecond: readBytesPerSecond } = fault;
     world.sockets.impose(fault, { matches: (_from, to) => to === machine, readBytesPerSecond });
   },
-  stop: (world, fault) => world.sockets.lift(fault),
 });

@@ -8,10 +8,12 @@ export const pause = machineFault({
   kind: "pause",
   summary:
     "A machine stops while time goes on, and then does all overdue work at once. Causes: a long garbage collection, a calculation that blocks the event loop, a virtual machine that is paused or migrated, a laptop that is closed.",
+  effect: "pause",
+  scope: "cpu",
+  destroys: "nothing",
+  real: true,
   specShape: amongShape,
-  impairsNetwork: true,
   start: (world, fault) => world.machine(fault.machine).processor.impose(fault, { isPaused: true }),
-  stop: (world, fault) => world.machine(fault.machine).processor.lift(fault),
 });
 
 const COST_MS_MAX = 60_000;
@@ -20,6 +22,10 @@ export const slowCpu = machineFault({
   kind: "slow-cpu",
   summary:
     "Each event on a machine takes some time, so that events queue up. Causes: a noisy neighbour that uses the CPU, a container that is throttled, a machine that swaps (a gray failure).",
+  effect: "slow",
+  scope: "cpu",
+  destroys: "nothing",
+  real: true,
   specShape: {
     ...amongShape,
     cost: durationRange
@@ -30,7 +36,6 @@ export const slowCpu = machineFault({
     /** How long each event on the machine takes: a message, a timer or a call. */
     costMs: z.number().min(0.001).max(COST_MS_MAX),
   },
-  impairsNetwork: true,
   checkSpec({ cost }) {
     if (cost.min === 0) return [{ field: "cost", message: "expected more than 0ms" }];
     return cost.max > COST_MS_MAX ? [{ field: "cost", message: "expected at most 1m" }] : [];
@@ -40,7 +45,6 @@ export const slowCpu = machineFault({
   }),
   start: (world, fault) =>
     world.machine(fault.machine).processor.impose(fault, { costUs: Math.round(fault.costMs * 1000) }),
-  stop: (world, fault) => world.machine(fault.machine).processor.lift(fault),
 });
 
 export const ANY_PROCESS = "any";
@@ -50,6 +54,10 @@ export const killProcess = machineFault({
   kind: "kill-process",
   summary:
     "One of the system's background processes fails with an error at the start, and must be running again by the end. Cause: an unexpected exception in a thread that nothing supervises.",
+  effect: "none",
+  scope: "process",
+  destroys: "nothing",
+  real: "instrumented",
   specShape: {
     ...amongShape,
     process: processName
@@ -62,9 +70,6 @@ export const killProcess = machineFault({
     /** The name of one of the system's background processes. With "any", the run chooses one. */
     process: processName,
   },
-  // Treat this fault like a network fault, because without the killed process the machine may be unable to
-  // catch up with its peers.
-  impairsNetwork: true,
   draw: (spec) => ({ process: spec.process }),
   start: (world, fault) =>
     world.machine(fault.machine).killProcess(fault.process === ANY_PROCESS ? null : fault.process),

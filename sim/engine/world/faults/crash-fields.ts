@@ -1,7 +1,6 @@
 /** The fields that all crash faults share: whether the machine's disk and kernel survive. */
 import { z } from "zod";
-import type { FaultyCluster, ValuesOf } from "./fault-kind.ts";
-import type { MachineFault } from "./define-fault.ts";
+import type { ValuesOf } from "./fault-kind.ts";
 
 /** The scenario field `disk` of crashes after which a machine may keep its disk. */
 
@@ -30,21 +29,14 @@ export function keepsDiskOf({ disk }: DiskSpec): { keepsDisk?: true } {
   return disk === "kept" ? { keepsDisk: true } : {};
 }
 
-/** Whether a crash makes the machine lose what it stored. */
-export function isForgetting({ keepsDisk }: Crash, { durability }: FaultyCluster): boolean {
-  return keepsDisk !== true || durability === "memory";
-}
-
-export function wantsDisk(fields: DiskSpec | Crash): boolean {
-  return "disk" in fields ? fields.disk === "kept" : fields.keepsDisk === true;
-}
-
-export const crashEffect = {
-  forgets: (fault: MachineFault & Crash, cluster: FaultyCluster) =>
-    isForgetting(fault, cluster) ? [fault.machine] : [],
-  outages: ({ machine, startMs, endMs }: MachineFault) => [{ machine, startMs, endMs }],
-  needsJournal: wantsDisk,
-};
+export const crashTraits = {
+  effect: "stop",
+  scope: "machine",
+  destroys: "disk",
+  real: true,
+  needsJournal: (fields: DiskSpec | Crash) =>
+    "disk" in fields ? fields.disk === "kept" : fields.keepsDisk === true,
+} as const;
 
 /**
  * The scenario fields of crashes that may also kill only the process, and leave the machine's kernel running.

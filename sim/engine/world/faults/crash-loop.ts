@@ -3,7 +3,7 @@ import { durationRange } from "../quantities/quantity.ts";
 import { drawPositiveMs } from "./draw-amount.ts";
 import { type FaultStep, positiveMillis, type ValuesOf } from "./fault-kind.ts";
 import { amongShape } from "./fault-places.ts";
-import { crashEffect, crashFields, crashOf, crashShape } from "./crash-fields.ts";
+import { crashTraits, crashFields, crashOf, crashShape } from "./crash-fields.ts";
 import { machineFault, type MachineFault } from "./define-fault.ts";
 
 const CRASHES_MAX = 1000;
@@ -34,6 +34,7 @@ export const crashLoop = machineFault({
   kind: "crash-loop",
   summary:
     "A machine crashes again and again, each time shortly after it restarted with empty memory. Causes: a bad release, a message that it cannot handle, a memory limit that is too low.",
+  ...crashTraits,
   specShape: {
     ...crashShape,
     ...amongShape,
@@ -41,7 +42,6 @@ export const crashLoop = machineFault({
     up: durationRange.prefault("50ms..500ms").describe("How long the machine is up between two crashes."),
   },
   fields,
-  impairsNetwork: false,
   isTimed: true,
   checkSpec({ down, up, lasts }) {
     if (down.min === 0) return [{ field: "down", message: "expected more than 0ms" }];
@@ -55,10 +55,8 @@ export const crashLoop = machineFault({
     upMs: drawPositiveMs(draw, "up", spec.up),
     ...crashOf(spec),
   }),
-  ...crashEffect,
   steps: stepsOf,
   start: (world, fault) => world.crash(fault.machine, fault),
-  stop: (world, fault) => world.restart(fault.machine),
 });
 
 const TOO_MANY = `expected at most ${CRASHES_MAX} crashes: shorten the fault, or lengthen \`down\` and \`up\``;

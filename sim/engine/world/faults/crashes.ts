@@ -2,7 +2,7 @@ import { z } from "zod";
 import { countRange, countRangeBetween } from "../quantities/quantity.ts";
 import { amongShape } from "./fault-places.ts";
 import {
-  crashEffect,
+  crashTraits,
   crashFields,
   crashOf,
   crashShape,
@@ -17,14 +17,12 @@ export const crash = machineFault({
   kind: "crash",
   summary:
     "A machine crashes between two events and restarts later with empty memory. Causes: a power failure, an out-of-memory kill, a redeployed container.",
+  ...crashTraits,
   specShape: { ...crashShape, ...amongShape },
   fields: crashFields,
-  impairsNetwork: false,
   draw: crashOf,
-  ...crashEffect,
   isOneCrash: true,
   start: (world, fault) => world.crash(fault.machine, fault),
-  stop: (world, fault) => world.restart(fault.machine),
 });
 
 const EVENTS_MAX = 1_000_000;
@@ -33,6 +31,8 @@ export const crashAt = machineFault({
   kind: "crash-at",
   summary:
     "A machine crashes right after its n-th event, perhaps in the middle of an operation, and restarts with empty memory when the fault ends. This finds crashes between sending and receiving, which crashes at a given time miss.",
+  ...crashTraits,
+  isDeferred: true,
   specShape: {
     ...crashShape,
     ...amongShape,
@@ -48,12 +48,10 @@ export const crashAt = machineFault({
     afterEvents: z.number().int().min(1).max(EVENTS_MAX),
     ...crashFields,
   },
-  impairsNetwork: false,
   draw: (spec, { draw }) => ({
     afterEvents: draw.int("afterEvents", spec.afterEvents.min, spec.afterEvents.max),
     ...crashOf(spec),
   }),
-  ...crashEffect,
   start(world, fault) {
     const { machine, afterEvents } = fault;
     world.machine(machine).processor.countDown(fault, afterEvents, () => world.crash(machine, fault));
@@ -70,6 +68,9 @@ export const crashPoint = machineFault({
   kind: "crash-point",
   summary:
     "A machine crashes at a named point of its own code, between two steps that belong together, and restarts with empty memory when the fault ends. Cause: a power failure at the worst moment.",
+  ...crashTraits,
+  real: "instrumented",
+  isDeferred: true,
   specShape: {
     point: z.string().min(1).max(128).optional().describe("A crash point of the system. Default: any."),
     hits: countRange
@@ -84,13 +85,11 @@ export const crashPoint = machineFault({
     hits: z.number().int().min(1).max(HITS_MAX),
     ...keepsDiskField,
   },
-  impairsNetwork: false,
   draw: (spec, { crashpoints, draw }) => ({
     point: spec.point ?? (crashpoints.length === 0 ? "none" : draw.pick("point", crashpoints)),
     hits: Math.max(1, Math.min(HITS_MAX, draw.int("hits", spec.hits.min, spec.hits.max))),
     ...keepsDiskOf(spec),
   }),
-  ...crashEffect,
   start: (world, fault) => world.hooks.arm(fault, { ...fault, keepsDisk: fault.keepsDisk === true }),
   stop(world, fault) {
     world.hooks.disarm(fault);
@@ -102,22 +101,24 @@ export const halfOpen = machineFault({
   kind: "half-open",
   summary:
     "A machine loses power and restarts later. Its peers keep half-open connections until they send something and are refused. Causes: a broken power supply, a virtual machine that is destroyed, a host that panics.",
+  ...crashTraits,
   specShape: { disk: keptOrLost, ...amongShape },
   fields: { ...keepsDiskField },
   machinesMin: 2,
-  impairsNetwork: false,
   needsConnections: true,
   draw: keepsDiskOf,
-  ...crashEffect,
   start: (world, fault) =>
     world.crash(fault.machine, { keepsDisk: fault.keepsDisk === true, isSilent: true }),
-  stop: (world, fault) => world.restart(fault.machine),
 });
 
 export const powerLoss = defineFault({
   kind: "power-loss",
   summary:
     "All machines stop at the same moment and restart together with their disks, without what was not synced. Causes: a data centre that loses power, a hypervisor that reboots.",
+  effect: "stop",
+  scope: "machine",
+  destroys: "memory",
+  real: true,
   specShape: {},
   fields: {
     /**
@@ -126,10 +127,8 @@ export const powerLoss = defineFault({
      */
     spared: z.array(machineName).optional(),
   },
-  impairsNetwork: false,
   // A scenario cannot name `spared`: `placed-scenario.ts` adds it.
   draw: ({ spared }: { readonly spared?: readonly string[] }) => (spared ? { spared: [...spared] } : {}),
-  forgets: (_fault, { machines, durability }) => (durability === "journal" ? [] : machines),
   outages: ({ startMs, endMs }, { machines }) => machines.map((machine) => ({ machine, startMs, endMs })),
   needsJournal: () => true,
   start(world, { spared = [] }) {

@@ -6,6 +6,7 @@ import {
   type CommonSpec,
   type FaultContext,
   type FaultKind,
+  type FaultTraits,
   type FaultWindow,
   faultWindow,
   type KindWith,
@@ -25,7 +26,7 @@ export interface MachineFault extends FaultWindow {
   readonly machine: string;
 }
 
-type Defaults = "machines" | "forgets" | "machinesMin" | "start" | "stop";
+type Defaults = "machines" | "forgets" | "outages" | "impairsNetwork" | "machinesMin" | "start" | "stop";
 
 type Definition<Spec, Fault extends FaultWindow, Own> = Omit<
   FaultKind<Spec, Fault>,
@@ -42,19 +43,44 @@ interface Named<Kind, Shape, Fields> {
   readonly fields?: Fields;
 }
 
-/** Adds what all kinds share: the name and the times of a fault, and the defaults. */
+/** Lifts the condition that a fault has imposed on its scope, or restarts its machine. */
+function undo({ scope, effect }: FaultTraits, world: World, fault: MachineFault): void {
+  if (scope === "network") world.network.lift(fault);
+  else if (scope === "connections") world.sockets.lift(fault);
+  else if (scope === "dns") world.sockets.names.lift(fault);
+  else if (scope === "origin") world.origin?.lift(fault);
+  else if (effect === "stop") world.restart(fault.machine);
+  else if (scope === "cpu") world.machine(fault.machine).processor.lift(fault);
+  else if (scope === "disk") world.disk(fault.machine).lift(fault);
+}
+
+/** Adds the name and the times of a fault, and the defaults that follow from its traits. */
 function completed(
   definition: Omit<Definition<unknown, FaultWindow, object>, "draw">,
   fields: z.ZodRawShape | undefined,
   draw: (spec: never, context: FaultContext) => object | undefined,
 ): AnyFaultKind {
-  const { kind } = definition;
+  const { kind, effect, scope, destroys, machines = () => [] } = definition;
+  const {
+    outages = (fault: FaultWindow) =>
+      effect === "stop"
+        ? machines(fault).map((machine) => ({ machine, startMs: fault.startMs, endMs: fault.endMs }))
+        : [],
+  } = definition;
   return {
     machinesMin: 1,
-    machines: () => [],
-    forgets: () => [],
+    machines,
+    outages,
+    forgets: (fault: FaultWindow & { keepsDisk?: boolean }, cluster) =>
+      cluster.durability === "journal" && (destroys === "memory" || fault.keepsDisk)
+        ? []
+        : outages(fault, cluster).map(({ machine }) => machine),
+    impairsNetwork: effect !== "stop" && scope !== "clock" && scope !== "origin",
+    needsConnections: scope === "connections" || scope === "dns",
+    needsOrigin: scope === "origin",
+    needsJournal: () => scope === "disk",
     start() {},
-    stop() {},
+    stop: (world, fault: MachineFault) => definition.start && undo(definition, world, fault),
     ...definition,
     faultSchema: z.strictObject({ kind: z.literal(kind), ...faultWindow, ...fields }),
     draw: (spec: never, context) => ({
@@ -66,10 +92,7 @@ function completed(
   };
 }
 
-/**
- * Defines a fault kind. By default it needs one machine, names no machine, destroys no data, and does nothing
- * at its start and end.
- */
+/** Defines a fault kind. By default it needs one machine, and names none. */
 export function defineFault<
   const Kind extends string,
   Shape extends z.ZodRawShape,
@@ -83,10 +106,7 @@ export function defineFault<
   return completed(definition, fields, (spec, context) => draw?.(spec, context)) as KindWith<Kind, Fields>;
 }
 
-/**
- * Defines a fault kind that hits one machine, drawn from those that `among` allows. `fields` are its plan
- * fields besides the times and the machine. By default it destroys no data.
- */
+/** Defines a fault kind that hits one machine, drawn from those that `among` allows. */
 export function machineFault<
   const Kind extends string,
   Shape extends z.ZodRawShape,
@@ -109,7 +129,7 @@ export function machineFault<
 
 interface LinkDefinition<Spec, Own> extends Pick<
   FaultKind<Spec, FaultWindow>,
-  "summary" | "needsConnections" | "checkSpec" | "stop"
+  "summary" | "effect" | "scope" | "real" | "checkSpec"
 > {
   readonly draw: (spec: Spec, context: FaultContext) => Own;
   /** @param matches whether the fault affects a link */
@@ -136,7 +156,7 @@ export function linkFault<
     ...definition,
     specShape: { ...definition.specShape, ...linksShape },
     machinesMin: 2,
-    impairsNetwork: true,
+    destroys: "nothing",
     checkSpec(spec: ValuesOf<Shape> & LinksSpec & CommonSpec, setting) {
       const problems = definition.checkSpec?.(spec, setting) ?? [];
       return problems.length > 0 ? problems : checkLinks(spec, setting.places);

@@ -4,7 +4,7 @@ import { durationRange, shareRange } from "../quantities/quantity.ts";
 import { drawShare } from "./draw-amount.ts";
 import { type FaultWindow, probability } from "./fault-kind.ts";
 import { amongShape } from "./fault-places.ts";
-import { crashEffect, crashFields, crashOf, crashShape } from "./crash-fields.ts";
+import { crashTraits, crashFields, crashOf, crashShape } from "./crash-fields.ts";
 import { defineFault, machineFault } from "./define-fault.ts";
 
 /** When the machine restarts: it is down for the first quarter of the fault. */
@@ -16,6 +16,8 @@ export const staleDns = machineFault({
   kind: "stale-dns",
   summary:
     "A machine crashes and returns at another address, while DNS still names the old one. Causes: a pod that moved to another node, a virtual machine that was replaced, a record that is cached for too long.",
+  ...crashTraits,
+  scope: "dns",
   specShape: { ...crashShape, ...amongShape },
   fields: {
     ...crashFields,
@@ -28,12 +30,10 @@ export const staleDns = machineFault({
   machinesMin: 2,
   impairsNetwork: true,
   isTimed: true,
-  needsConnections: true,
   draw: (spec, { draw }) => ({
     ...crashOf(spec),
     ...(draw.between("taken", 0, 1) < 0.5 && { isTaken: true }),
   }),
-  ...crashEffect,
   outages: (fault) => [{ machine: fault.machine, startMs: fault.startMs, endMs: backMs(fault) }],
   steps: (fault) => [
     {
@@ -49,30 +49,34 @@ export const staleDns = machineFault({
     world.crash(fault.machine, fault);
     world.sockets.names.impose(fault, { outdated: fault.machine });
   },
-  stop: (world, fault) => world.sockets.names.lift(fault),
 });
 
 export const dnsFailure = defineFault({
   kind: "dns-failure",
   summary:
     "DNS lookups fail with some probability, after ten seconds. Causes: a name server that is overloaded, restarting or cut off.",
+  effect: "drop",
+  scope: "dns",
+  destroys: "nothing",
+  real: true,
   specShape: { share: shareRange.prefault("20%..100%") },
   fields: {
     share: probability,
   },
-  impairsNetwork: true,
-  needsConnections: true,
   draw: (spec, { draw }) => ({
     share: drawShare(draw, spec.share),
   }),
   start: (world, fault) => world.sockets.names.impose(fault, { fails: fault.share }),
-  stop: (world, fault) => world.sockets.names.lift(fault),
 });
 
 export const slowDns = defineFault({
   kind: "slow-dns",
   summary:
     "DNS lookups take seconds. Causes: the first of two name servers is down, so that each query waits for it, or too many names are tried one after the other.",
+  effect: "slow",
+  scope: "dns",
+  destroys: "nothing",
+  real: true,
   specShape: {
     delay: durationRange.prefault("200ms..5s").describe("How much longer each look-up takes."),
   },
@@ -80,12 +84,9 @@ export const slowDns = defineFault({
     /** How much longer each look-up takes. */
     delayMs: z.number().min(0).max(60_000),
   },
-  impairsNetwork: true,
-  needsConnections: true,
   checkSpec: ({ delay }) => (delay.max > 60_000 ? [{ field: "delay", message: "expected at most 1m" }] : []),
   draw: (spec, { draw }) => ({
     delayMs: wholeMicros(draw.between("delay", spec.delay.min, spec.delay.max)),
   }),
   start: (world, fault) => world.sockets.names.impose(fault, { extraUs: Math.round(fault.delayMs * 1000) }),
-  stop: (world, fault) => world.sockets.names.lift(fault),
 });

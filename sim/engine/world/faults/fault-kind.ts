@@ -98,6 +98,33 @@ export interface FieldProblem {
   readonly message: string;
 }
 
+/** What other code asks about a fault kind, instead of comparing its name. */
+export interface FaultTraits {
+  /**
+   * What happens to a call: its machine stops or pauses, its links are cut or drop some traffic, it gets an
+   * error from storage, or it is slow.
+   */
+  readonly effect: "stop" | "pause" | "cut" | "drop" | "error" | "slow" | "none" | "varies";
+  /** The part of the world that the fault acts on. */
+  readonly scope:
+    | "machine"
+    | "cpu"
+    | "process"
+    | "disk"
+    | "clock"
+    | "network"
+    | "connections"
+    | "dns"
+    | "origin"
+    | "varies";
+  /** The most that a machine may lose. Without `integrity`, its disk holds wrong data. */
+  readonly destroys: "nothing" | "memory" | "disk" | "integrity";
+  /** Whether the fault works on real processes, or only on those with `Programs.inside`. */
+  readonly real: boolean | "instrumented";
+  /** True if the effect waits for a later event, such as a write. */
+  readonly isDeferred?: boolean;
+}
+
 /**
  * A fault kind: its fields in a scenario and in a plan, how to draw the plan's from the scenario's, and its
  * effect on the world.
@@ -105,7 +132,7 @@ export interface FieldProblem {
  * @typeParam Spec its fields in a scenario (ranges), without those that all kinds share
  * @typeParam Fault its fields in a plan (exact values)
  */
-export interface FaultKind<Spec, Fault extends FaultWindow> {
+export interface FaultKind<Spec, Fault extends FaultWindow> extends FaultTraits {
   readonly kind: string;
   /** A short description of the fault and its real-world causes. */
   readonly summary: string;
@@ -124,17 +151,14 @@ export interface FaultKind<Spec, Fault extends FaultWindow> {
   machines(fault: Fault): readonly string[];
   /** The machines that lose everything they stored. The fault budget counts them. */
   forgets(fault: Fault, cluster: FaultyCluster): readonly string[];
-  /**
-   * The periods in which the fault keeps machines down, so that no other fault may. By default, the machines
-   * of `forgets` are down throughout.
-   */
-  outages?(fault: Fault, cluster: FaultyCluster): readonly Outage[];
+  /** The periods in which the fault keeps machines down, so that no other fault may. */
+  outages(fault: Fault, cluster: FaultyCluster): readonly Outage[];
   /**
    * True if the fault's machines are down from its start to its end. Other faults may then crash them at any
    * time in between.
    */
   readonly isOneCrash?: boolean;
-  /** Whether a fault with these fields requires machines with a write-ahead log. Default: no. */
+  /** Whether a fault with these fields requires machines with a write-ahead log. */
   needsJournal?(fields: Spec | Fault): boolean;
   /** Whether the fault affects only TCP connections, and not machines that exchange plain messages. */
   readonly needsConnections?: boolean;

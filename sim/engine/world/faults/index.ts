@@ -8,7 +8,7 @@ import { congestion, corrupt, duplicate, jitter, loss, reorder, slow, slowLink }
 import { crash, crashAt, crashPoint, halfOpen, powerLoss } from "./crashes.ts";
 import { crashLoop } from "./crash-loop.ts";
 import { dnsFailure, slowDns, staleDns } from "./dns.ts";
-import type { AnyFaultKind, FaultWindow, FaultyCluster, Outage } from "./fault-kind.ts";
+import type { AnyFaultKind } from "./fault-kind.ts";
 import { killProcess, pause, slowCpu } from "./cpu-faults.ts";
 import { foreignDisk, newName, olderDisk } from "./operator-faults.ts";
 import { partition } from "./partition.ts";
@@ -79,17 +79,10 @@ export const faultSchema = z.discriminatedUnion(
 export type Fault = z.infer<typeof faultSchema>;
 export type { AnyFaultKind };
 
-export function faultKind(kind: string): AnyFaultKind | undefined {
-  return faultKinds.find((candidate) => candidate.kind === kind);
-}
+const BY_NAME = new Map(faultKinds.map((each) => [each.kind, each]));
 
-/** The periods in which a fault keeps machines down. */
-export function outagesOf(kind: AnyFaultKind, fault: FaultWindow, cluster: FaultyCluster): readonly Outage[] {
-  const { startMs, endMs } = fault;
-  return (
-    kind.outages?.(fault, cluster) ??
-    kind.forgets(fault, cluster).map((machine) => ({ machine, startMs, endMs }))
-  );
+export function faultKind(kind: string): AnyFaultKind | undefined {
+  return BY_NAME.get(kind);
 }
 
 /** Looks up the definition of a validated fault's kind, and throws if there is none. */

@@ -1,10 +1,9 @@
 import { z } from "zod";
-import type { LinkCondition } from "../network/link-conditions.ts";
 import { durationRange, factorRange, shareRange } from "../quantities/quantity.ts";
 import { wholeMicros } from "../quantities/quantity-text.ts";
 import { bandwidthRange, BYTES_MAX, sizeRange } from "../quantities/byte-quantity.ts";
 import { drawFactor, drawRest, drawShare } from "./draw-amount.ts";
-import { delayFactor, machineName, millis, probability } from "./fault-kind.ts";
+import { delayFactor, machineName, millis, probability, type FaultTraits } from "./fault-kind.ts";
 import { defineFault, linkFault, machineFault } from "./define-fault.ts";
 import { amongShape, checkLinks, linksShape, matchesLinks } from "./fault-places.ts";
 
@@ -13,51 +12,55 @@ import { amongShape, checkLinks, linksShape, matchesLinks } from "./fault-places
  * of the network's own.
  */
 
-function shareFault<const Kind extends string>(
+function shareFault<const Kind extends "loss" | "duplicate" | "reorder" | "corrupt">(
   kind: Kind,
   summary: string,
-  effect: (share: number) => Omit<LinkCondition, "matches">,
+  traits: Pick<FaultTraits, "effect" | "real">,
 ) {
   return linkFault({
     kind,
     summary,
+    ...traits,
+    scope: "network",
     specShape: { share: shareRange },
     fields: { share: probability },
     draw: (spec, { draw }) => ({ share: drawShare(draw, spec.share) }),
-    start: (world, fault, matches) => world.network.impose(fault, { matches, ...effect(fault.share) }),
-    stop: (world, fault) => world.network.lift(fault),
+    start: (world, fault, matches) => world.network.impose(fault, { matches, [kind]: fault.share }),
   });
 }
 
 export const loss = shareFault(
   "loss",
   "Messages vanish on every link with some probability: congestion, a bad cable, an overflowing queue.",
-  (share) => ({ loss: share }),
+  { effect: "drop", real: true },
 );
 
 export const duplicate = shareFault(
   "duplicate",
   "Messages arrive twice with some probability: a retransmission whose first copy was only late.",
-  (share) => ({ duplicate: share }),
+  { effect: "none", real: false },
 );
 
 export const reorder = shareFault(
   "reorder",
   "Messages overtake each other with some probability: several routes, several connections, retries.",
-  (share) => ({ reorder: share }),
+  { effect: "slow", real: false },
 );
 
 export const corrupt = shareFault(
   "corrupt",
   "Messages arrive with one to three of their bits flipped, with some probability: a worn cable, memory without " +
     "parity in a switch, and a checksum that was computed again over the damage.",
-  (share) => ({ corrupt: share }),
+  { effect: "drop", real: true },
 );
 
 export const jitter = linkFault({
   kind: "jitter",
   summary:
     "Some messages take longer than others on the same link, which overtake them. Causes: several routes, a queue that is full now and then, a retransmission.",
+  effect: "slow",
+  scope: "network",
+  real: true,
   specShape: {
     share: shareRange.prefault("5%..50%"),
     by: durationRange.prefault("20ms..500ms").describe("How much longer a message takes at most."),
@@ -73,13 +76,15 @@ export const jitter = linkFault({
   }),
   start: (world, fault, matches) =>
     world.network.impose(fault, { matches, jitter: { share: fault.share, mostUs: fault.byMs * 1000 } }),
-  stop: (world, fault) => world.network.lift(fault),
 });
 
 export const congestion = linkFault({
   kind: "congestion",
   summary:
     "Little bandwidth is left. Messages wait in a queue, and are dropped when it is full. Causes: a backup during the day, a neighbour's traffic, a link that fell back to its slowest speed.",
+  effect: "slow",
+  scope: "network",
+  real: true,
   specShape: {
     bandwidth: bandwidthRange
       .prefault("1KB/s..10KB/s")
@@ -102,19 +107,21 @@ export const congestion = linkFault({
       bytesPerSecond: fault.bytesPerSecond,
       queueBytes: fault.queueBytes,
     }),
-  stop: (world, fault) => world.network.lift(fault),
 });
 
 export const slow = machineFault({
   kind: "slow",
   summary:
     "A machine answers, but many times later than the others. Causes: a failing disk, a noisy neighbour, a saturated network card (a gray failure).",
+  effect: "slow",
+  scope: "network",
+  destroys: "nothing",
+  real: true,
   specShape: { factor: factorRange.prefault("10..50"), ...amongShape },
   fields: {
     /** Every message to or from the machine takes this many times as long. */
     factor: delayFactor,
   },
-  impairsNetwork: true,
   draw: (spec, { draw }) => ({
     factor: drawFactor(draw, spec.factor),
   }),
@@ -123,13 +130,16 @@ export const slow = machineFault({
       matches: (from, to) => from === fault.machine || to === fault.machine,
       delayFactor: fault.factor,
     }),
-  stop: (world, fault) => world.network.lift(fault),
 });
 
 export const slowLink = defineFault({
   kind: "slow-link",
   summary:
     "Messages from one machine to another take many times as long, in that direction only. Causes: a cable that needs retransmissions, a congested route, a proxy that swaps (a gray failure).",
+  effect: "slow",
+  scope: "network",
+  destroys: "nothing",
+  real: true,
   specShape: { factor: factorRange.prefault("10..1000"), ...linksShape },
   fields: {
     from: machineName,
@@ -140,7 +150,6 @@ export const slowLink = defineFault({
     addedMs: millis.optional(),
   },
   machinesMin: 2,
-  impairsNetwork: true,
   checkSpec: (spec, { places }) => checkLinks(spec, places),
   draw(spec, { machines, places, draw }) {
     const { from, to } = firstLink(draw.shuffle("link", machines), matchesLinks(places, spec));
@@ -153,7 +162,6 @@ export const slowLink = defineFault({
       addedUs: Math.round((fault.addedMs ?? 0) * 1000),
       delayFactor: fault.factor,
     }),
-  stop: (world, fault) => world.network.lift(fault),
 });
 
 function firstLink(machines: readonly string[], matches: (from: string, to: string) => boolean) {

@@ -1,23 +1,20 @@
 /** Restarts in which an operator or an orchestrator gives a machine the wrong disk, or another name. */
 import { z } from "zod";
 import { countRangeBetween } from "../quantities/quantity.ts";
-import { type MachineFault, machineFault } from "./define-fault.ts";
+import { machineFault } from "./define-fault.ts";
 import { amongShape } from "./fault-places.ts";
 
-const shared = {
-  impairsNetwork: false,
-  needsConnections: true,
-  needsDiscovery: true,
-  forgets: ({ machine }: MachineFault) => [machine],
-};
+const shared = { effect: "stop", real: false, needsConnections: true, needsDiscovery: true } as const;
 
 export const olderDisk = machineFault({
   kind: "older-disk",
   summary:
     "A machine's disk is copied when the fault begins. When it ends, the machine restarts on that copy, without what it has acknowledged since. Causes: a restored backup of one node, a reverted snapshot of a virtual machine.",
+  scope: "disk",
+  destroys: "integrity",
+  isDeferred: true,
   specShape: amongShape,
   ...shared,
-  needsJournal: () => true,
   start: (world, fault) => world.disk(fault.machine).backUp(fault),
   stop(world, fault) {
     world.crash(fault.machine, { keepsDisk: true });
@@ -32,6 +29,8 @@ export const foreignDisk = machineFault({
   kind: "foreign-disk",
   summary:
     "A machine restarts on its disk from an earlier cluster with the same names and settings. When the fault ends, it restarts on an empty disk. A spare runs only during the fault. Cause: a volume that outlived its cluster, as those of a Kubernetes StatefulSet do.",
+  scope: "disk",
+  destroys: "integrity",
   specShape: {
     ...amongShape,
     resizes: countRangeBetween(0, RESIZES_MAX)
@@ -47,7 +46,6 @@ export const foreignDisk = machineFault({
   },
   ...shared,
   isTimed: true,
-  needsJournal: () => true,
   draw: ({ resizes }, { draw }) => ({ resizes: draw.int("resizes", resizes.min, resizes.max) }),
   start(world, { machine, resizes }) {
     world.crash(machine, { keepsDisk: true });
@@ -65,6 +63,8 @@ export const newName = machineFault({
   kind: "new-name",
   summary:
     "A machine crashes, and restarts at the same address under a new name and with an empty disk. Cause: a container that is created again, and whose node is named after its host.",
+  scope: "machine",
+  destroys: "disk",
   specShape: amongShape,
   ...shared,
   isOneCrash: true,
@@ -72,5 +72,4 @@ export const newName = machineFault({
     world.crash(machine);
     world.machine(machine).rename();
   },
-  stop: (world, { machine }) => world.restart(machine),
 });

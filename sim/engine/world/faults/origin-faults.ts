@@ -7,15 +7,16 @@ export const slowOrigin = defineFault({
   kind: "slow-origin",
   summary:
     "The origin takes longer for every query, including those that it has begun. Causes: a backup, a bad query plan, a cold buffer pool.",
+  effect: "slow",
+  scope: "origin",
+  destroys: "nothing",
+  real: false,
   specShape: { factor: factorRange.prefault("2..10").describe("How many times longer a query takes.") },
   fields: { factor: delayFactor },
-  needsOrigin: true,
-  impairsNetwork: false,
   draw: ({ factor }, { draw }) => ({
     factor: Math.round(1000 * draw.between("factor", factor.min, factor.max)) / 1000,
   }),
   start: (world, fault) => world.origin?.impose(fault, fault.factor),
-  stop: (world, fault) => world.origin?.lift(fault),
 });
 
 const queries = z.enum(["fail", "hang"]);
@@ -24,15 +25,16 @@ export const originOutage = defineFault({
   kind: "origin-outage",
   summary:
     "The origin serves no queries, and keeps its data. Causes: a restart or a failover of the database, a migration that locks a table.",
+  effect: "error",
+  scope: "origin",
+  destroys: "nothing",
+  real: false,
   specShape: {
     queries: queries
       .default("fail")
       .describe("fail: open and new queries fail at once. hang: they wait until the outage ends."),
   },
   fields: { queries: queries.optional() },
-  needsOrigin: true,
-  impairsNetwork: false,
   draw: (spec) => ({ queries: spec.queries }),
   start: (world, fault) => world.origin?.impose(fault, fault.queries === "hang" ? Infinity : "down"),
-  stop: (world, fault) => world.origin?.lift(fault),
 });

@@ -203,6 +203,10 @@ export const partition = defineFault({
   kind: "partition",
   summary:
     "Some machines cannot reach others, and are not notified. Causes: a broken switch, a wrong firewall rule, a cut cable. Shapes: halves, isolate-one, random-split; zone-outage cuts off a whole zone; one-way cuts a single direction; in a bridge one machine reaches both sides; in a majority-ring each machine reaches another majority. With a period, the partition comes and goes.",
+  effect: "cut",
+  scope: "network",
+  destroys: "nothing",
+  real: true,
   specShape: {
     shape: z
       .union([z.enum(SHAPES), z.array(z.enum(SHAPES)).min(1)])
@@ -226,7 +230,6 @@ export const partition = defineFault({
   },
   fields,
   machinesMin: 2,
-  impairsNetwork: true,
   checkSpec(spec, { machines, places }) {
     const { shape, among, period, when } = spec;
     const found = namedSidesProblems(spec, places);
@@ -312,5 +315,4 @@ export const partition = defineFault({
     return steps;
   },
   start: (world, fault) => world.network.impose(fault, condition(fault)),
-  stop: (world, fault) => world.network.lift(fault),
 });

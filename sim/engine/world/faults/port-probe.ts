@@ -26,6 +26,10 @@ export const portProbe = defineFault({
   kind: "port-probe",
   summary:
     "A stranger repeatedly connects to a machine's ports, and disconnects, stays silent, or sends an HTTP request. Causes: a load balancer's health check, monitoring, a port scan.",
+  effect: "none",
+  scope: "connections",
+  destroys: "nothing",
+  real: false,
   specShape: {
     calls: countRangeBetween(1, CALLS_MAX).prefault("4..20").describe("How many connections are opened."),
     ...amongShape,
@@ -39,7 +43,6 @@ export const portProbe = defineFault({
   machinesMin: 2,
   impairsNetwork: false,
   isTimed: true,
-  needsConnections: true,
   draw: ({ calls }, { machines, targets, draw }) => {
     const machine = draw.pick("machine", targets);
     const others = machines.filter((other) => other !== machine);

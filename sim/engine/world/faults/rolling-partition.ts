@@ -30,12 +30,15 @@ export const rollingPartition = defineFault({
   kind: "rolling-partition",
   summary:
     "One machine after another is cut off from the others, each at the moment at which the one before is back. So there is always a majority, but never the same one for long. Causes: switches that are updated one by one, a changed firewall rule that is deployed.",
+  effect: "cut",
+  scope: "network",
+  destroys: "nothing",
+  real: true,
   specShape: {
     period: durationRange.prefault("50ms..500ms").describe("For how long each machine is cut off."),
   },
   fields,
   machinesMin: 3,
-  impairsNetwork: true,
   isTimed: true,
   draw(spec, { machines, draw, startMs, endMs }) {
     const drawnMs = draw.between("period", spec.period.min, spec.period.max);
@@ -62,5 +65,4 @@ export const rollingPartition = defineFault({
     }));
   },
   start: (world, fault) => world.network.impose(fault, conditionAt(fault, 0)),
-  stop: (world, fault) => world.network.lift(fault),
 });

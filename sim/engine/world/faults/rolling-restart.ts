@@ -14,7 +14,7 @@ import {
   type ValuesOf,
 } from "./fault-kind.ts";
 import { amongShape } from "./fault-places.ts";
-import { crashFields, crashOf, crashShape, isForgetting, wantsDisk } from "./crash-fields.ts";
+import { crashFields, crashOf, crashShape, crashTraits } from "./crash-fields.ts";
 import { defineFault } from "./define-fault.ts";
 
 const fields = {
@@ -58,6 +58,7 @@ export const rollingRestart = defineFault({
   kind: "rolling-restart",
   summary:
     "Machines restart with empty memory, one after the other, each when the one before has had time to catch up. Causes: a deployment, a kernel upgrade, a change of the configuration.",
+  ...crashTraits,
   specShape: {
     down: durationRange.prefault("200ms..1s").describe("How long each machine is down."),
     grace: duration
@@ -76,7 +77,6 @@ export const rollingRestart = defineFault({
   },
   fields,
   machinesMin: 2,
-  impairsNetwork: false,
   isTimed: true,
   usualShare: { min: 1, max: 1 },
   checkSpec({ down, lasts, disk, among }, { places, catchUpMs, mayExceedBudget }) {
@@ -105,8 +105,6 @@ export const rollingRestart = defineFault({
     ...crashOf(spec),
   }),
   machines: (fault) => fault.machines,
-  forgets: (fault, cluster) => (isForgetting(fault, cluster) ? fault.machines : []),
-  needsJournal: wantsDisk,
   outages: outagesOf,
   steps(fault) {
     const { graceMs } = fault;

@@ -119,6 +119,10 @@ export const term = defineFault({
   kind: "term",
   summary:
     "A partition forces an election, and a few messages later the new leader is interrupted and machines may lose power. Terms run one after the other and bring their own operations, and two further leaders read everything back. Without a leader, messages are counted from the start of an operation.",
+  effect: "varies",
+  scope: "varies",
+  destroys: "memory",
+  real: false,
   specShape,
   fields: {
     id: termId,
@@ -205,7 +209,6 @@ export const term = defineFault({
   },
   usualShare: { min: 1, max: 1 },
   machinesMin: 2,
-  impairsNetwork: true,
   checkSpec: misplacedTriggers,
   checkFault: misplacedTriggers,
   draw({ messages: { min, max }, crashes, wait }, { draw, targets: machines }) {
