@@ -83,7 +83,6 @@ export class SingleFaults {
       (spec) =>
         spec.count.max > 0 &&
         spec.when === undefined &&
-        !kindOfFault(spec).needsDiscovery &&
         userTimesOf(spec, scenario) === undefined &&
         !(typeof spec["target"] === "string" && isNamed(spec["target"])),
     );
@@ -287,6 +286,8 @@ export class SingleFaults {
     const shapes = spec["shape"] as readonly string[] | undefined;
     const one = {
       ...spec,
+      // A deferred fault is most likely to hit the call if it waits for as few events as the scenario allows.
+      ...(kindOfFault(spec).isDeferred && narrowedToMin(spec)),
       count: { min: 1, max: 1 },
       lasts: { min: lastsMs, max: lastsMs },
       between: undefined,
@@ -301,7 +302,7 @@ export class SingleFaults {
         draw: createDraw(seed),
         rounds: [],
         swarm: null,
-        crashpoints: [],
+        crashpoints: plan.faults.flatMap((each) => ("point" in each ? each.point : [])),
         steps: NO_STEPS,
         isGuarded: false,
       },
@@ -314,6 +315,11 @@ export class SingleFaults {
 }
 
 export const clamped = (ms: number, { min, max }: Range): number => Math.min(max, Math.max(min, ms));
+
+const narrowedToMin = (spec: Spec): object =>
+  JSON.parse(JSON.stringify(spec), (_, value) =>
+    value?.min === undefined ? value : { ...value, max: value.min },
+  );
 
 const aimedEffectsOf = (spec: Spec): readonly string[] =>
   spec.kind === "aimed" ? (spec["effect"] as string[]) : [];

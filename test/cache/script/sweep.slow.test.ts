@@ -65,6 +65,30 @@ describe("systematic fault injection into a test script's calls", () => {
     },
   );
 
+  test.each([{ kind: "full-disk" }, { kind: "sync-failure" }, { kind: "crash-at", disk: "kept" }])(
+    "makes a write fail with $kind",
+    async (fault) => {
+      const cluster = { machines: 1, replication: 1, durability: "journal" };
+      const scenario = { ...(scenarioWith({ ...fault, lasts: "3s" }) as object), cluster } as ReturnType<
+        typeof scenarioWith
+      >;
+      const results: boolean[] = [];
+      await simulate({ ...QUICK, policy: "abd", nodes: 1, scenario }, async (sim) => {
+        results.push(
+          await sim
+            .node("n1")
+            .set("k", 1)
+            .then(
+              () => true,
+              () => false,
+            ),
+        );
+      });
+      // The last run has the random faults of the seed.
+      expect(results.slice(0, -1).slice(0, 2)).toEqual([true, false]);
+    },
+  );
+
   test("forces an origin query to succeed, fail, lose its response, and be late", async () => {
     const outcomes: string[] = [];
     const scenario = {
