@@ -170,7 +170,7 @@ interface DiskFaults {
   rot(): void;
 }
 
-class ProcessDisk extends SimulatedDisk {
+export class ProcessDisk extends SimulatedDisk {
   private readonly faults: DiskFaults;
   private readonly filledBy = new Set<object>();
 

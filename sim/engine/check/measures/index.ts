@@ -227,6 +227,7 @@ const DEFINITIONS: readonly Definition[] = [
     summary: "The longest wait for the first write of a key after a fault began.",
     unit: "ms",
     ...durationBy(longestGapUs),
+    requests: "write",
     isOfRun: true,
     countsFailures: true,
     needs: ["faults", ...WRITES],

@@ -44,7 +44,7 @@ export const duplicate = shareFault(
 export const reorder = shareFault(
   "reorder",
   "Messages overtake each other with some probability: several routes, several connections, retries.",
-  { effect: "slow", real: false },
+  { effect: "none", real: false },
 );
 
 export const corrupt = shareFault(

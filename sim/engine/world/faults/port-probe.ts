@@ -29,7 +29,7 @@ export const portProbe = defineFault({
   effect: "none",
   scope: "connections",
   destroys: "nothing",
-  real: false,
+  real: true,
   specShape: {
     calls: countRangeBetween(1, CALLS_MAX).prefault("4..20").describe("How many connections are opened."),
     ...amongShape,
