@@ -201,7 +201,8 @@ function listenOn(
     const fail = (error: unknown): void =>
       reject(problemOf(error, `cannot listen on ${nameOfEndpoint(endpoint)}`));
     server.once("error", fail);
-    server.listen(endpoint.port, endpoint.host, () => {
+    // Without `exclusive`, workers of node:cluster would share the port, and each would get some connections.
+    server.listen({ port: endpoint.port, host: endpoint.host, exclusive: true }, () => {
       server.off("error", fail);
       // Ignore accept errors, such as running out of file descriptors. The other connections keep working.
       server.on("error", () => {});

@@ -2,7 +2,7 @@
  * The operating system calls that logs and snapshots need: files and Unix sockets. The simulator provides its
  * own implementation.
  */
-import { randomUUID } from "node:crypto";
+import { createHash, randomUUID } from "node:crypto";
 import { statSync } from "node:fs";
 import {
   chmod,
@@ -83,6 +83,11 @@ export interface Computer {
   listen(path: string): Promise<{ close(): Promise<void> }>;
   /** Connects to a Unix socket. Resolves if a process is listening on it, and rejects otherwise. */
   call(path: string): Promise<void>;
+  /**
+   * Returns a name for `listen` that stands for the folder and needs no file, or null if the system has none.
+   * @param id the folder's device and inode numbers
+   */
+  readonly lockNameOf?: ((folder: string, id: string) => Promise<string | null>) | undefined;
   /** Returns eight random hex digits, for a unique file name. */
   drawDigits(): string;
   /**
@@ -125,6 +130,21 @@ async function openTracked(path: string, flags: string): Promise<OpenFile> {
   };
 }
 
+/** Versions of Node.js differ in whether they pad an abstract socket's name, so it gets the full length. */
+const ABSTRACT_NAME_LENGTH = 108;
+
+async function lockNameOf(folder: string, id: string): Promise<string | null> {
+  if (process.platform === "linux") return `\0phyxius-cache-${id}`.padEnd(ABSTRACT_NAME_LENGTH, "-");
+  if (process.platform !== "win32") return null;
+  const digest = createHash("sha256")
+    .update(await realpath(folder))
+    .digest("hex");
+  return `\\\\.\\pipe\\phyxius-cache-${digest}`;
+}
+
+/** The holders are global, because a hot reload may load this module a second time. */
+const HOLDERS = Symbol.for("cache-sim.folder-holders");
+
 export const COMPUTER: Computer = {
   isShared: true,
   open: openTracked,
@@ -149,7 +169,8 @@ export const COMPUTER: Computer = {
     new Promise((resolve, reject) => {
       const server = createServer((socket) => socket.destroy());
       server.once("error", reject);
-      server.listen(path, () => {
+      // Without `exclusive`, a worker of node:cluster would ask the primary process to listen for it.
+      server.listen({ path, exclusive: true }, () => {
         server.off("error", reject);
         server.on("error", () => {});
         // The lock's socket must not keep the process alive.
@@ -167,5 +188,8 @@ export const COMPUTER: Computer = {
       socket.once("error", reject);
     }),
   drawDigits: () => randomUUID().slice(0, 8),
-  holders: new Map(),
+  lockNameOf,
+  get holders() {
+    return ((globalThis as { [HOLDERS]?: Computer["holders"] })[HOLDERS] ??= new Map());
+  },
 };

@@ -6,17 +6,31 @@
  * is a symbolic link to the socket of the Nth owner. Links are created atomically, and the highest number
  * holds the lock. A link stays until the next owner removes it, so two processes that both find the owner
  * dead cannot both take over.
+ *
+ * The owner also listens on a name that needs no file: an abstract socket on Linux, or a named pipe on
+ * Windows. Other containers do not see that name, so it suffices only as `mayRelyOnName` says.
  */
 import { join } from "node:path";
 import type { Computer } from "./file-system.ts";
 import { errorCode } from "./error-code.ts";
-import { makeDataPrivate } from "./folders.ts";
+import { messageOf } from "../../base/errors.ts";
+import { isOutOfSpace, makeDataPrivate } from "./folders.ts";
 
 export interface FolderLock {
   release(): Promise<void>;
 }
 
-export class FolderInUseError extends Error {}
+export class FolderLockError extends Error {}
+
+export class FolderInUseError extends FolderLockError {
+  constructor(folder: string) {
+    super(
+      `${folder} is in use by another process; give each node a folder of its own, or end that process first. Each cluster worker and worker thread counts as a process`,
+    );
+  }
+}
+
+type Listening = Awaited<ReturnType<Computer["listen"]>>;
 
 const OWNER = /^owner-(\d+)$/;
 const SOCKET = /^socket-[\da-f]+$/;
@@ -26,7 +40,7 @@ const NO_LISTENER_CODES: ReadonlySet<string> = new Set(["ECONNREFUSED", "ENOENT"
  * Locks the folder, and makes the data files in it private to their owner.
  * @param folder must exist
  * @param giveUp releases the lock; called when another disk in this process wants the folder
- * @throws FolderInUseError
+ * @throws FolderLockError
  */
 export async function lockFolder(
   computer: Computer,
@@ -43,7 +57,7 @@ export async function lockFolder(
   };
   try {
     await before?.();
-    const release = await lockAgainstProcesses(computer, folder);
+    const release = await lockAgainstProcesses(computer, folder, id);
     if (computer.makePrivate !== undefined) await makeDataPrivate(computer, folder);
     return {
       release() {
@@ -57,34 +71,66 @@ export async function lockFolder(
   }
 }
 
-/**
- * Takes the lock against other processes. If the file system supports no sockets or links, the folder stays
- * unlocked.
- */
-async function lockAgainstProcesses(computer: Computer, folder: string): Promise<() => Promise<void>> {
+async function lockAgainstProcesses(
+  computer: Computer,
+  folder: string,
+  id: string,
+): Promise<() => Promise<void>> {
   const handle = await computer.open(folder, "r");
   // A socket's path is limited to about 100 bytes, so on Linux use a short path through the folder's
   // descriptor.
   const at = (name: string): string =>
     process.platform === "linux" ? `/proc/self/fd/${handle.fd}/${name}` : join(folder, name);
   const name = `socket-${computer.drawDigits()}`;
-  let server: { close(): Promise<void> } | null = null;
+  let server: Listening | null = null;
+  let named: Listening | null = null;
   const close = async (): Promise<void> => {
     // Close the server first: Node removes the socket by its path, which needs the folder's descriptor.
     await server?.close();
+    if (named !== null) await named.close();
     await handle.close();
   };
   try {
+    if (computer.lockNameOf !== undefined) named = await listenOnName(computer, folder, id);
     // Check for an owner before writing anything, because this process may lack write access.
     await refuseIfOwned(computer, folder, at, await ownersOf(computer, folder));
     server = await computer.listen(at(name));
     await claim(computer, folder, at, name);
   } catch (error) {
+    const isInUse = error instanceof FolderInUseError;
+    if (!isInUse && named !== null && (await mayRelyOnName(computer, error))) return close;
     await close();
-    if (error instanceof FolderInUseError) throw error;
-    return async () => {};
+    if (isInUse) throw error;
+    throw new FolderLockError(
+      `${folder} cannot be locked (${messageOf(error)}); use a writable folder on a file system with Unix sockets and symbolic links. Outside Linux, keep its path below 85 bytes`,
+      { cause: error },
+    );
   }
   return close;
+}
+
+async function listenOnName(computer: Computer, folder: string, id: string): Promise<Listening | null> {
+  try {
+    const name = (await computer.lockNameOf?.(folder, id)) ?? null;
+    return name === null ? null : await computer.listen(name);
+  } catch (error) {
+    if (errorCode(error) === "EADDRINUSE") throw new FolderInUseError(folder);
+    return null;
+  }
+}
+
+/**
+ * Whether the name alone may lock the folder: on a full disk, where a node must start to free space, and on a
+ * system without /proc, such as Windows, where no other folder would work either.
+ */
+async function mayRelyOnName(computer: Computer, error: unknown): Promise<boolean> {
+  return (
+    isOutOfSpace(error) ||
+    computer.stat("/proc/self/fd").then(
+      () => false,
+      () => true,
+    )
+  );
 }
 
 async function claim(
@@ -145,9 +191,7 @@ async function refuseIfOwned(
   [last]: readonly number[],
 ): Promise<void> {
   if (last === undefined || !(await isListening(computer, at(`owner-${last}`)))) return;
-  throw new FolderInUseError(
-    `${folder} is in use by another process; give each node a folder of its own, or end that process first`,
-  );
+  throw new FolderInUseError(folder);
 }
 
 async function isListening(computer: Computer, path: string): Promise<boolean> {

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import type { Computer, FileStatus, OpenFile } from "./file-system.ts";
 import { DiskError, UnopenedError } from "./disk.ts";
 import { errorCode } from "./error-code.ts";
-import { FolderInUseError, type FolderLock, lockFolder } from "./folder-lock.ts";
+import { FolderLockError, type FolderLock, lockFolder } from "./folder-lock.ts";
 import { isOutOfSpace, makeFolder, syncFolder } from "./folders.ts";
 import { BASE_BYTES, ReservedSpace } from "./reserved-space.ts";
 
@@ -163,7 +163,7 @@ export class LogFile {
       found = await this.computer.open(this.path, "r+");
     } catch (error) {
       if (errorCode(error) === "ENOENT") return null;
-      const mayBeWhole = error instanceof FolderInUseError || ACCESS_ERROR_CODES.has(errorCode(error));
+      const mayBeWhole = error instanceof FolderLockError || ACCESS_ERROR_CODES.has(errorCode(error));
       throw mayBeWhole
         ? new UnopenedError("disk-failed", this.explain(error).message, { cause: error })
         : error;

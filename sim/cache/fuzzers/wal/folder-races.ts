@@ -86,12 +86,12 @@ async function comeTooLate(files: FileTree): Promise<string | null> {
     : null;
 }
 
-/** On a file system without sockets or symbolic links, the log must work without the lock. */
+/** On a file system without sockets or symbolic links, the log must not be written. */
 async function useWithoutLock(pick: RandomInt, own: Computer): Promise<string | null> {
   const missing = oneOf(pick, ["listen", "symlink"]);
   const computer = intercepted(own, (name) => {
     if (name === missing) throw systemError("EPERM");
   });
   const { error } = await endOf(createDiskOn(computer, FOLDER, 1).replace([Uint8Array.of(1)]));
-  return error === null ? null : `a journal did not work where ${missing} fails: ${messageOf(error)}`;
+  return error === null ? `a journal was written without a lock where ${missing} fails` : null;
 }
