@@ -1,4 +1,4 @@
-// Upgrades three server processes from a release without cluster identities, rolls them back, and upgrades
+// Upgrades three server processes from an earlier release, rolls them back, and upgrades
 // them again. The simulated upgrades do not cover this, because their nodes do not find each other as servers
 // do.
 import assert from "node:assert/strict";
@@ -19,11 +19,14 @@ const LIMIT_MS = 120_000;
 
 /** @typedef {Awaited<ReturnType<typeof createServers>>} Servers */
 
-/** @param {string} old a built checkout @param {string} policy */
-export async function upgradeServers(old, policy) {
+/**
+ * @param {string} old a built checkout @param {string} policy
+ * @param {boolean} hasIdentity whether that release has cluster identities; if not, leftover folders are tried
+ */
+export async function upgradeServers(old, policy, hasIdentity) {
   const servers = await createServers(policy);
   try {
-    await keepLeftoverFolders(servers, old);
+    if (!hasIdentity) await keepLeftoverFolders(servers, old);
     await Promise.all(MEMBERS.map((node) => servers.start(node, old)));
     const writer = startWriter(servers);
     for (const release of [PRESENT, old, PRESENT]) {
@@ -36,7 +39,7 @@ export async function upgradeServers(old, policy) {
       if (release === PRESENT)
         await retry(() => assert.equal(new Set(MEMBERS.map(servers.identityOf)).size, 1));
     }
-    await startLeftovers(servers, old, writer.check);
+    if (!hasIdentity) await startLeftovers(servers, old, writer.check);
     console.log(
       `${policy}: servers kept all ${writer.count()} acknowledged writes through upgrade and rollback`,
     );

@@ -18,6 +18,7 @@ import { upgradeServers } from "./upgrade-servers.js";
 const SCENARIOS = ["rolling-upgrade", "rolling-upgrade-journal"];
 const POLICIES = ["abd", "quorum", "async-primary"];
 const LAST_RELEASE_WITHOUT_IDENTITY = "1932faf6";
+const LAST_RELEASE_WITHOUT_LIFECYCLE = "4d51bfce";
 const COMPILERS = /^node_modules\/(?:typescript|rolldown)$/;
 const PARTS = ["simulated", "servers"];
 
@@ -31,10 +32,16 @@ if (oldest === undefined) throw new Error("docs/compatibility.md names no oldest
 
 if (parts.includes("simulated")) await withRelease(oldest, simulateUpgrade);
 if (parts.includes("servers")) {
-  await withRelease(LAST_RELEASE_WITHOUT_IDENTITY, async (folder) => {
-    for (const policy of isFull ? ["multi-paxos", "paxos"] : ["multi-paxos"])
-      await upgradeServers(folder, policy);
-  });
+  for (const release of [
+    LAST_RELEASE_WITHOUT_IDENTITY,
+    ...(isFull ? [LAST_RELEASE_WITHOUT_LIFECYCLE] : []),
+  ]) {
+    await withRelease(release, async (folder) => {
+      console.log(`from ${release} and back:`);
+      for (const policy of isFull ? ["multi-paxos", "paxos"] : ["multi-paxos"])
+        await upgradeServers(folder, policy, release !== LAST_RELEASE_WITHOUT_IDENTITY);
+    });
+  }
 }
 
 /** @param {string} release @param {(folder: string) => void | Promise<void>} use gets a built checkout */

@@ -8,7 +8,10 @@
 # 127.0.0.1:6379. For a new version, one node after the other:
 #
 #   docker compose build
-#   for node in cache-1 cache-2 cache-3; do docker compose up --detach --wait --no-deps $node || break; done
+#   for node in cache-1 cache-2 cache-3; do
+#     docker compose exec $node phyxius-cache safe-to-stop --wait 5m || break
+#     docker compose up --detach --wait --no-deps $node || break
+#   done
 #
 # Backups have their own volume, because a restore erases the volumes of the nodes. `docker compose down --volumes` erases it
 # too, so copy each backup to another place:

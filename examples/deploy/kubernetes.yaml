@@ -1,7 +1,14 @@
 # A cluster of three nodes. Change the image, fill in the Secret, and:
 #
 #   kubectl apply --filename kubernetes.yaml
-#   kubectl rollout status statefulset/phyxius-cache
+#   kubectl wait --for=jsonpath='{.status.readyReplicas}'=3 --timeout=5m statefulset/phyxius-cache
+#
+# For a new version or new settings, apply the file again, and then replace one pod after the other:
+#
+#   for pod in $(kubectl get pods --selector app=phyxius-cache --output name); do
+#     kubectl exec $pod -- phyxius-cache safe-to-stop --wait 5m && kubectl delete $pod || break
+#     until kubectl wait --for=condition=Ready $pod; do sleep 1; done
+#   done
 #
 # Clients find it at redis://:PASSWORD@phyxius-cache:6379. For more nodes: kubectl scale statefulset/phyxius-cache --replicas 5
 # With more than three nodes, transactions are no longer atomic across keys.
@@ -58,10 +65,11 @@ spec:
   replicas: 3
   serviceName: phyxius-cache-nodes
   # All start together: the cluster begins when as many as PHYXIUS_EXPECT are there, and nobody is ready before.
-  # Updates go one by one all the same, and wait until each is ready.
   podManagementPolicy: Parallel
+  # With Parallel, a RollingUpdate deletes a pod even while one with a lower number is unready, and it ignores
+  # the PodDisruptionBudget. So pods are replaced only by the loop at the top of this file.
   updateStrategy:
-    type: RollingUpdate
+    type: OnDelete
   selector:
     matchLabels: { app: phyxius-cache }
   template:

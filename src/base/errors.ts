@@ -196,7 +196,7 @@ export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** Problems that keep a cluster's nodes from connecting, or that put its data at risk. */
+/** Problems that keep nodes from connecting or from serving requests, or that put their data at risk. */
 export type ProblemCode =
   /** Too few other nodes are reachable to form the cluster. */
   | "waiting"
@@ -214,7 +214,17 @@ export type ProblemCode =
   /** The cluster has grown beyond its replicas, so transactions are no longer atomic across keys. */
   | "split-transactions"
   /** The cluster can neither change its members nor serve requests until all nodes have been stopped. */
-  | "lost-memory";
+  | "lost-memory"
+  /** The node cannot serve requests, for example because it reaches no majority. */
+  | "not-ready"
+  /** The node's disk is full, fails or hangs, or the node has discarded data. */
+  | "storage"
+  /** A certificate is invalid or about to expire, or the node has rejected a renewed one. */
+  | "certificate"
+  /** The node has stopped itself, because an internal assertion failed. */
+  | "failed"
+  /** The node has stopped itself, because its disk was closed or a newer instance has opened its folder. */
+  | "folder-lost";
 
 /** The reasons for which a frame can fail to decode. */
 export type WireErrorKind =

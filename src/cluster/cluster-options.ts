@@ -8,7 +8,8 @@ import { paxos } from "../policies/paxos.ts";
 import { type CacheSetup, completeOptions, SETUP_OPTIONS } from "../node/setup.ts";
 import type { Secret } from "./authentication.ts";
 import { isLoopback, readEndpoint } from "./endpoints.ts";
-import { drawUnguessable, machineName, warn } from "./machine.ts";
+import { drawUnguessable, machineName } from "./machine.ts";
+import { warn } from "../base/observe/reports.ts";
 import type { MemberOptions } from "./member.ts";
 import { createNodeSockets, type TlsIdentity } from "./node-sockets.ts";
 import { withFirstName } from "../policies/index.ts";
@@ -36,8 +37,8 @@ export interface ClusterOptions extends Omit<CacheSetup, "members" | (typeof DEC
   /** The old secret, while `secret` is being rotated. The node connects to peers that know either one. */
   readonly previousSecret?: string | undefined;
   /**
-   * Enables mutual TLS between nodes. If this is a function, it is called for each new connection, and can
-   * return a different object to renew the certificate.
+   * Enables mutual TLS between nodes. If this is a function, it is called for each new connection and every
+   * 5 s, and can return a renewed certificate. The node keeps its present one if peers would reject that.
    */
   readonly tls?: TlsIdentity | (() => TlsIdentity) | undefined;
   /**
@@ -77,10 +78,7 @@ export interface ClusterOptions extends Omit<CacheSetup, "members" | (typeof DEC
    * Defaults to 5 minutes.
    */
   readonly removeAfterMs?: number | undefined;
-  /**
-   * Receives the problems that keep this node from working with its peers. By default, they are emitted as
-   * process warnings.
-   */
+  /** Receives the problems that need an operator. By default, they are emitted as process warnings. */
   readonly onProblem?: ((problem: Problem) => void) | undefined;
   /** Receives the address on which this node listens for peers, before it has joined them. */
   readonly onListening?: ((endpoint: Endpoint) => void) | undefined;
@@ -109,7 +107,6 @@ const OWN = Object.keys({
   proxy: true,
   folder: true,
   removeAfterMs: true,
-  onProblem: true,
   onListening: true,
   signal: true,
   sockets: true,
@@ -159,7 +156,7 @@ export function readClusterOptions(options: ClusterOptions, ownDisk: Disk | null
   requireWhole("removeAfterMs", removeAfterMs, TIME_MS_MAX);
   requireFunction("onProblem", onProblem);
   requireFunction("onListening", onListening);
-  const report = onProblem ?? (({ message }: Problem) => warn(message));
+  const report = onProblem ?? warn;
   const secrets = readSecrets(secret, previousSecret);
   if (signal !== undefined && !(signal instanceof AbortSignal)) {
     throw invalid("signal", describe(signal), "an AbortSignal");

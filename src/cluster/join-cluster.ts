@@ -1,11 +1,18 @@
+import { createSystemClock } from "@phyxius/clock";
+import { logAsProblems } from "../base/observe/reports.ts";
+import { lifecycleOf } from "../node/lifecycle/lifecycle.ts";
+import { folderOf } from "../storage/wal/log-folder.ts";
+import { ApplicationCalls } from "./application-calls.ts";
+import { CERTIFICATE_CHECK_MS, CertificateWatch } from "./certificate-watch.ts";
 import { noteCopies, readCopies } from "../storage/wal/copies-file.ts";
 import { createFileDiskOn } from "../storage/wal/file-disk.ts";
 import { COMPUTER, type Computer } from "../storage/wal/file-system.ts";
 import { readOwnRecovery, readRecoveryMarker, writeRecoveryMarker } from "../storage/wal/recovery-files.ts";
-import { CacheError, type ProblemCode } from "../base/errors.ts";
+import type { Disk } from "../storage/wal/disk.ts";
+import { CacheError, type ProblemCode, StoppedError } from "../base/errors.ts";
 import { type ClusterOptions, readClusterOptions } from "./cluster-options.ts";
-import { type ClusterCache, startMember } from "./member.ts";
-import { ProblemError } from "./problems.ts";
+import { type ClusterCache, type MemberOptions, startMember } from "./member.ts";
+import { BlockingProblems, ProblemError } from "./problems.ts";
 import { NO_RECOVERY, type RecoveryStart, RecoveryState } from "./recovery.ts";
 import { SocketError, type SocketErrorCode } from "./sockets.ts";
 
@@ -28,7 +35,49 @@ export class ClusterError extends CacheError {
  * @throws InvalidArgumentError, ClusterError, DiskError, or the reason of the option `signal`
  */
 export async function joinCluster(options: ClusterOptions): Promise<ClusterCache> {
-  return joinClusterOn(COMPUTER, options, async () => {});
+  const problems = new BlockingProblems();
+  let certificates: CertificateWatch | undefined;
+  let member!: MemberOptions;
+
+  function readOptions(given: ClusterOptions, disk: Disk | null): MemberOptions {
+    member = readClusterOptions(given, disk);
+    const { onProblem, members } = member;
+    const { tls, sockets } = given;
+    if (tls !== undefined && sockets === undefined) {
+      certificates = new CertificateWatch(typeof tls === "function" ? tls : () => tls, {
+        // TLS checks dates against the system's time, whichever clock the cache has.
+        clock: createSystemClock(),
+        log: logAsProblems(onProblem, "certificate"),
+        sources: { cert: "tls.cert", ca: "tls.ca" },
+        peerHosts: members.map(({ host }) => host),
+      });
+      member = readClusterOptions({ ...given, tls: certificates.check }, disk);
+    }
+    return {
+      ...member,
+      calls: new ApplicationCalls(),
+      onProblem(problem) {
+        problems.note(problem);
+        onProblem(problem);
+      },
+    };
+  }
+
+  const cache = await joinClusterOn(COMPUTER, options, async () => {}, readOptions).catch(adviseOnPort);
+  const lifecycle = lifecycleOf(cache);
+  lifecycle.requireRunning();
+  const otherProblem = (): string | null =>
+    problems.whyStuck(cache.members()) ?? certificates?.problem ?? null;
+  lifecycle.watchEmbedded(cache, member.onProblem, folderOf(member.cache.disk), otherProblem);
+  lifecycle.startProbe();
+  if (certificates !== undefined) lifecycle.every(CERTIFICATE_CHECK_MS, () => void certificates?.check());
+  return cache;
+}
+
+function adviseOnPort(error: unknown): never {
+  if (!(error instanceof ClusterError) || error.problem !== "address-in-use") throw error;
+  const advice = "Give each worker a port of its own, and stop the earlier node before a hot reload";
+  throw new ClusterError(error.problem, `${error.message}. ${advice} (docs/cache/embedding.md)`);
 }
 
 /**
@@ -39,11 +88,12 @@ export async function joinClusterOn(
   computer: Computer,
   options: ClusterOptions,
   prepare: (cache: ClusterCache) => Promise<void>,
+  readOptions = readClusterOptions,
 ): Promise<ClusterCache> {
   const { folder } = options ?? {};
   const disk = folder === undefined ? null : createFileDiskOn(computer, folder);
   try {
-    const member = readClusterOptions(options, disk);
+    const member = readOptions(options, disk);
     const { replication } = member.terms;
     const before = folder === undefined ? null : await readCopies(folder, computer);
     if (before !== null && before !== replication) {
@@ -53,7 +103,7 @@ export async function joinClusterOn(
     const recovery = new RecoveryState(
       folder === undefined ? NO_RECOVERY : await recoveryIn(computer, folder),
     );
-    const cache = await startMember(member, recovery);
+    const cache = await startInFolder(member, recovery);
     if (folder === undefined || disk === null) return cache;
     await noteCopies(folder, replication, computer);
     try {
@@ -74,6 +124,24 @@ export async function joinClusterOn(
     if (error instanceof SocketError) throw new ClusterError(error.code, error.message);
     throw error;
   }
+}
+
+/** Starts a member that stops, and frees its port, when a newer instance in this process opens its folder. */
+async function startInFolder(member: MemberOptions, recovery: RecoveryState): Promise<ClusterCache> {
+  const folder = folderOf(member.cache.disk);
+  if (folder === undefined) return startMember(member, recovery);
+  await folder.evictUser();
+  const evicted = new AbortController();
+  const signal = AbortSignal.any([evicted.signal, ...(member.signal === undefined ? [] : [member.signal])]);
+  const starting = startMember({ ...member, signal }, recovery);
+  folder.setUser(async (reason) => {
+    evicted.abort(new StoppedError(`the node did not start, because ${reason}`));
+    const cache = await starting;
+    await lifecycleOf(cache)
+      .stopForLostFolder(reason)
+      .finally(() => cache.stop());
+  });
+  return starting;
 }
 
 async function recoveryIn(computer: Computer, folder: string): Promise<RecoveryStart> {

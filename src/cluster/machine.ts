@@ -1,4 +1,4 @@
-/** The defaults that a node takes from its machine: randomness, the host name, and where warnings go. */
+/** The defaults that a node takes from its machine: randomness and the host name. */
 import { randomInt } from "node:crypto";
 import { hostname } from "node:os";
 
@@ -14,8 +14,4 @@ export function drawUnguessable(): number {
 
 export function machineName(): string {
   return hostname();
-}
-
-export function warn(message: string): void {
-  process.emitWarning(message, { type: "ClusterWarning" });
 }

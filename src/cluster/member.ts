@@ -11,6 +11,8 @@ import type { CacheNode } from "../node/cache-node.ts";
 import { createNode } from "../node/node.ts";
 import { PARTS } from "../node/parts.ts";
 import { WATCH_LINKS, type WithLinks } from "../node/readiness.ts";
+import { lifecycleOf } from "../node/lifecycle/lifecycle.ts";
+import type { ApplicationCalls } from "./application-calls.ts";
 import { withStorageTrouble } from "./storage-trouble.ts";
 import { openNode, readJournal, requireOwnLog } from "../node/open-cache.ts";
 import type { CacheOptions } from "../node/cache-options.ts";
@@ -44,6 +46,9 @@ import type { MemberContext } from "./member-context.ts";
  */
 const STEP_MS = { seeking: 50, running: 500 };
 
+/** How long `leave` waits for pending calls, before and again after the handoff. */
+const DRAIN_MS = 5000;
+
 const REPORTED_WHILE_STARTING: ReadonlySet<Problem["code"]> = new Set([
   "waiting",
   "clock-off",
@@ -69,6 +74,8 @@ export interface MemberOptions extends Omit<MemberContext, "self" | "neighbours"
   readonly clockSkewMsMax: number;
   readonly cache: MemberCacheOptions;
   readonly signal?: AbortSignal | undefined;
+  /** The calls that `leave` finishes. A server has none, because it drains whole requests before it leaves. */
+  readonly calls?: ApplicationCalls | undefined;
   /** Wraps the transport, so that a simulation can observe the messages between the cache and its peers. */
   readonly watch?: ((transport: Transport) => Transport) | undefined;
 }
@@ -77,9 +84,11 @@ export interface ClusterCache extends Cache {
   /** The address on which this node listens for peers. */
   readonly endpoint: Endpoint;
   /**
-   * Hands off this node's data to the other members, and then stops it. No acknowledged write is lost.
-   * @param options.limitMs the node stops after this time even if the handoff is incomplete. Defaults to 10 s
-   * plus 1 s for every 5,000 records, extended up to tenfold while the peers are still copying.
+   * Turns unready, finishes the calls that were already made, hands off this node's data to the other members,
+   * and then stops. No acknowledged write is lost.
+   * @param options.limitMs the node stops after this time even if the handoff is incomplete. Pending calls get
+   * up to half of it. By default they get 5 s, and the handoff gets 10 s plus 1 s for every 5,000 records,
+   * extended up to tenfold while the peers are still copying.
    */
   leave(options?: { readonly limitMs?: number | undefined }): Promise<void>;
 }
@@ -239,6 +248,7 @@ class ClusterMember {
     const members = configuration.members.map(({ id }) => id);
     opened.node.emit({ type: "cache.cluster.joined", operation: null, members, isFounder: isFirst });
     const cache = cacheOf(PARTS, opened.node, opened.resolved);
+    lifecycleOf(cache).stage = "starting";
     const maintenance = new Maintenance({
       ...this.context,
       founders,
@@ -286,18 +296,42 @@ class ClusterMember {
   asClusterCache(running: Running): ClusterCache & WithLinks {
     let ending: Promise<void> | null = null;
     const stop = (): Promise<void> => (ending ??= this.end());
-    return {
-      ...running.cache,
+    const { calls } = this.options;
+    let draining: Promise<void> | null = null;
+    const lifecycle = lifecycleOf(running.cache);
+    const cache: ClusterCache & WithLinks = {
+      ...(calls?.track(running.cache) ?? running.cache),
       [WATCH_LINKS]: () => running.maintenance.watchLinks(),
       endpoint: this.listener.endpoint,
       stop,
       leave: async ({ limitMs } = {}) => {
         if (limitMs !== undefined && !Number.isInteger(limitMs))
           throw invalid("limitMs", describe(limitMs), "whole milliseconds");
-        await this.leave(running, limitMs);
+        lifecycle.stage = "stopping";
+        if (calls === undefined) await this.leave(running, limitMs);
+        else if (draining === null) await (draining = this.drainAndLeave(running, calls, limitMs));
+        // A repeated call joins the first one, but its own limit still applies.
+        else
+          await Promise.race([draining, ...(limitMs === undefined ? [] : [this.clock.sleep(ms(limitMs))])]);
         await stop();
       },
     };
+    lifecycle.cache = cache;
+    lifecycle.stage = "running";
+    return cache;
+  }
+
+  private async drainAndLeave(running: Running, calls: ApplicationCalls, limitMs?: number): Promise<void> {
+    const { clock } = this.options;
+    const startedMs = clock.now().monoMs;
+    const leftMs = (): number | undefined =>
+      limitMs === undefined ? undefined : Math.max(0, Math.ceil(startedMs + limitMs - clock.now().monoMs));
+    await calls.drain(clock, limitMs === undefined ? DRAIN_MS : limitMs / 2);
+    await this.leave(running, leftMs());
+    await calls.drain(clock, leftMs() ?? DRAIN_MS);
+    if (calls.count === 0) return;
+    const message = `this node has stopped with unfinished calls (${calls.count}): stop making calls before leave(), or raise limitMs`;
+    this.report({ code: "members", address: null, message });
   }
 
   async leave({ maintenance, node }: Running, limitMs?: number): Promise<void> {

@@ -1,12 +1,8 @@
 import type { Clock } from "@phyxius/clock";
-import type { ProblemCode } from "../base/errors.ts";
+import type { Configuration } from "../base/configuration.ts";
+import type { Problem } from "../base/observe/reports.ts";
 
-export interface Problem {
-  readonly code: ProblemCode;
-  /** The address of the peer that the problem concerns, or null if it concerns the whole cluster. */
-  readonly address: string | null;
-  readonly message: string;
-}
+export type { Problem };
 
 /** An error that aborts startup, and whose cause the caller of `joinCluster` must fix. */
 export class ProblemError extends Error {
@@ -37,4 +33,24 @@ export function createProblemReport(
     reportedMs.set(about, monoMs);
     report(problem);
   };
+}
+
+/** Remembers the reported problems that explain why a node is not ready. */
+export class BlockingProblems {
+  waiting: string | null = null;
+  private lostMemory: string | null = null;
+
+  readonly note = ({ code, message }: Problem): void => {
+    if (code === "waiting") this.waiting = message;
+    if (code === "lost-memory") this.lostMemory = message;
+  };
+
+  /**
+   * Returns why the current membership change can never complete, or null.
+   * @param configuration omitted while the node is starting
+   */
+  whyStuck(configuration?: Configuration): string | null {
+    if (configuration?.previous === null) this.lostMemory = null;
+    return this.lostMemory;
+  }
 }

@@ -5,6 +5,7 @@ import {
   buildApplication,
   buildCommand,
   buildRouteMap,
+  type Command,
   formatMessageForArgumentScannerError,
   help,
   type StricliIntegration,
@@ -18,13 +19,14 @@ import type { startNode } from "./start-node.ts";
 import { BACKUP_ROUTES } from "./backup/routes.ts";
 import { config, type Flags, flagsOf, type ServerContext, settingsOf } from "./flags.ts";
 import { flagOf, SETTINGS, type SettingName, variableOf } from "./settings.ts";
+import { durationFrom } from "./setting-values.ts";
 import { VERSION } from "./version.ts";
 
 export type { ServerContext };
 
-const FLAGS = [...Object.keys(SETTINGS).map(flagOf), "config", "overwrite", "yes", "help", "version"];
+const FLAGS = [...Object.keys(SETTINGS).map(flagOf), "config", "overwrite", "yes", "wait", "help", "version"];
 
-const COMMANDS = ["node", "dev", ...Object.keys(BACKUP_ROUTES)];
+const COMMANDS = ["node", "dev", "safe-to-stop", ...Object.keys(BACKUP_ROUTES)];
 
 const INTRO = `A cache that any Redis client can talk to. Runs a single node, or one node of a
 cluster in which every node serves every key and any one node may fail.`;
@@ -84,7 +86,7 @@ export function createApp(
     },
   });
   const root = buildRouteMap({
-    routes: { node, dev, ...BACKUP_ROUTES },
+    routes: { node, dev, "safe-to-stop": safeToStopCommand(), ...BACKUP_ROUTES },
     defaultCommand: "node",
     docs: { brief: "A cache that any Redis client can talk to", fullDescription: INTRO },
   });
@@ -101,6 +103,38 @@ export function createApp(
       version: version({ brief: "Print the version", info: { getCurrentVersion: async () => VERSION } }),
     },
   );
+}
+
+const SAFE_TO_STOP = `Asks a running node whether its cluster keeps serving without it. Every other
+member must be ready, have caught up, and be able to write to its disk.
+Run it before each step of a rolling restart, for one node at a time.
+
+The command also reads the node's PHYXIUS_ environment variables.
+Exit codes: 0 safe, 1 not safe or not known, 2 bad usage.`;
+
+function safeToStopCommand(): Command<ServerContext> {
+  const { host, httpPort } = flagsOf(["host", "httpPort"]);
+  const flags = {
+    host: { ...host, brief: "Address of the node that you want to stop (127.0.0.1)" },
+    httpPort,
+    wait: {
+      kind: "parsed",
+      parse: durationFrom(0),
+      brief: "Keep asking for this long, such as 5m",
+      placeholder: "TIME",
+      optional: true,
+    },
+    config,
+  };
+  return buildCommand<Flags & { readonly wait?: number }, [], ServerContext>({
+    docs: { brief: "Check that the cluster can do without a node", fullDescription: SAFE_TO_STOP },
+    parameters: { flags: flags as never },
+    async func({ wait = 0, ...given }) {
+      const { requireSafeToStop } = await import("./safe-to-stop-command.ts");
+      const { process } = this;
+      await requireSafeToStop(settingsOf(given, process), wait, (line) => process.stdout.write(`${line}\n`));
+    },
+  });
 }
 
 function helpWithOutro(): StricliIntegration<ServerContext> {
@@ -152,7 +186,7 @@ function wording(args: readonly string[]): ApplicationText {
   return {
     ...text_en,
     noCommandRegisteredForInput: ({ input }) =>
-      `unknown command ${JSON.stringify(input)}: use dev, backup, restore or recover, or no command to run one node (phyxius-cache --help)`,
+      `unknown command ${JSON.stringify(input)}: use dev, safe-to-stop, backup, restore or recover, or no command to run one node (phyxius-cache --help)`,
     exceptionWhileParsingArguments(error) {
       if (!(error instanceof ArgumentScannerError)) return String(error);
       return formatMessageForArgumentScannerError(error, {

@@ -1,36 +1,25 @@
-/**
- * Watches the dates of the certificates that a running node uses, and loads renewed ones from their files.
- */
+/** Reads a server's certificate files periodically, and offers their contents to a `CertificateWatch`. */
 import { readFile } from "node:fs/promises";
-import { type Clock, inBackground, ms, type TimerHandle } from "@phyxius/clock";
-import { messageOf } from "../base/errors.ts";
-import { dateOf, judge, type CertificateVerdict } from "./certificate-dates.ts";
+import { type Clock, inBackground, type TimerHandle } from "@phyxius/clock";
+import { FLAG_SOURCES } from "../cluster/certificate-dates.ts";
+import { CERTIFICATE_CHECK_MS, CertificateWatch } from "../cluster/certificate-watch.ts";
 import type { Log } from "./log.ts";
+import { isAlone } from "./node-options.ts";
 import type { Settings } from "./settings.ts";
-import { type Identities, identitiesOf } from "./tls.ts";
-
-const CHECK_MS = ms(5000);
-const DAY_MS = 86_400_000;
-/**
- * Warnings begin this long before the expiry. For a short-lived certificate, they begin in the last quarter
- * of its lifetime.
- */
-const WARNING_MS_MAX = 14 * DAY_MS;
+import { hostsOf, type Identities, identitiesOf } from "./tls.ts";
 
 export class Certificates {
   /** The certificates in use. A reload replaces the object. */
   identities: Identities;
   private readonly settings: Settings;
-  private readonly clock: Clock;
-  private readonly log: Log;
+  private readonly watch: CertificateWatch;
   private readonly timer: TimerHandle;
   private runningReload: Promise<void> | null = null;
   private missedChecks = 0;
-  /** The contents of the files when they were last loaded. */
-  private loadedContents: Buffer | null = null;
-  private loggedFailure: string | null = null;
-  private loggedProblem: string | null = null;
-  private warnedMs = -Infinity;
+  /** The certificates that the files had when they were last valid, and the bytes of those files. */
+  private loaded: { readonly identities: Identities; readonly contents: Buffer | null };
+  /** The error of the last attempt to read the files, or null. */
+  private readError: unknown = null;
 
   /** Returns null for a node without TLS. @throws UsageError */
   static watch(settings: Settings, clock: Clock, log: Log): Certificates | null {
@@ -41,19 +30,24 @@ export class Certificates {
   private constructor(identities: Identities, settings: Settings, clock: Clock, log: Log) {
     this.identities = identities;
     this.settings = settings;
-    this.clock = clock;
-    this.log = log;
-    this.timer = inBackground(clock).interval(CHECK_MS, () => void this.check());
-    this.logDates();
+    this.loaded = { identities, contents: null };
+    const peerHosts = isAlone(settings) || identities.nodes === undefined ? null : hostsOf(settings.members);
+    this.watch = new CertificateWatch(
+      () => {
+        if (this.readError !== null) throw this.readError;
+        return this.loaded.identities.nodes ?? this.loaded.identities.clients;
+      },
+      { clock, log, sources: FLAG_SOURCES, peerHosts },
+    );
+    this.timer = inBackground(clock).interval(CERTIFICATE_CHECK_MS, () => void this.check());
   }
 
-  /** Why peers and clients would currently reject the certificates, or null if they are valid. */
   get problem(): string | null {
-    return this.verdict().problem;
+    return this.watch.problem;
   }
 
   get expiryMs(): number {
-    return this.verdict().expiring.untilMs;
+    return this.watch.expiryMs;
   }
 
   /** Whether a read of the files has been blocked for several seconds. */
@@ -66,63 +60,31 @@ export class Certificates {
     this.timer.cancel();
   }
 
-  /** Reloads the files if they have changed, and logs any change in validity or an approaching expiry. */
   async check(): Promise<void> {
     if (this.runningReload === null) {
       await (this.runningReload = this.reload());
       this.runningReload = null;
       this.missedChecks = 0;
     } else this.missedChecks++;
-    this.logDates();
-  }
-
-  private verdict(identities = this.identities): CertificateVerdict {
-    return judge(identities.chains, this.clock.now().wallMs);
+    const before = this.watch.identity;
+    if (this.watch.check() !== before) this.identities = this.loaded.identities;
   }
 
   /** Reads asynchronously, because the files may be on a disk that hangs. */
   private async reload(): Promise<void> {
     const { tlsCert, tlsKey, tlsCa } = this.settings;
-    let failure: string | null = null;
     try {
       const files = new Map<string, Buffer>();
       for (const path of [tlsCert, tlsKey, tlsCa])
         if (path !== undefined) files.set(path, await readFile(path));
       const contents = Buffer.concat([...files.values()]);
-      if (this.loadedContents?.equals(contents) !== true) {
-        this.adopt(identitiesOf(this.settings, (path) => files.get(path) as Buffer) as Identities);
-        this.loadedContents = contents;
+      if (this.loaded.contents?.equals(contents) !== true) {
+        const identities = identitiesOf(this.settings, (path) => files.get(path) as Buffer) as Identities;
+        this.loaded = { identities, contents };
       }
+      this.readError = null;
     } catch (error) {
-      failure = `the node keeps its present certificates, because it cannot use those in the files: ${messageOf(error)}`;
-      if (failure !== this.loggedFailure) this.log("warn", failure);
+      this.readError = error;
     }
-    this.loggedFailure = failure;
-  }
-
-  /** @throws Error if the new certificates are invalid while the present ones are valid */
-  private adopt(renewed: Identities): void {
-    const { clients, nodes } = this.identities;
-    if (renewed.clients.cert === clients.cert && renewed.nodes?.ca === nodes?.ca) return;
-    const { problem, expiring } = this.verdict(renewed);
-    if (problem !== null && this.problem === null) throw new Error(problem);
-    this.identities = renewed;
-    this.warnedMs = -Infinity;
-    this.log("info", "the node has loaded new certificates", { expires: dateOf(expiring.untilMs) });
-  }
-
-  private logDates(): void {
-    const { problem, expiring } = this.verdict();
-    if (problem !== this.loggedProblem) {
-      this.loggedProblem = problem;
-      if (problem === null) this.log("info", "the node's certificates are valid now");
-      else this.log("error", `${problem}. This node is not ready: replace the file, or correct the clock`);
-    }
-    const { name, fromMs, untilMs } = expiring;
-    const { wallMs, monoMs } = this.clock.now();
-    const isNear = untilMs - wallMs <= Math.min(WARNING_MS_MAX, (untilMs - fromMs) / 4);
-    if (problem !== null || !isNear || monoMs - this.warnedMs < DAY_MS) return;
-    this.warnedMs = monoMs;
-    this.log("warn", `${name} expires on ${dateOf(untilMs)}: replace the file before then`);
   }
 }

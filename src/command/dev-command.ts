@@ -108,6 +108,8 @@ export async function runDev(settings: Settings, program: string, process: NodeJ
   say("Three nodes are starting. Each of them serves every key. Stop them with Ctrl+C.");
   for (let index = 0; index < NODES; index++) start(index);
   for (const signal of ["SIGTERM", "SIGINT"] as const) process.once(signal, () => end(EXIT.ok));
+  // Unlike a deployed node, this command ends when the reader of its output has gone, as after `| head`.
+  process.stdout.once("error", () => end(EXIT.failed));
   const code = await over;
   isEnding = true;
   const ended = [...children.values()].map((child) => new Promise((resolve) => child.once("exit", resolve)));

@@ -10,9 +10,12 @@ import { errorCode } from "../storage/wal/error-code.ts";
  */
 export const PROBES_MAX = 32;
 
+export const HTTP_PORT = 7379;
+
 export interface Health {
   readonly port: number;
   problem: () => string | null;
+  whyNotSafeToStop: () => Promise<string | null>;
   metrics: Registry | null;
   close(): void;
 }
@@ -33,27 +36,25 @@ export async function startHealth(host: string, port: number): Promise<Health> {
       const isInUse = errorCode(error) === "EADDRINUSE";
       reject(isInUse ? new Error(`another program uses port ${port} of ${host}`) : error);
     });
-    server.listen(port, host, resolve);
+    server.listen({ port, host, exclusive: true }, resolve);
   });
 
   async function answer(path: string): Promise<[status: number, type: string, text: string]> {
     const plain = "text/plain; charset=utf-8";
     if (path === "/livez") return [200, plain, "ok\n"];
-    if (path === "/readyz") {
-      const problem = health.problem();
+    if (path === "/readyz" || path === "/safe-to-stop") {
+      const problem = path === "/readyz" ? health.problem() : await health.whyNotSafeToStop();
       return problem === null ? [200, plain, "ok\n"] : [503, plain, `${problem}\n`];
     }
-    if (path === "/metrics") {
-      const { metrics } = health;
-      if (metrics === null) return [503, plain, "the node is starting\n"];
-      return [200, metrics.contentType, await metrics.metrics()];
-    }
-    return [404, plain, "there is /livez, /readyz and /metrics\n"];
+    const { metrics } = health;
+    if (path === "/metrics" && metrics !== null) return [200, metrics.contentType, await metrics.metrics()];
+    return [404, plain, "there is /livez, /readyz, /safe-to-stop and /metrics\n"];
   }
 
   const health: Health = {
     port: (server.address() as AddressInfo).port,
     problem: () => "the node is starting",
+    whyNotSafeToStop: async () => "the node is starting, and cannot ask the other members yet",
     metrics: null,
     close: () => server.close(),
   };

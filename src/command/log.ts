@@ -1,6 +1,7 @@
 /** The server's log: one line per event, as readable text or as JSON. */
-export type LogFields = Readonly<Record<string, string | number | boolean | undefined>>;
-export type Log = (level: "info" | "warn" | "error", message: string, fields?: LogFields) => void;
+import type { Log } from "../base/observe/reports.ts";
+
+export type { Log };
 
 export function createLog(
   format: "text" | "json",

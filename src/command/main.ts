@@ -10,10 +10,8 @@ import type { startNode } from "./start-node.ts";
  */
 export async function main(process: NodeJS.Process, start?: typeof startNode): Promise<void> {
   let isIncomplete = false;
-  process.stdout.on("error", (error: NodeJS.ErrnoException) => {
-    // The reader has closed the pipe, as `| head` does, so exit without a stack trace.
-    if (error.code === "EPIPE") process.exit(EXIT.failed);
-    // On other errors, such as a full disk under the log file, keep running and warn once.
+  process.stdout.on("error", (error: Error) => {
+    // Keep running and warn once. A node must outlive the reader of its log, and a full disk under its log file.
     if (!isIncomplete) process.stderr.write(`cannot write the output: ${error.message}\n`);
     isIncomplete = true;
   });

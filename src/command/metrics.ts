@@ -2,7 +2,7 @@ import { collectDefaultMetrics, Counter, Gauge, type Metric, Registry } from "pr
 import type { Cache } from "../node/cache.ts";
 import type { CacheServer } from "../server/server.ts";
 import type { Certificates } from "./certificates.ts";
-import type { DiskWatch } from "./disk-watch.ts";
+import type { DiskWatch } from "../node/lifecycle/disk-watch.ts";
 
 const PREFIX = "phyxius_cache_";
 
@@ -34,23 +34,28 @@ class Metrics {
   }
 }
 
-export function createMetrics(
-  cache: Cache,
-  server: CacheServer,
-  disk: DiskWatch | null,
-  certificates: Certificates | null,
-): Registry {
+/** Creates the metrics that exist while the node is still starting. */
+export function createMetrics(isReady: () => boolean, certificates: Certificates | null): Metrics {
   const metrics = new Metrics();
   collectDefaultMetrics({ register: metrics.registry });
-  addServerMetrics(metrics, server);
-  addCacheMetrics(metrics, cache, disk);
-  addLatencyQuantiles(metrics.registry, cache);
-  addLatencyHistogram(metrics.registry, cache);
+  metrics.level("ready", "1 while /readyz returns 200, otherwise 0", () => (isReady() ? 1 : 0));
   if (certificates !== null) {
     const help = "When the node's certificate, or one that it depends on, expires, in Unix time";
     metrics.level("certificate_expiry_timestamp_seconds", help, () => certificates.expiryMs / 1000);
   }
-  return metrics.registry;
+  return metrics;
+}
+
+export function addNodeMetrics(
+  metrics: Metrics,
+  cache: Cache,
+  server: CacheServer,
+  disk: DiskWatch | null,
+): void {
+  addServerMetrics(metrics, server);
+  addCacheMetrics(metrics, cache, disk);
+  addLatencyQuantiles(metrics.registry, cache);
+  addLatencyHistogram(metrics.registry, cache);
 }
 
 function addServerMetrics(metrics: Metrics, server: CacheServer): void {

@@ -3,21 +3,20 @@ import { type Clock, createSystemClock, inBackground, ms } from "@phyxius/clock"
 import type { Cache } from "../node/cache.ts";
 import { isLoopback, nameOfEndpoint } from "../cluster/endpoints.ts";
 import { createNodeSockets, type TlsIdentity } from "../cluster/node-sockets.ts";
-import type { Problem } from "../cluster/problems.ts";
-import { messageOf, type ProblemCode } from "../base/errors.ts";
+import { BlockingProblems } from "../cluster/problems.ts";
+import { messageOf } from "../base/errors.ts";
 import { replicaOf } from "../node/replica.ts";
-import { watchReadiness } from "../node/readiness.ts";
+import { lifecycleOf } from "../node/lifecycle/lifecycle.ts";
 import type { ProcessInfo } from "../server/host.ts";
 import { type CacheServer, startServer } from "../server/server.ts";
 import { Certificates } from "./certificates.ts";
 import { clientsMaxOf, readDescriptorLimit } from "./descriptors.ts";
-import { DiskWatch } from "./disk-watch.ts";
+import { DiskWatch } from "../node/lifecycle/disk-watch.ts";
 import { EXIT } from "./exit-code.ts";
-import { startHealth } from "./health.ts";
+import { HTTP_PORT, startHealth } from "./health.ts";
 import { createLog, type Log } from "./log.ts";
 import { logMemberChanges } from "./log-members.ts";
-import { logStorageEvents } from "./log-storage.ts";
-import { createMetrics } from "./metrics.ts";
+import { addNodeMetrics, createMetrics } from "./metrics.ts";
 import { flagOf, type Settings } from "./settings.ts";
 import { UsageError } from "./usage-error.ts";
 import { whenSignalled } from "./signals.ts";
@@ -27,7 +26,6 @@ import { VERSION } from "./version.ts";
 
 const HOST = "127.0.0.1";
 const PORT = 6379;
-const HTTP_PORT = 7379;
 /** How long a node with a hung disk tries to stop gracefully. The deployment examples allow 30 s. */
 const HUNG_STOP_MS = ms(15_000);
 const HUNG_CHECK_MS = ms(1000);
@@ -62,16 +60,9 @@ function warnOfStrayCharacters(settings: Settings, log: Log): void {
   }
 }
 
-/** Resolves with the reason when the node stops itself after an internal failure. */
-function failureOf(cache: Cache): Promise<{ readonly reason: string }> {
-  return new Promise((resolve) => {
-    cache.subscribe(
-      (event) => {
-        if (event.type === "cache.node.failed") resolve({ reason: event.error });
-      },
-      { type: "cache.node.failed" },
-    );
-  });
+/** Resolves when the node stops itself after an internal failure. */
+function failureOf(cache: Cache): Promise<null> {
+  return new Promise((resolve) => cache.subscribe(() => resolve(null), { type: "cache.node.failed" }));
 }
 
 function processInfoOf(process: NodeJS.Process): ProcessInfo {
@@ -197,13 +188,17 @@ async function runUntilEnd(own: NodeProcess, start: typeof startNode): Promise<n
   const health = await startHealth(host, httpPort).catch((error: unknown) => {
     throw new UsageError(`--http-port ${httpPort}: ${messageOf(error)}`);
   });
-  const problems = new Map<ProblemCode, string>();
-  const ownProblem = (): string | null =>
-    problems.get("lost-memory") ?? disk?.problem ?? certificates?.problem ?? null;
-  health.problem = () => ownProblem() ?? problems.get("waiting") ?? "the node is starting";
+  const problems = new BlockingProblems();
+  health.problem = () =>
+    problems.whyStuck() ??
+    disk?.problem ??
+    certificates?.problem ??
+    problems.waiting ??
+    "the node is starting";
+  const metrics = createMetrics(() => health.problem() === null, certificates);
+  health.metrics = metrics.registry;
   const ending = new AbortController();
-  const note = ({ code, message }: Problem): void => void problems.set(code, message);
-  const starting = start(settings, log, note, { signal: ending.signal, peers: peerOptionsOf(own) });
+  const starting = start(settings, log, problems.note, { signal: ending.signal, peers: peerOptionsOf(own) });
   // A stop signal may arrive while the node is still waiting for its peers.
   const started = await Promise.race([starting, signalled]);
   if (typeof started === "string") {
@@ -211,7 +206,7 @@ async function runUntilEnd(own: NodeProcess, start: typeof startNode): Promise<n
     ending.abort();
     // Start probing the disk, because startup may be blocked in a disk read, and only a probe can detect
     // that.
-    disk?.startProbes();
+    void disk?.probeNow();
     // Peers may already count this node as a member, so tell them that it is leaving instead of just exiting.
     if (!isAlone(settings)) await starting.then(({ leave }) => leave()).catch(() => {});
     log("info", "the node was stopped before it was ready", { signal: started });
@@ -219,33 +214,32 @@ async function runUntilEnd(own: NodeProcess, start: typeof startNode): Promise<n
   }
   const { cache, leave } = started;
   const failed = failureOf(cache);
-  disk?.startProbes();
-  logStorageEvents(cache, log);
+  const lifecycle = lifecycleOf(cache);
+  const otherProblem = (): string | null =>
+    problems.whyStuck(cache.members()) ?? certificates?.problem ?? null;
+  lifecycle.watch(cache, { logOf: () => log, disk, otherProblem });
+  void disk?.probeNow();
   logMemberChanges(cache, log);
   const server = await serve(cache, own).catch(async (error: unknown) => {
     await leave();
     throw error;
   });
-  const whyNotReady = watchReadiness(cache);
-  health.metrics = createMetrics(cache, server, disk, certificates);
-  health.problem = () => {
-    // Stop reporting that a member has lost its in-memory data once no membership change is in progress.
-    if (cache.members().previous === null) problems.delete("lost-memory");
-    return ownProblem() ?? whyNotReady();
-  };
+  lifecycle.startProbe();
+  addNodeMetrics(metrics, cache, server, disk);
+  health.problem = lifecycle.whyNotReady;
+  health.whyNotSafeToStop = lifecycle.whyNotSafeToStop;
   const url = `${certificates === null ? "redis" : "rediss"}://${host.includes(":") ? `[${host}]` : host}:${server.endpoint.port}`;
   if (replicaOf(cache)?.transactions?.areAtomic() !== true) log("info", SPLITS);
   log("info", "ready", { url, http: health.port, node: cache.self, pid: process.pid });
 
   const signal = await Promise.race([signalled, failed]);
-  if (typeof signal !== "string") {
+  if (signal === null) {
     // Exit with a failure code, so that the supervisor restarts the process.
-    log("error", `the node stopped itself because an internal consistency check failed: ${signal.reason}`);
     await server.stop(0);
     health.close();
     return EXIT.failed;
   }
-  health.problem = () => "the node is stopping";
+  lifecycle.stage = "stopping";
   log(
     "info",
     "stopping: the node finishes pending client requests, then hands its data over to any other members",

@@ -5,7 +5,7 @@ import { decodeText, TextError } from "@phyxius/text";
 import { readEndpoint } from "../cluster/endpoints.ts";
 import type { TlsIdentity } from "../cluster/node-sockets.ts";
 import { messageOf } from "../base/errors.ts";
-import { type Chain, chainsOf } from "./certificate-dates.ts";
+import { chainsOf } from "../cluster/certificate-dates.ts";
 import type { Settings } from "./settings.ts";
 import { UsageError } from "./usage-error.ts";
 
@@ -14,7 +14,6 @@ export interface Identities {
   readonly clients: TlsIdentity;
   /** The identity for connections between nodes, which use mutual TLS. */
   readonly nodes?: TlsIdentity;
-  readonly chains: readonly Chain[];
 }
 
 type ReadFile = (path: string) => Buffer;
@@ -47,10 +46,12 @@ export function readPem(flag: string, file: string, read: ReadFile = readFileSyn
  * connect by IP address.
  */
 function commonNameOf(members: readonly string[] = []): string | undefined {
-  const [only, ...others] = members;
-  if (only === undefined || others.length > 0) return undefined;
-  const { host } = readEndpoint("members", only, { host: "127.0.0.1", port: 1 });
-  return isIP(host) === 0 ? host : undefined;
+  const [only, ...others] = hostsOf(members);
+  return only !== undefined && others.length === 0 && isIP(only) === 0 ? only : undefined;
+}
+
+export function hostsOf(members: readonly string[] = []): string[] {
+  return members.map((member) => readEndpoint("members", member, { host: "127.0.0.1", port: 1 }).host);
 }
 
 /** Returns null for a node without TLS. @throws UsageError */
@@ -73,8 +74,8 @@ export function identitiesOf(
   } catch (error) {
     throw new UsageError(`--tls-cert ${tlsCert} --tls-key ${tlsKey}: ${messageOf(error)}`);
   }
-  const chains = chainsOf(clients.cert, ca);
-  if (chains.length === 0) throw new UsageError(`--tls-ca ${tlsCa}: expected a certificate in PEM`);
-  if (ca === undefined) return { clients, chains };
-  return { clients, chains, nodes: { ...clients, ca, serverName: commonNameOf(members) } };
+  if (ca === undefined) return { clients };
+  if (chainsOf(clients.cert, ca).length === 0)
+    throw new UsageError(`--tls-ca ${tlsCa}: expected a certificate in PEM`);
+  return { clients, nodes: { ...clients, ca, serverName: commonNameOf(members) } };
 }

@@ -4,6 +4,7 @@ import type { Journal } from "@phyxius/journal";
 import type { Disk } from "../storage/wal/disk.ts";
 import type { Configuration, Member } from "../base/configuration.ts";
 import type { Eviction } from "../storage/store/eviction.ts";
+import type { Problem } from "../base/observe/reports.ts";
 import type { CacheEvent } from "../base/observe/events.ts";
 import type { HealthThresholds } from "../base/observe/node-health.ts";
 import type { Serializer } from "../storage/store/serializer.ts";
@@ -108,6 +109,11 @@ export interface CacheOptions {
   readonly serializer?: Serializer | undefined;
   /** Called with every event of the audit log when it is written. Errors that it throws are ignored. */
   readonly onEvent?: ((event: CacheEvent) => void) | undefined;
+  /**
+   * Receives the problems that need an operator, such as a lost majority, a failing disk or a failed
+   * assertion. By default they are process warnings, unless `clock` is set.
+   */
+  readonly onProblem?: ((problem: Problem) => void) | undefined;
   /** Hooks through which the simulator injects faults and inspects the node. Not for production use. */
   readonly hooks?: SimulationHooks | undefined;
 }

@@ -5,7 +5,7 @@
 import { EffectInterruptedError, EffectTimeoutError } from "@phyxius/effect";
 import { requireDeadline, requireTag } from "../base/arguments.ts";
 import { type Configuration, type MemberChange, membersAfter } from "../base/configuration.ts";
-import { IndeterminateError, InvalidArgumentError, StoppedError } from "../base/errors.ts";
+import { IndeterminateError, InvalidArgumentError } from "../base/errors.ts";
 import { tagKeyOf } from "../base/key-names.ts";
 import { Late } from "../base/late.ts";
 import type { Json } from "../base/messages.ts";
@@ -17,6 +17,7 @@ import {
   requireFilters,
 } from "../base/observe/audit-log.ts";
 import { Latencies, type LatencyReports } from "../base/observe/latencies.ts";
+import { warn } from "../base/observe/reports.ts";
 import type { StatisticsReport } from "../base/observe/statistics.ts";
 import type { EventFilters, EventListener } from "../base/observe/subscriptions.ts";
 import { type CacheState, reportStatistics } from "../base/state.ts";
@@ -44,10 +45,12 @@ import type { PolicyPromise } from "../policies/policy.ts";
 import type { PlannedChange } from "../replication/membership/reconfiguration.ts";
 import type { NearReport } from "../replication/near/near-copies.ts";
 import type { Background } from "../replication/repair/start.ts";
+import { folderOf } from "../storage/wal/log-folder.ts";
 import type { CacheNode } from "./cache-node.ts";
 import type { CacheOptions } from "./cache-options.ts";
 import { DROP_ALL } from "./drop-all.ts";
 import { FLUSH } from "./flush.ts";
+import { LIFECYCLE, Lifecycle, lifecycleOf } from "./lifecycle/lifecycle.ts";
 import { createNode } from "./node.ts";
 import { type NodeParts, PARTS } from "./parts.ts";
 import { createReplica, REPLICA } from "./replica.ts";
@@ -170,6 +173,16 @@ export interface Cache extends KeyedOperations {
   readonly background: Pick<Background, "names" | "fail">;
   /** The whole present state, which is immutable. O(1). */
   getStateSnapshot(): CacheState;
+  /**
+   * Returns why this node should get no requests now, or null if it is ready. Use it for a readiness probe. On
+   * a node of `createCache` or `openCache`, the first call starts periodic test reads.
+   */
+  whyNotReady(): string | null;
+  /**
+   * Asks all other members whether the cluster can do without this node. Resolves to null if it can, and
+   * otherwise to the reasons. It reserves nothing, so check and stop one node at a time.
+   */
+  whyNotSafeToStop(): Promise<string | null>;
   /** Ends all operations and background work. Resolves when nothing is left, not even a timer. */
   stop(): Promise<void>;
 }
@@ -179,7 +192,17 @@ export interface Cache extends KeyedOperations {
  * `InvalidArgumentError` for invalid options.
  */
 export function createCache(options?: CacheSetup): Cache {
-  return createCacheOf(PARTS, completeOptions(options));
+  return watched(createCacheOf(PARTS, completeOptions(options)), options);
+}
+
+/**
+ * Starts to report the node's problems. A node on an injected clock does so only if it has `onProblem`, so
+ * that a simulation gets no further timers and no process warnings.
+ */
+export function watched(cache: Cache, setup: CacheSetup | undefined): Cache {
+  const onProblem = setup?.onProblem ?? (setup?.clock === undefined ? warn : null);
+  if (onProblem !== null) lifecycleOf(cache).watchEmbedded(cache, onProblem, folderOf(setup?.disk));
+  return cache;
 }
 
 /** Like `createCache`, with other factories for the node's parts. */
@@ -198,20 +221,24 @@ export function createCacheOf(parts: NodeParts, options: CacheOptions): Cache {
 export function cacheOf(parts: NodeParts, node: CacheNode, resolved: ResolvedOptions): Cache {
   const { limits, timing } = resolved;
   const latencies = new Latencies();
-  const { requireRunning, stop } = createLifecycle(node);
+  const lifecycle = new Lifecycle(node, resolved);
+  const { requireRunning, stop, whyNotReady, whyNotSafeToStop } = lifecycle;
   const keyed = createKeyedParts(parts, node, resolved, latencies, requireRunning);
   const { client, generations } = keyed;
   const listing = createKeyListing(node, generations, timing.deadlineMs);
   reportVersions(node);
   freeEndedGenerations(node, generations, timing);
-  const forRedisServer = {
+  const internals = {
+    [LIFECYCLE]: lifecycle,
     [DROP_ALL]: node.dropAll,
     [FLUSH]: node.flusher,
     [REPLICA]: () => createReplica(parts, node, keyed, createTransactions(node, keyed, latencies)),
   };
 
-  return {
+  const cache: Cache = {
     self: node.self,
+    whyNotReady,
+    whyNotSafeToStop,
     promises: node.promises,
     background: node.background,
     namespace: (name) => createNamespace(keyed, name),
@@ -229,21 +256,10 @@ export function cacheOf(parts: NodeParts, node: CacheNode, resolved: ResolvedOpt
     ...createSnapshots(node, client, generations, resolved),
     ...createClusterCalls(node, listing, requireRunning),
     ...createMonitoring(node, resolved, latencies),
-    ...forRedisServer,
+    ...internals,
   };
-}
-
-function createLifecycle(node: CacheNode): { requireRunning: () => void; stop: () => Promise<void> } {
-  let stopping: Promise<void> | null = null;
-  return {
-    requireRunning() {
-      if (stopping !== null) throw new StoppedError();
-      const { problem } = node.failStop;
-      if (problem !== null)
-        throw new StoppedError(`this node has ended its life, since ${problem}; create another one`);
-    },
-    stop: () => (stopping ??= node.stop()),
-  };
+  lifecycle.cache = cache;
+  return cache;
 }
 
 function createKeyedParts(

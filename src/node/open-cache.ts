@@ -1,4 +1,6 @@
-import { type Cache, cacheOf, createCacheOf } from "./cache.ts";
+import { type Cache, cacheOf, createCacheOf, watched } from "./cache.ts";
+import { lifecycleOf } from "./lifecycle/lifecycle.ts";
+import { folderOf } from "../storage/wal/log-folder.ts";
 import { NO_VOTES } from "../base/votes.ts";
 import { type ClusterStamp, createLogFormat, type IncarnationState } from "../storage/wal/log-format.ts";
 import { type FoundLog, readLog, withoutOutdated } from "../storage/wal/read-log.ts";
@@ -54,7 +56,12 @@ const READ_HEAP_SHARE = 0.7;
  * @throws DiskError, or any other error that the disk rejects with
  */
 export async function openCache(options?: CacheSetup): Promise<Cache> {
-  return openCacheOf(PARTS, completeOptions(options));
+  const completed = completeOptions(options);
+  const folder = folderOf(completed.disk);
+  if (folder?.hasUser === true) await folder.evictUser();
+  const cache = watched(await openCacheOf(PARTS, completed), options);
+  if (folder !== undefined) lifecycleOf(cache).useFolder(folder);
+  return cache;
 }
 
 /** Like `openCache`, with other factories for the node's parts. */

@@ -1,10 +1,10 @@
 /**
- * Decides whether clients should be sent to a running node. The server's `/readyz` and the simulator both use
+ * Decides whether clients should be sent to a running node. The lifecycle and the simulator both use
  * this decision.
  */
-import { includes } from "../base/configuration.ts";
+import { type Configuration, includes } from "../base/configuration.ts";
 import { majorityOf } from "../replication/membership/placement.ts";
-import type { Cache } from "./cache.ts";
+import type { CacheState } from "../base/state.ts";
 import { replicaOf } from "./replica.ts";
 
 export const WATCH_LINKS = Symbol("watch links");
@@ -17,12 +17,18 @@ export interface WithLinks {
   readonly [WATCH_LINKS]?: () => () => string | null;
 }
 
+export interface WatchedCache extends WithLinks {
+  readonly self: string;
+  members(): Configuration;
+  getStateSnapshot(): CacheState;
+}
+
 /**
  * Call this once, when the node has started. The returned function says why the node is not ready, or null if
  * it is. A node that can read no key turns unready within three times `timing.healthMs + timing.deadlineMs`,
  * with or without client traffic.
  */
-export function watchReadiness(cache: Cache & WithLinks): () => string | null {
+export function watchReadiness(cache: WatchedCache): () => string | null {
   const readError = replicaOf(cache)?.startReadProbe();
   const linkProblem = cache[WATCH_LINKS]?.();
   return () =>
@@ -33,7 +39,7 @@ export function watchReadiness(cache: Cache & WithLinks): () => string | null {
 }
 
 /** A disk that is only full leaves the node ready, because reads and deletes must still reach it. */
-function diskProblem(cache: Cache): string | null {
+function diskProblem(cache: WatchedCache): string | null {
   const { problem, error } = cache.getStateSnapshot().stats.disk ?? {};
   return problem === "failed" ? `the node cannot write its journal: ${error}` : null;
 }
@@ -42,7 +48,7 @@ function diskProblem(cache: Cache): string | null {
  * Returns why the node is not ready if it is no longer a member or cannot reach a majority, and otherwise
  * null.
  */
-function membershipProblem(cache: Cache): string | null {
+export function membershipProblem(cache: WatchedCache): string | null {
   const { members } = cache.members();
   if (!includes(members, cache.self)) return "the node is no longer a member of the cluster";
   const { nodes } = cache.getStateSnapshot();
@@ -53,10 +59,10 @@ function membershipProblem(cache: Cache): string | null {
   return `the node needs ${needed} of ${others.length} other nodes, and has no answer from ${silent.join(", ")}`;
 }
 
-function readProblem(cache: Cache, error: string | null): string | null {
+function readProblem(cache: WatchedCache, error: string | null): string | null {
   if (error === null) return null;
   const problem = `the node cannot serve requests: ${error}`;
   return cache.members().members.length === 1
     ? problem
-    : `${problem}. Check /readyz of the other members: a member that has lost its data cannot vote until it has caught up`;
+    : `${problem}. Check the readiness (/readyz) of the other members: a member that has lost its data cannot vote until it has caught up`;
 }

@@ -48,6 +48,7 @@ export const SETUP_OPTIONS: readonly string[] = Object.keys({
   ttlJitter: true,
   serializer: true,
   onEvent: true,
+  onProblem: true,
   hooks: true,
 } satisfies Record<keyof CacheOptions, true>);
 
@@ -57,8 +58,9 @@ export function completeOptions(setup: CacheSetup | undefined): CacheOptions {
   if (others.disk !== undefined) requireMethods("disk", others.disk, DISK);
   if (others.journal !== undefined) requireMethods("journal", others.journal, JOURNAL);
   if (others.serializer !== undefined) requireMethods("serializer", others.serializer, SERIALIZER);
-  if (others.onEvent !== undefined && typeof others.onEvent !== "function") {
-    throw invalid("onEvent", describe(others.onEvent), "a function");
+  for (const name of ["onEvent", "onProblem"] as const) {
+    if (others[name] !== undefined && typeof others[name] !== "function")
+      throw invalid(name, describe(others[name]), "a function");
   }
   return {
     transport: transport === undefined ? aloneTransport() : requireTransport(transport),

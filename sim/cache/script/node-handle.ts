@@ -28,6 +28,7 @@ const SYNCHRONOUS: Readonly<Record<SyncMethod, true>> = {
   getAuditLog: true,
   subscribe: true,
   getStateSnapshot: true,
+  whyNotReady: true,
 };
 
 /**

@@ -27,7 +27,7 @@ const SILENCE_MS_MAX = 60_000;
 /**
  * Maps wildcard bind addresses to loopback, because these commands may be run with the node's own settings.
  */
-const LOOPBACK_FOR: Readonly<Record<string, string>> = { "0.0.0.0": "127.0.0.1", "::": "::1" };
+export const LOOPBACK_FOR: Readonly<Record<string, string>> = { "0.0.0.0": "127.0.0.1", "::": "::1" };
 
 /** @throws UsageError if the node cannot be reached, or rejects the password */
 export async function connectToNode(settings: Settings, platform: Platform): Promise<NodeConnection> {

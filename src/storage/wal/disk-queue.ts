@@ -5,6 +5,7 @@
 import type { Computer } from "./file-system.ts";
 import { type AppendPurpose, DiskError } from "./disk.ts";
 import { LogFile, NO_BYTES } from "./log-file.ts";
+import { LogFolder } from "./log-folder.ts";
 
 interface Job {
   /** Consecutive appends and syncs are batched, while an `other` job runs alone. */
@@ -23,6 +24,7 @@ interface AppendRun {
 
 export class DiskQueue {
   readonly log: LogFile;
+  readonly folder: LogFolder;
   /** Settles when the running background compaction no longer needs the folder. */
   compacting: Promise<unknown> | null = null;
   private jobs: Job[] = [];
@@ -30,8 +32,9 @@ export class DiskQueue {
   private closed: Promise<void> | null = null;
 
   constructor(computer: Computer, folder: string, bytesPerPart: number) {
+    this.folder = new LogFolder(computer, folder);
     this.log = new LogFile(computer, folder, bytesPerPart, {
-      close: () => this.close(),
+      close: () => (this.folder.hasUser ? this.folder.evictUser().then(() => this.close()) : this.close()),
       onSyncFailure: (problem) => this.rejectQueued(problem),
     });
   }
@@ -69,6 +72,7 @@ export class DiskQueue {
   }
 
   close(): Promise<void> {
+    this.folder.noteClosed();
     return (this.closed ??= this.runAlone(() => this.log.close(this.compacting)));
   }
 

@@ -1,6 +1,6 @@
 /**
  * A `Disk` that stores the file `log` in a dedicated folder. Only one process may use the folder at a time.
- * Within a process, a second disk on the same folder closes the first.
+ * Within a process, a second disk on the same folder closes the first, and stops its node.
  */
 import { resolve as absolutePath } from "node:path";
 import { InvalidArgumentError } from "../../base/errors.ts";
@@ -11,10 +11,11 @@ import { keepDamagedFile } from "./damaged-file.ts";
 import type { Disk, DiskReserve } from "./disk.ts";
 import { DiskQueue } from "./disk-queue.ts";
 import { NO_BYTES } from "./log-file.ts";
+import { FOLDER } from "./log-folder.ts";
 import { BASE_BYTES } from "./reserved-space.ts";
 
 export interface FileDisk extends Disk {
-  /** Waits for all queued calls, and then closes the file. Later calls are rejected. */
+  /** Waits for all queued calls, and then closes the file. Later calls are rejected, and the node stops. */
   close(): Promise<void>;
 }
 
@@ -49,6 +50,7 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
     return change;
   }
 
+  const internals = { [FOLDER]: queue.folder };
   return {
     async read(offset, bytesMax) {
       let found: Uint8Array = NO_BYTES;
@@ -88,6 +90,7 @@ export function createDiskOn(computer: Computer, folder: string, bytesPerPart: n
       }
     },
     close: () => queue.close(),
+    ...internals,
   };
 }
 

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createControlledClock, type Millis } from "@phyxius/clock";
 import { expect, onTestFinished, test } from "vitest";
-import { chainsOf, judge } from "../../../src/command/certificate-dates.ts";
+import { chainsOf, judge } from "../../../src/cluster/certificate-dates.ts";
 import { Certificates } from "../../../src/command/certificates.ts";
 import { TEST_IDENTITY } from "../../support/certificates.ts";
 

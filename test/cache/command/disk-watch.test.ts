@@ -1,6 +1,6 @@
 import { createControlledClock, ms } from "@phyxius/clock";
 import { expect, onTestFinished, test } from "vitest";
-import { DiskWatch } from "../../../src/command/disk-watch.ts";
+import { DiskWatch } from "../../../src/node/lifecycle/disk-watch.ts";
 import { type OpenFile, PENDING_WRITES } from "../../../src/storage/wal/file-system.ts";
 
 const HUNG = "the disk of /data has not completed a sync for 5 s or more: it does not respond";

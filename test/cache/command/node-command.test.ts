@@ -68,7 +68,7 @@ test("a node that stops on a failed invariant logs the error and exits with code
   const { process, heard } = createProcess();
   const [ready, failed] = [heard('"ready"'), heard("the node stopped itself")];
   const ended = runNode(SETTINGS, process, async () => {
-    const cache = createCache({ policy });
+    const cache = createCache({ policy, onProblem() {} });
     return { cache, leave: () => cache.stop() };
   });
   await ready;
@@ -121,7 +121,7 @@ test("a node that gets SIGTERM while joining leaves the cluster before it exits"
 
 test("/readyz returns 503 while the node cannot write its write-ahead log", async () => {
   const disk = new FakeDisk();
-  const cache = await openCache({ policy: "paxos", disk, durability: "journal" });
+  const cache = await openCache({ policy: "paxos", disk, durability: "journal", onProblem() {} });
   const { process, heard } = createProcess();
   const [ready, broken, mended] = ['"ready"', "cannot write its journal", "journal again"].map(heard);
   const ended = runNode(SETTINGS, process, async () => ({ cache, leave: () => cache.stop() }));
@@ -183,7 +183,7 @@ test("a node is not ready while it is not a member", async () => {
 test("a node whose disk is full logs an error, counts rejected writes, and stays ready", async () => {
   const disk = new FakeDisk();
   const timing = { statisticsMs: 20 };
-  const cache = await openCache({ policy: "paxos", disk, durability: "journal", timing });
+  const cache = await openCache({ policy: "paxos", disk, durability: "journal", onProblem() {}, timing });
   await cache.set("k", "v");
   const { process, heard } = createProcess();
   const [ready, full] = [heard('"ready"'), heard("disk of the journal is full")];
@@ -232,10 +232,13 @@ test("/readyz gives the reason while a node waits for its cluster or the cluster
     const response = await fetch(url);
     return [response.status, await response.text()];
   };
+  const page = async (path: string) => (await fetch(new URL(path, url))).text();
   const cache = createCache({ policy: "paxos" });
   let members: Pick<ReturnType<typeof cache.members>, "previous"> = { previous: [] };
   const ended = runNode({ ...SETTINGS, httpPort }, process, async (_settings, _log, onProblem) => {
     expect(await readiness()).toEqual([503, "the node is starting\n"]);
+    expect(await page("/metrics")).toContain("phyxius_cache_ready 0\n");
+    expect(await page("/safe-to-stop")).toContain("the node is starting");
     onProblem({ code: "waiting", address: null, message: "nobody is there" });
     expect(await readiness()).toEqual([503, "nobody is there\n"]);
     onProblem({ code: "lost-memory", address: null, message: "stop all nodes" });
@@ -246,6 +249,7 @@ test("/readyz gives the reason while a node waits for its cluster or the cluster
   expect(await readiness()).toEqual([503, "stop all nodes\n"]);
   members = { previous: null };
   expect(await readiness()).toEqual([200, "ok\n"]);
+  expect(await page("/metrics")).toContain("phyxius_cache_ready 1\n");
   // What was said of one change is not true of the next.
   members = { previous: [] };
   expect(await readiness()).toEqual([200, "ok\n"]);

@@ -103,7 +103,7 @@ async function endAll(): Promise<void> {
   expect(await Promise.all(codes)).toEqual([0, 0, 0]);
 }
 
-test("the Compose file starts a cluster, and its health check passes only while the node runs", async () => {
+test("the Compose file starts a cluster, whose health check and safe-to-stop follow its nodes", async () => {
   const ports = [...(await start(composeDeployment())).values()];
   await askAsClient(ports);
   const file = parse(readFileSync(deployPath("compose.yaml"), "utf8"));
@@ -115,6 +115,17 @@ test("the Compose file starts a cluster, and its health check passes only while 
       execFile(process.execPath, asked, (error) => resolve(error?.code ?? 0));
     });
   expect(await check(ports[0]?.[7379])).toBe(0);
+  const recipe = (...flags: string[]): Promise<unknown> =>
+    new Promise((resolve) => {
+      const env = { PHYXIUS_HTTP_PORT: String(ports[0]?.[7379]) };
+      execFile(process.execPath, [program, "safe-to-stop", ...flags], { env }, (error, stdout, stderr) =>
+        resolve([error?.code ?? 0, stdout + stderr]),
+      );
+    });
+  expect(await recipe("--wait", "5m")).toEqual([0, expect.stringContaining("all other members are ready")]);
+  children[2]?.kill("SIGSTOP");
+  expect(await recipe()).toEqual([1, expect.stringMatching(/not safe to stop: .*cache-3 is down/)]);
+  children[2]?.kill("SIGCONT");
   await endAll();
   expect(await check(ports[0]?.[7379])).toBe(1);
 });

@@ -91,7 +91,7 @@ test("within one process, reopening a log folder takes it over, and the first ca
   const cache = await openCache({ durability: "journal", disk });
   expect(await cache.get("k")).toBe(1);
   await expect(before.set("k", 2, undefined, { deadlineMs: 200 })).rejects.toMatchObject({
-    code: "indeterminate",
+    code: "stopped",
   });
   expect(await cache.get("k")).toBe(1);
   await Promise.all([before.stop(), cache.stop()]);

@@ -84,6 +84,14 @@ function refusal(
 }
 
 describe("phyxius-cache", () => {
+  test("keeps running when the reader of its log has gone", async () => {
+    const { child } = await startNode();
+    child.stdout?.destroy();
+    // The node logs that it is stopping, and must still get to the end of its shutdown.
+    child.kill("SIGTERM");
+    expect(await once(child, "exit")).toEqual([0, null]);
+  });
+
   test.runIf(process.platform === "linux")(
     "turns unready when its disk hangs, and still ends on SIGTERM",
     async () => {

@@ -8,10 +8,10 @@
  */
 import { join } from "node:path";
 import { type Clock, inBackground, ms, type TimerHandle } from "@phyxius/clock";
-import { messageOf } from "../base/errors.ts";
-import { COMPUTER, type Computer, PENDING_WRITES } from "../storage/wal/file-system.ts";
-import { isOutOfSpace } from "../storage/wal/folders.ts";
-import type { Log } from "./log.ts";
+import { messageOf } from "../../base/errors.ts";
+import { COMPUTER, type Computer, PENDING_WRITES } from "../../storage/wal/file-system.ts";
+import { isOutOfSpace } from "../../storage/wal/folders.ts";
+import type { Log } from "../../base/observe/reports.ts";
 
 /**
  * The period of the watch's timer. Disk delays are measured by counting its ticks, not by the clock, so that
@@ -55,9 +55,22 @@ export class DiskWatch {
   /** Starts writing probe files. Until this is called, the watch only observes the node's own writes. */
   startProbes(): void {
     this.isProbing = true;
-    this.startProbe();
   }
 
+  /** Syncs the probe file now, and resolves to the error or null. Stays pending while the disk hangs. */
+  async probeNow(): Promise<string | null> {
+    this.startProbe();
+    await Promise.allSettled([this.runningProbe, ...PENDING_WRITES]);
+    return this.probeError;
+  }
+
+  /** Ends the watch without waiting for a disk that is known to hang. */
+  async cancel(): Promise<void> {
+    this.timer.cancel();
+    if (!this.isHung) await this.runningProbe;
+  }
+
+  /** Ends the watch when all disk calls have returned. Until then, `isHung` stays up to date. */
   async stop(): Promise<void> {
     this.isProbing = false;
     await Promise.allSettled([this.runningProbe, ...PENDING_WRITES]);

@@ -5,14 +5,22 @@
 import { X509Certificate } from "node:crypto";
 import { rootCertificates } from "node:tls";
 
-export interface Validity {
+interface Validity {
   readonly name: string;
   readonly fromMs: number;
   readonly untilMs: number;
 }
 
 /** The node's own certificate, followed by its issuers. */
-export type Chain = readonly Validity[];
+export type Chain = readonly Candidate[];
+
+/** The names by which the user knows the certificate and the CA, for messages. */
+export interface Sources {
+  readonly cert: string;
+  readonly ca: string;
+}
+
+export const FLAG_SOURCES: Sources = { cert: "--tls-cert", ca: "--tls-ca" };
 
 interface Candidate extends Validity {
   readonly certificate: X509Certificate;
@@ -44,11 +52,11 @@ function parse(pem: string, source: string): Candidate[] {
  * Returns every chain from the first certificate of `cert` to a root, or as far as the issuers are known.
  * There are several chains when a CA was renewed or cross-signed, and one valid chain suffices.
  */
-export function chainsOf(cert: string, ca: string | undefined): Chain[] {
-  const [own, ...intermediates] = parse(cert, "--tls-cert");
+export function chainsOf(cert: string, ca: string | undefined, sources = FLAG_SOURCES): Chain[] {
+  const [own, ...intermediates] = parse(cert, sources.cert);
   if (own === undefined) return [];
   const authorities =
-    ca === undefined ? parse(rootCertificates.join("\n"), "the public CAs") : parse(ca, "--tls-ca");
+    ca === undefined ? parse(rootCertificates.join("\n"), "the public CAs") : parse(ca, sources.ca);
   const candidates = [...intermediates, ...authorities];
 
   function extend(chain: readonly Candidate[]): Chain[] {
@@ -68,6 +76,20 @@ export function chainsOf(cert: string, ca: string | undefined): Chain[] {
     return authorities.map((authority) => [...chain, authority]);
   }
   return extend([own]);
+}
+
+/** Returns the chains in which each certificate is signed by the next, up to a root that is in `ca`. */
+export function trustedChainsOf(cert: string, ca: string): Chain[] {
+  const roots = parse(ca, "").map(({ certificate }) => certificate.fingerprint256);
+  return chainsOf(cert, ca).filter((chain) =>
+    chain.every(({ certificate }, index) => {
+      const issuer = chain[index + 1]?.certificate;
+      if (issuer === undefined)
+        return certificate.subject === certificate.issuer && roots.includes(certificate.fingerprint256);
+      const maySign = issuer.ca || roots.includes(issuer.fingerprint256);
+      return maySign && certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
+    }),
+  );
 }
 
 export interface CertificateVerdict {

@@ -1,0 +1,43 @@
+/** The command `safe-to-stop`: a client of a node's `/safe-to-stop`, for images that have no `curl`. */
+import { get, type IncomingMessage } from "node:http";
+import { text } from "node:stream/consumers";
+import { setTimeout as sleep } from "node:timers/promises";
+import { messageOf } from "../base/errors.ts";
+import { LOOPBACK_FOR } from "./backup/node-connection.ts";
+import { HTTP_PORT } from "./health.ts";
+import type { Settings } from "./settings.ts";
+
+const RETRY_MS = 1000;
+const RESPONSE_MS_MAX = 30_000;
+
+/** @throws Error with the reasons, if stopping the node is still not safe after `waitMs` */
+export async function requireSafeToStop(
+  { host = "127.0.0.1", httpPort = HTTP_PORT }: Settings,
+  waitMs: number,
+  print: (line: string) => void,
+): Promise<void> {
+  const endMs = performance.now() + waitMs;
+  let printed: string | null = null;
+  for (;;) {
+    const reason = await askNode(LOOPBACK_FOR[host] ?? host, httpPort);
+    if (reason === null) return print("safe to stop: all other members are ready");
+    if (performance.now() >= endMs) throw new Error(`not safe to stop: ${reason}`);
+    if (reason !== printed) print(`waiting: ${(printed = reason)}`);
+    await sleep(RETRY_MS);
+  }
+}
+
+async function askNode(host: string, port: number): Promise<string | null> {
+  try {
+    const signal = AbortSignal.timeout(RESPONSE_MS_MAX);
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      get({ host, port, path: "/safe-to-stop", signal }, resolve).on("error", reject);
+    });
+    const body = (await text(response)).trim();
+    if (response.statusCode === 200 && body === "ok") return null;
+    if (response.statusCode === 503) return body;
+    return `${host}:${port} does not have this check. If it runs an earlier release, check /readyz of all members instead`;
+  } catch (error) {
+    return `cannot ask ${host}:${port}: ${messageOf(error)}. Check that the node runs, and check --host and --http-port`;
+  }
+}
