@@ -21,7 +21,8 @@ const LIMIT_MS = 120_000;
 
 /**
  * @param {string} old a built checkout @param {string} policy
- * @param {boolean} hasIdentity whether that release has cluster identities; if not, leftover folders are tried
+ * @param {boolean} hasIdentity whether that release has cluster identities; if not, leftover folders are
+ * tried
  */
 export async function upgradeServers(old, policy, hasIdentity) {
   const servers = await createServers(policy);

@@ -1,6 +1,6 @@
 /**
- * Tracks the calls that an application has made, so that `leave` can finish them. It wraps the public methods,
- * because one call may consist of many operations and of waits between them, as `getOrLoad` does.
+ * Tracks the calls that an application has made, so that `leave` can finish them. It wraps the public
+ * methods, because one call may consist of many operations and of waits between them, as `getOrLoad` does.
  */
 import type { Clock } from "@phyxius/clock";
 import { after } from "../base/timers.ts";
@@ -59,7 +59,9 @@ export class ApplicationCalls {
     return { ...api, ...Object.fromEntries(tracked) };
   }
 
-  /** Returns a new promise, so that a rejection that the application ignores is still an unhandled rejection. */
+  /**
+   * Returns a new promise, so that a rejection that the application ignores is still an unhandled rejection.
+   */
   private trackResult(result: unknown): unknown {
     if (!(result instanceof Promise)) return result;
     const { batch } = this;

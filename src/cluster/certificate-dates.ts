@@ -80,13 +80,13 @@ export function chainsOf(cert: string, ca: string | undefined, sources = FLAG_SO
 
 /** Returns the chains in which each certificate is signed by the next, up to a root that is in `ca`. */
 export function trustedChainsOf(cert: string, ca: string): Chain[] {
-  const roots = parse(ca, "").map(({ certificate }) => certificate.fingerprint256);
+  const roots = new Set(parse(ca, "").map(({ certificate }) => certificate.fingerprint256));
   return chainsOf(cert, ca).filter((chain) =>
     chain.every(({ certificate }, index) => {
       const issuer = chain[index + 1]?.certificate;
       if (issuer === undefined)
-        return certificate.subject === certificate.issuer && roots.includes(certificate.fingerprint256);
-      const maySign = issuer.ca || roots.includes(issuer.fingerprint256);
+        return certificate.subject === certificate.issuer && roots.has(certificate.fingerprint256);
+      const maySign = issuer.ca || roots.has(issuer.fingerprint256);
       return maySign && certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
     }),
   );

@@ -2,7 +2,8 @@
  * Decides whether peers would reject a renewed certificate. Established connections hide such a certificate
  * until a node restarts, so it must be caught when it is loaded.
  *
- * Only a requirement that the present certificate meets counts, because an unusual setup may work without one.
+ * Only a requirement that the present certificate meets counts, because an unusual setup may work without
+ * one.
  */
 import type { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";

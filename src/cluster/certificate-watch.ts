@@ -49,7 +49,9 @@ export class CertificateWatch {
     return this.verdict().expiring.untilMs;
   }
 
-  /** Adopts a renewal, logs any change in validity or an approaching expiry, and returns the identity to use. */
+  /**
+   * Adopts a renewal, logs any change in validity or an approaching expiry, and returns the identity to use.
+   */
   readonly check = (): TlsIdentity => {
     let failure: string | null = null;
     try {

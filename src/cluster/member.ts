@@ -74,7 +74,9 @@ export interface MemberOptions extends Omit<MemberContext, "self" | "neighbours"
   readonly clockSkewMsMax: number;
   readonly cache: MemberCacheOptions;
   readonly signal?: AbortSignal | undefined;
-  /** The calls that `leave` finishes. A server has none, because it drains whole requests before it leaves. */
+  /**
+   * The calls that `leave` finishes. A server has none, because it drains whole requests before it leaves.
+   */
   readonly calls?: ApplicationCalls | undefined;
   /** Wraps the transport, so that a simulation can observe the messages between the cache and its peers. */
   readonly watch?: ((transport: Transport) => Transport) | undefined;
@@ -84,11 +86,11 @@ export interface ClusterCache extends Cache {
   /** The address on which this node listens for peers. */
   readonly endpoint: Endpoint;
   /**
-   * Turns unready, finishes the calls that were already made, hands off this node's data to the other members,
-   * and then stops. No acknowledged write is lost.
-   * @param options.limitMs the node stops after this time even if the handoff is incomplete. Pending calls get
-   * up to half of it. By default they get 5 s, and the handoff gets 10 s plus 1 s for every 5,000 records,
-   * extended up to tenfold while the peers are still copying.
+   * Turns unready, finishes the calls that were already made, hands off this node's data to the other
+   * members, and then stops. No acknowledged write is lost.
+   * @param options.limitMs the node stops after this time even if the handoff is incomplete. Pending calls
+   * get up to half of it. By default they get 5 s, and the handoff gets 10 s plus 1 s for every 5,000
+   * records, extended up to tenfold while the peers are still copying.
    */
   leave(options?: { readonly limitMs?: number | undefined }): Promise<void>;
 }

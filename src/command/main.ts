@@ -11,7 +11,8 @@ import type { startNode } from "./start-node.ts";
 export async function main(process: NodeJS.Process, start?: typeof startNode): Promise<void> {
   let isIncomplete = false;
   process.stdout.on("error", (error: Error) => {
-    // Keep running and warn once. A node must outlive the reader of its log, and a full disk under its log file.
+    // Keep running and warn once. A node must outlive the reader of its log, and a full disk under its log
+    // file.
     if (!isIncomplete) process.stderr.write(`cannot write the output: ${error.message}\n`);
     isIncomplete = true;
   });

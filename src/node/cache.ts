@@ -174,8 +174,8 @@ export interface Cache extends KeyedOperations {
   /** The whole present state, which is immutable. O(1). */
   getStateSnapshot(): CacheState;
   /**
-   * Returns why this node should get no requests now, or null if it is ready. Use it for a readiness probe. On
-   * a node of `createCache` or `openCache`, the first call starts periodic test reads.
+   * Returns why this node should get no requests now, or null if it is ready. Use it for a readiness probe.
+   * On a node of `createCache` or `openCache`, the first call starts periodic test reads.
    */
   whyNotReady(): string | null;
   /**

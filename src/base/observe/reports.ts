@@ -1,4 +1,6 @@
-/** How a node tells its operator about trouble: as lines of a server's log, or as problems in an application. */
+/**
+ * How a node tells its operator about trouble: as lines of a server's log, or as problems in an application.
+ */
 import type { ProblemCode } from "../errors.ts";
 
 type LogFields = Readonly<Record<string, string | number | boolean | undefined>>;

@@ -16,7 +16,9 @@ import { HEALTH_TOPIC, whyNotSafeToStop, whyUnreliable } from "./safe-to-stop.ts
 
 export const LIFECYCLE = Symbol("lifecycle");
 
-/** An unready node is reported at the second review in a row, so that a brief reconnection causes no report. */
+/**
+ * An unready node is reported at the second review in a row, so that a brief reconnection causes no report.
+ */
 const UNREADY_REVIEWS_MIN = 2;
 
 interface WatchOptions {
@@ -107,7 +109,9 @@ export class Lifecycle {
     this.node.operations.onEnd(() => timer.cancel());
   }
 
-  /** Stops a node that no longer owns its folder. It would otherwise serve values that its successor replaces. */
+  /**
+   * Stops a node that no longer owns its folder. It would otherwise serve values that its successor replaces.
+   */
   stopForLostFolder(reason: string): Promise<void> {
     if (this.stoppedError() === null) {
       this.stopReason = `the cache was stopped, because ${reason}`;
@@ -116,7 +120,9 @@ export class Lifecycle {
     return this.stop();
   }
 
-  /** Makes this node the folder's user until it stops. An open disk must not keep a stopped node in memory. */
+  /**
+   * Makes this node the folder's user until it stops. An open disk must not keep a stopped node in memory.
+   */
   useFolder(folder: LogFolder): void {
     this.node.operations.onEnd(() => folder.forgetUser());
     folder.setUser((reason) => this.stopForLostFolder(reason));

@@ -11,7 +11,7 @@
  * Windows. Other containers do not see that name, so it suffices only as `mayRelyOnName` says.
  */
 import { join } from "node:path";
-import type { Computer } from "./file-system.ts";
+import type { Computer, FileStatus } from "./file-system.ts";
 import { errorCode } from "./error-code.ts";
 import { messageOf } from "../../base/errors.ts";
 import { isOutOfSpace, makeDataPrivate } from "./folders.ts";
@@ -48,8 +48,7 @@ export async function lockFolder(
   giveUp: () => Promise<void>,
 ): Promise<FolderLock> {
   const { holders } = computer;
-  const { dev, ino } = await computer.stat(folder);
-  const id = `${dev}:${ino}`;
+  const id = idOf(await computer.stat(folder));
   const before = holders.get(id);
   holders.set(id, giveUp);
   const forget = (): void => {
@@ -98,7 +97,7 @@ async function lockAgainstProcesses(
     await claim(computer, folder, at, name);
   } catch (error) {
     const isInUse = error instanceof FolderInUseError;
-    if (!isInUse && named !== null && (await mayRelyOnName(computer, error))) return close;
+    if (!isInUse && named !== null && (await mayRelyOnName(computer, error, at("."), id))) return close;
     await close();
     if (isInUse) throw error;
     throw new FolderLockError(
@@ -120,17 +119,21 @@ async function listenOnName(computer: Computer, folder: string, id: string): Pro
 }
 
 /**
- * Whether the name alone may lock the folder: on a full disk, where a node must start to free space, and on a
- * system without /proc, such as Windows, where no other folder would work either.
+ * Whether the name alone may lock the folder. It may on a full disk, where a node must start to free space,
+ * and where no other folder would work either: on Windows, or if /proc does not lead to the folder.
  */
-async function mayRelyOnName(computer: Computer, error: unknown): Promise<boolean> {
-  return (
-    isOutOfSpace(error) ||
-    computer.stat("/proc/self/fd").then(
-      () => false,
-      () => true,
-    )
-  );
+async function mayRelyOnName(
+  computer: Computer,
+  error: unknown,
+  shortPath: string,
+  id: string,
+): Promise<boolean> {
+  if (isOutOfSpace(error) || process.platform === "win32") return true;
+  return (await computer.stat(shortPath).then(idOf, () => null)) !== id;
+}
+
+function idOf({ dev, ino }: FileStatus): string {
+  return `${dev}:${ino}`;
 }
 
 async function claim(

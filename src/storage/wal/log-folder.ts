@@ -1,11 +1,13 @@
 /**
- * Ties a node to the folder of its log. A hot reload opens the folder again while the earlier node still runs.
- * That node must stop, because it would not see the writes of its successor.
+ * Ties a node to the folder of its log. A hot reload opens the folder again while the earlier node still
+ * runs. That node must stop, because it would not see the writes of its successor.
  */
 import type { Disk } from "./disk.ts";
 import type { Computer } from "./file-system.ts";
 
-/** A registered symbol, because an application may keep its disk while a hot reload loads this module again. */
+/**
+ * A registered symbol, because an application may keep its disk while a hot reload loads this module again.
+ */
 export const FOLDER = Symbol.for("cache-sim.log-folder");
 
 type StopUser = (reason: string) => Promise<void>;
@@ -36,7 +38,9 @@ export class LogFolder {
     if (this.isClosed) this.noteClosed();
   }
 
-  /** Resolves when the node has stopped. Never rejects, since a failure of that node must not block the next. */
+  /**
+   * Resolves when the node has stopped. Never rejects, since a failure of that node must not block the next.
+   */
   async evictUser(reason = `a newer instance in this process has opened ${this.path}`): Promise<void> {
     const stop = this.stopUser;
     this.stopUser = null;
