@@ -128,13 +128,35 @@ export class StoreFullError extends CacheError {
 }
 
 /**
- * The loader threw an error, took too long, or returned an invalid value. `cause` is its error, if it threw
- * one. Nothing was stored. The next caller loads again, unless it sets `pauseMs`.
+ * The loader threw an error or took too long. `cause` is its error, whose other properties, such as `status`,
+ * are copied to this one. Nothing was stored. The next caller loads again, unless it sets `pauseMs`.
  */
 export class LoadError extends CacheError {
   constructor(message: string, cause: unknown) {
     super("load-failed", message);
     this.cause = cause;
+    copyMissingProperties(cause, this);
+  }
+}
+
+/** Includes inherited properties and getters, where HTTP libraries keep `status`. Methods are left out. */
+function copyMissingProperties(source: unknown, target: Error): void {
+  for (
+    let owner = source;
+    typeof owner === "object" && owner !== null;
+    owner = Object.getPrototypeOf(owner)
+  ) {
+    for (const name of Object.getOwnPropertyNames(owner)) {
+      if (name in target) continue;
+      try {
+        const value: unknown = Reflect.get(source as object, name);
+        const enumerable = owner === source && Object.prototype.propertyIsEnumerable.call(owner, name);
+        if (typeof value !== "function")
+          Object.defineProperty(target, name, { value, enumerable, writable: true, configurable: true });
+      } catch {
+        // A getter that throws must not replace the loader's error.
+      }
+    }
   }
 }
 
@@ -193,7 +215,13 @@ export class ConflictingChangeError extends CacheError {
 }
 
 export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
+  try {
+    // Plain objects are thrown too, and under Jest the errors of Node.js are no instances of `Error`.
+    const message = (error as { readonly message?: unknown } | null | undefined)?.message;
+    return typeof message === "string" ? message : String(error);
+  } catch {
+    return "an object that cannot be converted to text";
+  }
 }
 
 /** Problems that keep nodes from connecting or from serving requests, or that put their data at risk. */

@@ -19,7 +19,8 @@ import type { OperationHost } from "./host.ts";
 export const STALE_PAUSE_MS = 1000;
 /**
  * The TTL of the "no value" entry that replaces a stale value when its refresh yields nothing to cache. It
- * makes the stale value disappear at once.
+ * makes the stale value disappear at once. If the loader did find a value, the entry is stale from the start,
+ * so that readers get a miss.
  */
 const STALE_END_MS = 1;
 
@@ -134,14 +135,18 @@ export class Flights {
     } finally {
       limiter?.release(flight);
     }
-    const { json, ttlMs } = given;
+    const { json, unstorable } = given;
+    const ttlMs = unstorable === undefined ? given.ttlMs : 0;
     // Keep the value beyond its TTL only if the policy has a `fill` method. Other policies do not report
     // expiry times, so they cannot serve stale values.
     const spareMs = json === null || policy.fill === undefined ? 0 : staleMs;
     const endsStale = ttlMs === 0 && isStale;
     const lifetimeMs = endsStale ? STALE_END_MS : ttlMs === 0 ? 0 : ttlMs + spareMs;
+    const isNegative = json === null && unstorable === undefined;
     const text = encodeStored(
-      endsStale ? { json: null, staleMs: 0 } : { json, staleMs: spareMs, tags: tags ?? undefined },
+      endsStale
+        ? { json: null, staleMs: isNegative ? 0 : STALE_END_MS }
+        : { json, staleMs: spareMs, tags: tags ?? undefined },
     );
     const isStored =
       lifetimeMs > 0 &&
@@ -149,7 +154,13 @@ export class Flights {
       tags !== null &&
       (await this.store(operation, text, lifetimeMs, seenVersion, isOutdated));
     state.swap((current) => countLoading(current, "loads"));
-    emit({ type: "cache.load.completed", operation: id, key, isStored, isNegative: json === null });
+    if (unstorable !== undefined) {
+      const { problem } = unstorable;
+      state.swap((current) => countLoading(current, "unstorable"));
+      emit({ type: "cache.load.completed", operation: id, key, isStored: false, isNegative, problem });
+      return { json, ttlMs: given.ttlMs, isStored: false, unstorable };
+    }
+    emit({ type: "cache.load.completed", operation: id, key, isStored, isNegative });
     return { json, ttlMs, isStored };
   }
 

@@ -261,8 +261,9 @@ class SharedLoads {
   /** Whether this node can decode the stored value. If not, a load replaces it. */
   private isReadable(stored: string): boolean {
     try {
-      const { json } = decodeStored(stored);
-      if (json !== null) this.node.values.decode(json);
+      const { json, staleMs } = decodeStored(stored);
+      if (json === null) return staleMs === 0;
+      this.node.values.decode(json);
       return true;
     } catch (error) {
       if (error instanceof UnreadableValueError) return false;
@@ -300,13 +301,16 @@ class SharedLoads {
         watched === undefined ? ending() : Promise.race([ending(), watched.raised]),
       );
       if (end === undefined) return undefined;
-      const { json, ttlMs, isStored, found } = end;
+      const { json, ttlMs, isStored, found, unstorable } = end;
       // A value that was found in the cache may have expired while this caller waited.
       if (found !== undefined && !this.client.isFresh(found)) return undefined;
       // Record until when the result may be shared. Treat a TTL of 0 as 1 ms, so that the caller that started
       // the load still gets its value.
       if (flight.overMonoMs === Number.POSITIVE_INFINITY)
         flight.overMonoMs = flight.startMonoMs + (ttlMs || 1);
+      // A value that cannot be encoded cannot be copied either, so its callers share it.
+      if (json === null && unstorable !== undefined)
+        return { status: "loaded", value: unstorable.value as T, isStored };
       if (json === null) return { status: "negative" };
       const value = values.decode<T>(json);
       if (found === undefined) return { status: "loaded", value, isStored };

@@ -104,9 +104,10 @@ export class ReadRunner {
     const { json, staleMs, tags } = decodeStored(found.value);
     noteHit?.(key);
     if (json === null) {
-      state.swap((current) => countLoading(current, "negatives"));
+      // An entry with a stale period only displaces an old value: see `STALE_END_MS`.
+      if (staleMs === 0) state.swap((current) => countLoading(current, "negatives"));
       this.missed(operation);
-      return { status: "negative" };
+      return { status: staleMs === 0 ? "negative" : "miss" };
     }
     if (staleMs > 0 && expireAtMs !== undefined && ttl.remainingMs({ expireAtMs }) <= staleMs) {
       if (!acceptStale) {

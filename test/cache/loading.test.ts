@@ -96,17 +96,6 @@ describe("sharing one load between concurrent callers", () => {
     });
   });
 
-  test("a loader result that cannot be serialized fails with LoadError, and nothing is stored", async () => {
-    const cache = start();
-    const cycle: unknown[] = [];
-    cycle.push(cycle);
-    for (const junk of [1n, cycle, Number.NaN, () => {}, Symbol("x")]) {
-      const error: unknown = await cluster.await(cache.getOrLoad("k", () => junk).catch((thrown) => thrown));
-      expect(error).toBeInstanceOf(LoadError);
-    }
-    expect(await cluster.await(cache.lookup("k"))).toEqual({ status: "miss" });
-  });
-
   test("one caller's timeout does not cancel the load for other callers", async () => {
     const cache = start();
     const loader = heldLoader<string>();

@@ -69,15 +69,6 @@ describe("a value that JSON cannot represent", () => {
     };
     await expect(cache.set("k", value)).rejects.toMatchObject({ code: "invalid-value" });
   });
-
-  test("is rejected with its path when a loader returns it", async () => {
-    cache = createCache();
-    const loading = cache.getOrLoad("k", () => ({ at: new Date(0) }));
-    await expect(loading).rejects.toMatchObject({
-      code: "load-failed",
-      message: expect.stringContaining("value.at cannot be kept"),
-    });
-  });
 });
 
 describe("the default serializer", () => {
@@ -200,12 +191,12 @@ describe("a custom serializer", () => {
 });
 
 describe("binary values", () => {
-  test("round-trip as a Uint8Array with its own buffer", async () => {
+  test("round-trip with their class and their own memory", async () => {
     cache = createCache();
     const bytes = Uint8Array.from({ length: 256 }, (_, byte) => byte);
     await cache.set("k", Buffer.from(bytes));
     const found = await cache.get<Uint8Array>("k");
-    expect(found).toEqual(bytes);
+    expect(found).toEqual(Buffer.from(bytes));
     expect(found?.buffer.byteLength).toBe(256);
   });
 

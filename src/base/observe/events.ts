@@ -83,6 +83,8 @@ export type CacheEvent =
       readonly isStored: boolean;
       /** True if the loader reported that there is no value. */
       readonly isNegative: boolean;
+      /** Why the value cannot be stored, if it is too large or cannot be encoded. */
+      readonly problem?: string;
     })
   | (OfOperation & Failed & { readonly type: "cache.load.error" })
   | (OfOperation & { readonly type: "cache.load.shed"; readonly reason: "queue-full" | "no-callers" })

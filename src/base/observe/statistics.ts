@@ -52,6 +52,8 @@ export interface LoadingCounts {
   readonly loadErrors: number;
   /** Loads that never ran because of `limits.loadsMax`. Absent until there is one. */
   readonly shed?: number;
+  /** Loads whose value was too large to store, or could not be encoded. Absent until there is one. */
+  readonly unstorable?: number;
 }
 
 /** One node's failover counters, for a policy with primaries. */

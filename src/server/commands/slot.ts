@@ -178,5 +178,5 @@ export function storedFormOf(value: unknown): unknown {
   if (typeof value !== "string" || value.length * ESCAPE_BYTES + 2 <= JSON_BYTES_MAX) return value;
   const base64Bytes = (Buffer.byteLength(value) * 4) / 3;
   const isBytes = base64Bytes < JSON_BYTES_MAX && Buffer.byteLength(JSON.stringify(value)) > JSON_BYTES_MAX;
-  return isBytes ? bytesOf(value) : value;
+  return isBytes ? new Uint8Array(bytesOf(value)) : value;
 }

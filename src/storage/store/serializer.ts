@@ -26,6 +26,8 @@ export interface Serializer {
 export interface Values {
   /** @throws InvalidArgumentError if the value is too large, or would not survive encoding unchanged */
   encode(value: unknown): string;
+  /** Like `encode`, but leaves it to the caller to check the size. */
+  encodeAnySize(value: unknown): string;
   /**
    * Captures a value for a later `encode`, so that the program may mutate it while a write waits. An invalid
    * value is returned unchanged, so that `encode` rejects it then.
@@ -51,12 +53,15 @@ const QUOTE = 0x22;
 const MARK = "=";
 /** The prefix of a binary value, which follows in Base64. */
 const BYTES = "=\u0000bytes:";
+/** Follows the Base64 of a `Buffer`. Earlier releases ignore whitespace there, and read a `Uint8Array`. */
+const BUFFER_SUFFIX = " ";
 
 export function createValues(serializer: Serializer | undefined, limits: Limits): Values {
   function textOf(value: unknown): string {
     if (serializer === undefined) {
       if (typeof value === "string") return JSON.stringify(value);
-      return isUint8Array(value) ? BYTES + base64Of(value) : (jsonOfCollection(value) ?? jsonOf(value));
+      if (!isUint8Array(value)) return jsonOfCollection(value) ?? jsonOf(value);
+      return BYTES + base64Of(value) + (Buffer.isBuffer(value) ? BUFFER_SUFFIX : "");
     }
     let text: unknown;
     try {
@@ -83,12 +88,16 @@ export function createValues(serializer: Serializer | undefined, limits: Limits)
   function encode(value: unknown): string {
     if (value instanceof KeptValue) return value.text;
     const text = textOf(value);
+    // A `Buffer` that exactly fills the limit has no space for its suffix, and is stored as plain bytes.
+    if (text.length === limits.valueBytesMax + 1 && serializer === undefined && Buffer.isBuffer(value))
+      return text.slice(0, -1);
     requireSize(text, limits);
     return text;
   }
 
   return {
     encode,
+    encodeAnySize: textOf,
     keep(value) {
       try {
         return new KeptValue(encode(value));
@@ -133,7 +142,8 @@ function base64Of({ buffer, byteOffset, byteLength }: Uint8Array): string {
 
 /** Copies the bytes into their own memory, because small `Buffer`s share a pool with unrelated data. */
 function bytesOf(base64: string): Uint8Array {
-  return new Uint8Array(Buffer.from(base64, "base64"));
+  const bytes = new Uint8Array(Buffer.from(base64.trimEnd(), "base64"));
+  return base64.endsWith(BUFFER_SUFFIX) ? Buffer.from(bytes.buffer) : bytes;
 }
 
 function refusal(problem: string): InvalidArgumentError {

@@ -49,11 +49,13 @@ export function drawLoad(pick: RandomInt, hasVersions: boolean): DrawnLoad {
     waitForOthersMs: oneOf(pick, [undefined, 0, 500]),
     whenUnavailable: oneOf(pick, [undefined, "load", "fail"] as const),
   };
+  // NaN cannot be stored, but the caller receives it.
+  const isUnstorable = failure === "gives NaN";
   return {
-    failure,
+    failure: isUnstorable ? null : failure,
     value,
     tookMs: failure === "throws" ? 0 : failure === "is late" ? LOAD_MS + 1 : 3 + pick(LOAD_MS - 3),
-    freshMs: isNone ? (negativeTtlMs ?? 0) : (ttlMs ?? DEFAULT_TTL_MS),
+    freshMs: isUnstorable ? 0 : isNone ? (negativeTtlMs ?? 0) : (ttlMs ?? DEFAULT_TTL_MS),
     staleMs: isNone || !hasVersions ? 0 : (staleMs ?? 0),
     options,
   };

@@ -82,6 +82,7 @@ function requireTraces(seen: WatchedLoad, status: Status, load: DrawnLoad | null
   if (load?.failure === null) {
     events.push("started", load.value === undefined ? "no value" : "a value");
     counted.push("loads");
+    if (Number.isNaN(load.value)) counted.push("unstorable");
   } else if (load !== null) {
     events.push("started", "load-failed");
     counted.push("loadErrors", "load-failed");

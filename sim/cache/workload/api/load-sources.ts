@@ -30,7 +30,7 @@ const PAUSE_MS = 100;
 
 type Call = (part: Namespace, key: string, options: LoadOptions) => Promise<unknown>;
 
-/** Calls whose loaders throw, or return something that cannot be stored. */
+/** Calls whose loaders throw, or whose TTL or batch result is invalid. */
 const FAILING: readonly Call[] = [
   (part, key, options) =>
     part.getOrLoad(
@@ -40,7 +40,7 @@ const FAILING: readonly Call[] = [
       },
       options,
     ),
-  (part, key, options) => part.getOrLoad(key, () => () => key, options),
+  (part, key, options) => part.getOrLoad(key, () => Promise.reject(Object.create(null)), options),
   // Use `whenUnavailable: "fail"`, because otherwise an unavailable cache would let the load succeed without
   // evaluating the invalid TTL.
   (part, key, options) =>
