@@ -1,10 +1,11 @@
 /** The second half of `recover`: a starting node imports the snapshot that the command left in its folder. */
+import { ms } from "@phyxius/clock";
 import { join } from "node:path";
-import { messageOf } from "../../base/errors.ts";
+import { messageOf, UnavailableError } from "../../base/errors.ts";
 import type { Problem } from "../../cluster/problems.ts";
 import type { Cache } from "../../node/cache.ts";
 import { replicaOf } from "../../node/replica.ts";
-import type { ImportResult } from "../../operations/backup/backups.ts";
+import type { Backups, ImportResult } from "../../operations/backup/backups.ts";
 import { syncFolder } from "../../storage/wal/folders.ts";
 import { recoveredSnapshotIn } from "../../storage/wal/recovery-files.ts";
 import type { SnapshotEntry } from "../../storage/wal/snapshot-format.ts";
@@ -23,6 +24,9 @@ interface ImportContext {
  * differ.
  */
 const EXPIRY_MARGIN_MS = 5000;
+/** Repair gets this many pauses to reduce the number of missing copies. */
+const IDLE_PAUSES_MAX = 15;
+const PAUSE_MS = ms(1000);
 const CONFLICT =
   'If "recover" ran on several nodes, those keys may now have outdated values: see docs/cache/runbooks.md#lost-majority';
 
@@ -68,8 +72,11 @@ export async function importRecovered(
   try {
     const counts = await importAll();
     // Peers may have less memory and evict imported values, which this node would not notice. So run a second
-    // pass, which reads every value back.
-    if (replica.hasPeers()) await importAll();
+    // pass, which reads every value back, and then compare the replicas.
+    if (replica.hasPeers()) {
+      await importAll();
+      await awaitAllCopies(platform, replica.backups, { log, signal });
+    }
     await computer.rm(file);
     await syncFolder(computer, folder);
     if (counts.superseded === 0) log("info", summaryOf(file, counts));
@@ -83,5 +90,34 @@ export async function importRecovered(
       `the recovery is incomplete: ${messageOf(error)}. ${advice}. To start without the remaining values, move ${file} away; "phyxius-cache restore" can import it later`,
       { cause: error },
     );
+  }
+}
+
+/** Waits until each reachable replica has all of its values, for as long as repair makes progress. */
+async function awaitAllCopies(
+  { clock }: Platform,
+  backups: Backups,
+  { log, signal }: Pick<ImportContext, "log" | "signal">,
+): Promise<void> {
+  let fewest = Infinity;
+  for (let idlePauses = 0; ; idlePauses++, await clock.sleep(PAUSE_MS)) {
+    signal?.throwIfAborted();
+    const isLastAttempt = idlePauses >= IDLE_PAUSES_MAX;
+    const found = await backups.findMissingCopies(EXPIRY_MARGIN_MS).catch((error: unknown) => {
+      if (isLastAttempt || !(error instanceof UnavailableError)) throw error;
+      return null;
+    });
+    if (found === null) continue;
+    const total = [...found.counts.values()].reduce((sum, count) => sum + count, 0);
+    if (total === 0) {
+      for (const name of found.unchecked)
+        log("warn", `could not check that "${name}" has the recovered values: it is down or catching up`);
+      return;
+    }
+    if (total < fewest) [fewest, idlePauses] = [total, 0];
+    else if (isLastAttempt) {
+      const lacks = [...found.counts].map(([name, count]) => `"${name}" lacks ${count} of its values`);
+      throw new MissingValuesError(lacks.join(", "));
+    }
   }
 }

@@ -15,12 +15,14 @@ import {
   type ImportOutcome,
   requireImports,
 } from "./import-entry.ts";
+import { findMissingCopies, type MissingCopies } from "./missing-copies.ts";
 
 export type ImportResult = ImportOutcome | { readonly error: string };
 
 export interface Backups {
   /** @param cursor 0, or `next` of the previous page */
   readPage(cursor: number): Promise<ValuePage>;
+  findMissingCopies(marginMs: number): Promise<MissingCopies>;
   importBatch(entries: readonly SnapshotEntry[], mode: ImportMode): Promise<ImportResult[]>;
 }
 
@@ -58,6 +60,7 @@ export function createBackups(
 
   return {
     readPage: (cursor) => readValuePage(source(), cursor),
+    findMissingCopies: (marginMs) => findMissingCopies(source(), marginMs),
 
     async importBatch(entries, mode) {
       client.admit(() => requireImports(node));

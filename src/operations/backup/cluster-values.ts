@@ -38,6 +38,15 @@ type VersionPage = {
   readonly next: number | null;
 };
 
+interface VersionSurvey {
+  /** For each responding member, the versions of its values by key. */
+  readonly versionsAt: ReadonlyMap<string, ReadonlyMap<string, string>>;
+  /** The responding members that have caught up. */
+  readonly current: readonly string[];
+  readonly keys: readonly string[];
+  readonly next: number | null;
+}
+
 const TOPIC = "value-versions";
 const PAGE_RECORDS_MAX = 500;
 const PAGE_VALUE_LENGTH_MAX = 1_048_576;
@@ -78,14 +87,8 @@ export interface PageSource {
 
 /** @throws UnavailableError if the responding members may lack an acknowledged write */
 export async function readValuePage(source: PageSource, from: number): Promise<ValuePage> {
-  const { node, generationOf, deadlineMs } = source;
-  const survey = new Survey(node, null, deadlineMs);
-  survey.skipSuspects();
-  const pages = await survey.ask<VersionPage>(TOPIC, { from });
-  survey.requireEnough([...pages].filter(([, { isCurrent }]) => isCurrent).map(([name]) => name));
-  const end = Math.min(...[...pages.values()].map(({ next }) => next ?? Infinity));
-  const versionsAt = new Map([...pages].map(([name, { versions }]) => [name, new Map(versions)]));
-  const keys = new Set([...pages.values()].flatMap(({ versions }) => versions.map(([key]) => key)));
+  const { node, generationOf } = source;
+  const { versionsAt, keys, next } = await surveyVersions(source, from);
 
   function isAgreed({ key, value, version }: CacheRecord): boolean {
     if (value === null || node.membership.configuration.previous !== null) return false;
@@ -95,17 +98,30 @@ export async function readValuePage(source: PageSource, from: number): Promise<V
   }
 
   const entries: SnapshotEntry[] = [];
-  const onThisPage = [...keys].filter((key) => hashText(key) < end);
-  await eachOf(onThisPage, CONCURRENT_READS, async (key) => {
+  await eachOf(keys, CONCURRENT_READS, async (key) => {
     const local = recordsOf(node.state).get(key);
     const isUsable = local !== undefined && isAgreed(local);
     const entry = await (isUsable ? entryOf(node, local, generationOf) : readEntry(source, key));
     if (entry !== null) entries.push(entry);
   });
-  return { entries, next: end === Infinity ? null : end };
+  return { entries, next };
 }
 
-async function readEntry(source: PageSource, key: string): Promise<SnapshotEntry | null> {
+/** Asks all members for one page of the versions of their values. */
+export async function surveyVersions({ node, deadlineMs }: PageSource, from: number): Promise<VersionSurvey> {
+  const survey = new Survey(node, null, deadlineMs);
+  survey.skipSuspects();
+  const pages = await survey.ask<VersionPage>(TOPIC, { from });
+  const current = [...pages].filter(([, { isCurrent }]) => isCurrent).map(([name]) => name);
+  survey.requireEnough(current);
+  const end = Math.min(...[...pages.values()].map(({ next }) => next ?? Infinity));
+  const versionsAt = new Map([...pages].map(([name, { versions }]) => [name, new Map(versions)]));
+  const keys = new Set([...pages.values()].flatMap(({ versions }) => versions.map(([key]) => key)));
+  const onThisPage = [...keys].filter((key) => hashText(key) < end);
+  return { versionsAt, current, keys: onThisPage, next: end === Infinity ? null : end };
+}
+
+export async function readEntry(source: PageSource, key: string): Promise<SnapshotEntry | null> {
   const { node, client, generationOf, deadlineMs } = source;
   const operation = client.begin("get", key, deadlineMs);
   const found = await node.operations.run(operation, node.policy.get).catch((thrown: unknown) => {

@@ -99,19 +99,28 @@ describe("a recovery from one surviving node", () => {
       expect(problem).toContain("this node is importing the values");
     }));
 
-  test("keeps its snapshot file and asks for more memory if the other nodes are too small to import every value", () =>
-    simulate(async (site, operator) => {
-      site.recordsMax.set("n1", 10_000).set("n2", 4).set("n3", 4);
-      await operator.follow([...RUNBOOKS.recover.slice(0, -1), "pause", "pause"]);
-      expect(site.filesOf("n1").has("recovered.snapshot")).toBe(true);
-      expect(site.problemOf("n1")).toContain("raise --max-memory on each");
-      expect(site.problemOf("n2")).toContain("has not imported all values");
-      await operator.follow(["stop n1", "stop n2", "stop n3", "empty n2", "empty n3"]);
-      site.deleteFile("n1", "log");
-      site.recordsMax.clear();
-      await operator.follow(["start n1", "start n2", "start n3", "wait"]);
-      await requireAllValues(site, "recover");
-    }, "chain"));
+  test.each([
+    ["chain", 4],
+    ["paxos", 4],
+    ["paxos", 10_000],
+    ["multi-paxos", 10_000],
+  ] as const)(
+    "keeps its snapshot file and asks for more memory under %s if its peers hold %i and 4 records",
+    (policy, recordsMax) =>
+      simulate(async (site, operator) => {
+        site.recordsMax.set("n1", 10_000).set("n2", recordsMax).set("n3", 4);
+        await operator.follow([...RUNBOOKS.recover.slice(0, -1), "pause", "pause"]);
+        await site.sleep(20_000);
+        expect(site.filesOf("n1").has("recovered.snapshot")).toBe(true);
+        expect(site.problemOf("n1")).toContain("raise --max-memory on each");
+        expect(site.problemOf("n2")).toContain("has not imported all values");
+        await operator.follow(["stop n1", "stop n2", "stop n3", "empty n2", "empty n3"]);
+        site.deleteFile("n1", "log");
+        site.recordsMax.clear();
+        await operator.follow(["start n1", "start n2", "start n3", "wait"]);
+        await requireAllValues(site, "recover");
+      }, policy),
+  );
 
   test("tells the operator at once to stop a node that started with its old folder", () =>
     simulate(async (site, operator) => {
