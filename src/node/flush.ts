@@ -7,7 +7,7 @@
  * also lets running operations finish, since the flush would abort them. That only spares clients an error,
  * and no guarantee depends on it.
  */
-import { inBackground, ms } from "@phyxius/clock";
+import { inBackground, ms, whileRunning } from "@phyxius/clock";
 import { EffectInterruptedError, EffectTimeoutError } from "@phyxius/effect";
 import { CacheError, IndeterminateError, UnavailableError } from "../base/errors.ts";
 import type { Json } from "../base/messages.ts";
@@ -89,7 +89,7 @@ export class Flusher {
   async flush(deadlineMs?: number): Promise<boolean> {
     const { operations, reconfiguration, leaseMs } = this.parts;
     const limitMs = deadlineMs ?? this.limitMsOf(reconfiguration.isPending() ? "change" : "flush");
-    const untilMs = this.kit.clock.now().monoMs + (deadlineMs ?? Infinity);
+    const untilMs = whileRunning(this.kit.clock).now().monoMs + (deadlineMs ?? Infinity);
     let isProposed = false;
     try {
       const isDone = await operations.task(
@@ -108,7 +108,7 @@ export class Flusher {
       );
       if (isDone) operations.task((context) => reconfiguration.finish(context), null).catch(() => {});
       if (isDone && leaseMs > 0) {
-        const leftMs = Math.max(1, Math.floor(untilMs - this.kit.clock.now().monoMs));
+        const leftMs = Math.max(1, Math.floor(untilMs - whileRunning(this.kit.clock).now().monoMs));
         await operations.task(
           (context) => pause(this.kit.clock, context, leaseMs),
           leftMs < leaseMs ? leftMs : null,

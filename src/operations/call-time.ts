@@ -3,7 +3,7 @@
  * Without one, each key gets the default deadline, but a node that has timed out once is not awaited again.
  * So an outage delays the call by one deadline in total, and not by one for every few keys.
  */
-import type { Clock } from "@phyxius/clock";
+import { type Clock, whileRunning } from "@phyxius/clock";
 import { IndeterminateError, UnavailableError } from "../base/errors.ts";
 import { keyText } from "../base/key-names.ts";
 
@@ -23,7 +23,7 @@ export class CallTime<Deadline extends number | undefined> {
   constructor(parts: CallTimeParts, deadlineMs: Deadline) {
     this.parts = parts;
     this.deadlineMs = deadlineMs;
-    this.startMs = parts.clock.now().monoMs;
+    this.startMs = whileRunning(parts.clock).now().monoMs;
   }
 
   /**
@@ -39,7 +39,7 @@ export class CallTime<Deadline extends number | undefined> {
   }
 
   private passedMs(): number {
-    return this.parts.clock.now().monoMs - this.startMs;
+    return whileRunning(this.parts.clock).now().monoMs - this.startMs;
   }
 
   /**

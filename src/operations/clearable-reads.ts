@@ -2,6 +2,7 @@
  * Single-key reads in a namespace that can be cleared. A read uses the last known generation of the
  * namespace, and looks up the current generation concurrently. If the two differ, the read is retried.
  */
+import { whileRunning } from "@phyxius/clock";
 import { InvalidArgumentError, NotSupportedError, UnavailableError } from "../base/errors.ts";
 import { type GenerationViews, TOO_LATE, type GenerationView } from "./generation-views.ts";
 import type { KeyedOperations } from "./keyed-operations.ts";
@@ -111,7 +112,7 @@ function createReadLoop({ clock, resolved }: KeyedParts, { latest, present }: Ge
     onUnknown: (error: UnavailableError) => Promise<A>,
     aged: (result: A, waitedMs: number) => A = (result) => result,
   ): Promise<A> {
-    const untilMs = clock.now().monoMs + (options?.deadlineMs ?? usualMs);
+    const untilMs = whileRunning(clock).now().monoMs + (options?.deadlineMs ?? usualMs);
     let left = options;
     for (;;) {
       const tried = latest();
@@ -134,7 +135,7 @@ function createReadLoop({ clock, resolved }: KeyedParts, { latest, present }: Ge
       const waitedMs = clock.now().monoMs - found.atMs;
       if (now === tried && waitedMs <= 0) return attempt;
       if (now === tried && waitedMs < found.remainingMs) return aged(await attempt, waitedMs);
-      const deadlineMs = Math.floor(untilMs - clock.now().monoMs);
+      const deadlineMs = Math.floor(untilMs - whileRunning(clock).now().monoMs);
       if (deadlineMs < 1) return onUnknown(new UnavailableError(TOO_LATE));
       left = { ...(options as Options), deadlineMs };
       // The value expired while the namespace's generation was being looked up. Read again instead of

@@ -7,6 +7,7 @@
  * that saw the earlier generation began before the `clear` completed, so all such operations can be ordered
  * before the `clear`, in their original order.
  */
+import { whileRunning } from "@phyxius/clock";
 import { requireDeadline, requireKey } from "../base/arguments.ts";
 import { AbortedError, UnavailableError } from "../base/errors.ts";
 import { Aborts } from "./aborts.ts";
@@ -79,13 +80,13 @@ function createClearableWrites(parts: KeyedParts, { present }: GenerationViews, 
   ): Promise<A> {
     const { deadlineMs = usualMs } = options ?? {};
     parts.client.admit(() => requireDeadline(deadlineMs));
-    const { monoMs } = clock.now();
+    const { monoMs } = whileRunning(clock).now();
     const failed = (error: unknown): never => {
       if (error instanceof UnavailableError) count("writeErrors");
       throw error;
     };
     const { keyed } = await present(deadlineMs).catch(failed);
-    const passedMs = clock.now().monoMs - monoMs;
+    const passedMs = whileRunning(clock).now().monoMs - monoMs;
     if (passedMs === 0) return work(keyed, options);
     const leftMs = Math.floor(deadlineMs - passedMs);
     if (leftMs < 1) return failed(new UnavailableError(TOO_LATE));

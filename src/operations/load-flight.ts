@@ -205,6 +205,7 @@ export class Flights {
     const { state, policy, operations, clock, hooks } = this.node;
     // Restart the deadline for the write, because the loader had its own time limit.
     operation.untilMonoMs = clock.now().monoMs + operation.deadlineMs;
+    operation.blockedBeforeMs = clock.blockedMs?.();
     try {
       return await operations.run(operation, async (running) => {
         if (policy.fill !== undefined) return policy.fill(running, text, ttlMs, seen);

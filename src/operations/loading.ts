@@ -12,6 +12,7 @@
  * the key meanwhile, and so misses writes through other nodes. Callers whose read failed share a load only
  * with each other. Their value is not stored, because it might overwrite a newer one.
  */
+import { whileRunning } from "@phyxius/clock";
 import { EffectInterruptedError, EffectTimeoutError } from "@phyxius/effect";
 import { Aborts } from "./aborts.ts";
 import type { ClientOperations } from "./client-operations.ts";
@@ -111,7 +112,7 @@ class SharedLoads {
     const { key, deadlineMs, signal } = request;
     if (signal?.aborted === true) throw new AbortedError(key);
     const sinceMonoMs = clock.now().monoMs;
-    const endMs = sinceMonoMs + deadlineMs;
+    const endMs = whileRunning(clock).now().monoMs + deadlineMs;
     const loadState = this.loadStates.get(key) ?? { callers: 0, lastCaller: 0, writes: 0, flight: null };
     this.loadStates.set(key, loadState);
     loadState.callers++;
@@ -293,7 +294,7 @@ class SharedLoads {
   ): Promise<Loaded<T> | undefined> {
     const { operations, clock, values } = this.node;
     // Round up, because the clock may have fractions of a millisecond and a timeout may not.
-    const leftMs = Math.max(0, Math.ceil(endMs - clock.now().monoMs));
+    const leftMs = Math.max(0, Math.ceil(endMs - whileRunning(clock).now().monoMs));
     const endWaiting = this.flights.waits.begin(flight.number);
     const watched = signal && this.aborts.watch(signal, key);
     try {

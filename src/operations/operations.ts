@@ -2,12 +2,12 @@
  * Runs each operation as an `Effect`, which enforces its deadline and runs its cleanup. All of a node's
  * operations are children of one root effect, so ending the root interrupts them all.
  */
-import { type Clock, inBackground } from "@phyxius/clock";
+import { type Clock, inBackground, whileRunning } from "@phyxius/clock";
 import { type RunContext, runEffect } from "@phyxius/effect";
 import type { OperationKind } from "../base/operation-kind.ts";
 import { operationId } from "../base/record.ts";
 import { after } from "../base/timers.ts";
-import type { Operation, PendingOperation } from "../replication/operation.ts";
+import { type Operation, type PendingOperation, deadlineOf } from "../replication/operation.ts";
 import type { QuorumCall, QuorumCallHost, QuorumCallOptions } from "../replication/quorum/quorum-call.ts";
 import type { TtlClock } from "../storage/ttl/ttl-clock.ts";
 import { QuorumRetries, type QuorumRetryOptions } from "./quorum-retries.ts";
@@ -62,7 +62,9 @@ export interface OperationsOptions extends QuorumRetryOptions {
 }
 
 export function createOperations(options: OperationsOptions): Operations {
-  const { self, incarnation, clock } = options;
+  const { self, incarnation } = options;
+  // Responses cannot be read while the application blocks the event loop, so timeouts leave that time out.
+  const clock = whileRunning(options.clock);
   const { root, end } = startRootEffect(clock);
   const scheduler = new Scheduler(options, root);
   const retries = new QuorumRetries(options);
@@ -120,6 +122,7 @@ function newOperation(
     startedMonoMs: now.monoMs,
     deadlineMs,
     untilMonoMs: now.monoMs + deadlineMs,
+    blockedBeforeMs: clock.blockedMs?.(),
     context: undefined,
     mayHaveHappened: false,
     waitsForGone: true,
@@ -167,7 +170,11 @@ class Scheduler {
         operation.context = context;
         return work(operation as Operation);
       },
-      { clock, context: this.root, timeoutMs: honoursDeadlines ? deadlineMs : undefined },
+      {
+        clock: whileRunning(clock),
+        context: this.root,
+        timeoutMs: honoursDeadlines ? deadlineMs : undefined,
+      },
     );
   }
 
@@ -178,13 +185,17 @@ class Scheduler {
   private async runAfter<A>(resumed: Promise<void>, operation: PendingOperation, work: Work<A>): Promise<A> {
     const { clock } = this.options;
     await new Promise<void>((resolve) => {
-      const timer = after(clock, operation.deadlineMs, resolve);
+      const timer = after(whileRunning(clock), operation.deadlineMs, resolve);
       void resumed.then(() => {
         timer.cancel();
         resolve();
       });
     });
-    return this.runNow(operation, work, Math.max(1, Math.floor(operation.untilMonoMs - clock.now().monoMs)));
+    return this.runNow(
+      operation,
+      work,
+      Math.max(1, Math.floor(deadlineOf(operation, clock) - clock.now().monoMs)),
+    );
   }
 
   giveWay(): Promise<void> | null {

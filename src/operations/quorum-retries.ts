@@ -3,7 +3,7 @@ import type { Clock } from "@phyxius/clock";
 import { Backoff, type BackoffOptions } from "../base/backoff.ts";
 import type { Hooks } from "../base/hooks.ts";
 import { StartTimes } from "../base/start-times.ts";
-import { endTooOld, type Operation, type PendingOperation } from "../replication/operation.ts";
+import { endTooOld, type Operation, type PendingOperation, deadlineOf } from "../replication/operation.ts";
 import {
   QuorumCall,
   type QuorumCallHost,
@@ -66,9 +66,10 @@ export class QuorumRetries {
     const retrySoon = (): void => operation.retries?.startAnew();
     quorumCall.whenMoved = retrySoon;
     const { monoMs } = this.options.clock.now();
-    quorumCall.hasWaited = operation.untilMonoMs - monoMs >= operation.deadlineMs / 2;
+    const untilMonoMs = deadlineOf(operation, this.options.clock);
+    quorumCall.hasWaited = untilMonoMs - monoMs >= operation.deadlineMs / 2;
     if (this.isLate(operation, monoMs)) {
-      if (monoMs < operation.untilMonoMs) endTooOld(operation);
+      if (monoMs < untilMonoMs) endTooOld(operation);
       // Return the call without starting it, because the operation is about to time out.
       return quorumCall;
     }
@@ -85,13 +86,10 @@ export class QuorumRetries {
    * deadline's timer fires. By then the key may have been deleted and its tombstone removed: see
    * `tombstone-collection.ts`.
    */
-  private isLate(
-    { startedMonoMs, untilMonoMs }: Operation,
-    monoMs = this.options.clock.now().monoMs,
-  ): boolean {
+  private isLate(operation: Operation, monoMs = this.options.clock.now().monoMs): boolean {
     return (
-      monoMs > startedMonoMs + this.options.sendMsMax ||
-      (this.options.honoursDeadlines && monoMs > untilMonoMs)
+      monoMs > operation.startedMonoMs + this.options.sendMsMax ||
+      (this.options.honoursDeadlines && monoMs > deadlineOf(operation, this.options.clock))
     );
   }
 

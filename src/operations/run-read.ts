@@ -6,7 +6,7 @@ import { CacheError, messageOf } from "../base/errors.ts";
 import { countGetError, countLoading, failureKind } from "../base/observe/counting.ts";
 import type { Lookup, Stale } from "../base/results.ts";
 import type { Found } from "../policies/policy.ts";
-import type { PendingOperation } from "../replication/operation.ts";
+import { type PendingOperation, deadlineOf } from "../replication/operation.ts";
 import { decodeStored, isPlain } from "../storage/store/stored-value.ts";
 import { publicRemainingMs } from "../storage/ttl/forever.ts";
 import type { OperationHost } from "./host.ts";
@@ -61,8 +61,8 @@ export class ReadRunner {
   /** Returns the found value, or null if one of its tags has been deleted since it was written. */
   async unlessDeleted(operation: PendingOperation, first: Found): Promise<Found | null> {
     const { policy, operations, clock, ttl } = this.host;
-    const { key, untilMonoMs, waitsForGone } = operation;
-    const leftMs = (): number => Math.max(1, Math.ceil(untilMonoMs - clock.now().monoMs));
+    const { key, waitsForGone } = operation;
+    const leftMs = (): number => Math.max(1, Math.ceil(deadlineOf(operation, clock) - clock.now().monoMs));
     let found = first;
     for (;;) {
       const { tags } = decodeStored(found.value);

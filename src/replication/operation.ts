@@ -1,3 +1,4 @@
+import type { Clock } from "@phyxius/clock";
 import { EffectInterruptedError, EffectTimeoutError, type RunContext } from "@phyxius/effect";
 import { CacheError, IndeterminateError, PolicyError, UnavailableError } from "../base/errors.ts";
 import type { Backoff } from "../base/backoff.ts";
@@ -21,6 +22,8 @@ export interface Operation {
   readonly deadlineMs: number;
   /** When the operation's deadline passes, on the monotonic clock. */
   untilMonoMs: number;
+  /** The clock's `blockedMs` when `untilMonoMs` was set. Later event loop blocks postpone the deadline. */
+  blockedBeforeMs?: number | undefined;
   readonly context: RunContext;
   /** True once a write may have taken effect on any node. Set it before sending the write. */
   mayHaveHappened: boolean;
@@ -77,6 +80,11 @@ export interface OrderedBatch {
 
 /** An operation that may not have its context yet. */
 export type PendingOperation = Omit<Operation, "context"> & { context: RunContext | undefined };
+
+/** When the operation times out on the monotonic clock, given the event loop blocks so far. */
+export function deadlineOf({ untilMonoMs, blockedBeforeMs = 0 }: PendingOperation, clock: Clock): number {
+  return clock.blockedMs === undefined ? untilMonoMs : untilMonoMs + clock.blockedMs() - blockedBeforeMs;
+}
 
 /**
  * Makes an operation time out at once. This is for an operation that needs to send another request, but is

@@ -42,6 +42,13 @@ export interface Clock {
    */
   readonly background?: Clock | undefined;
   /**
+   * A view whose monotonic time and timers stand still while the event loop is blocked or the process is
+   * frozen. Use it to wait for a response, and never for a lease. Omitted if the clock cannot detect blocks.
+   */
+  readonly running?: Clock | undefined;
+  /** How far the monotonic time of `running` is behind. Omitted whenever `running` is. */
+  readonly blockedMs?: (() => number) | undefined;
+  /**
    * Lets long-running work yield to the event loop. Returns null if the work can continue, and otherwise a
    * promise to await. Omitted if event loop turns take no time, as in a simulation.
    */
@@ -55,4 +62,9 @@ export interface Clock {
 /** Returns the clock to use for background work, whose timers do not keep the process alive. */
 export function inBackground(clock: Clock): Clock {
   return clock.background ?? clock;
+}
+
+/** Returns the clock to use for timeouts, which leaves out the time in which this process could not run. */
+export function whileRunning(clock: Clock): Clock {
+  return clock.running ?? clock;
 }

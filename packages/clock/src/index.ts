@@ -6,6 +6,7 @@ export {
   type Instant,
   type Millis,
   type TimerHandle,
+  whileRunning,
 } from "./clock.ts";
 export { createClock, type CreateClockOptions, type LateTicks } from "./create-clock.ts";
 export {

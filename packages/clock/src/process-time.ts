@@ -21,6 +21,8 @@ export interface ProcessTime {
   readonly turnMs: number;
   /** The number of waiting `giveWay` callers that resume in one turn. */
   readonly atOnce: number;
+  /** Whether the clock gets a `running` view, which costs a heartbeat timer while it is in use. */
+  readonly detectsBlocks?: boolean | undefined;
 }
 
 /**
@@ -45,4 +47,5 @@ export const PROCESS_TIME: ProcessTime = {
   },
   turnMs: 2,
   atOnce: 32,
+  detectsBlocks: true,
 };

@@ -3,7 +3,8 @@ import type { Clock, Instant, Millis } from "./clock.ts";
 import { createClock } from "./create-clock.ts";
 import { createGiveWay } from "./event-loop.ts";
 import { PROCESS_TIME, type ProcessTime } from "./process-time.ts";
-import type { Track } from "./timer-host.ts";
+import type { TimerHost, Track } from "./timer-host.ts";
+import { BlockedTime } from "./blocked-time.ts";
 
 export interface SystemClockOptions {
   readonly emit?: EmitFn<ClockEvent> | undefined;
@@ -19,7 +20,6 @@ export interface SystemClockOptions {
 interface SystemTimer {
   readonly track: Track;
   readonly ring: () => void;
-  readonly keepsAlive: boolean;
   atMs: number;
   handle: unknown;
 }
@@ -60,46 +60,6 @@ export function createSystemClock(options: SystemClockOptions = {}): Clock {
     return { wallMs: wallMs as Millis, monoMs: (systemMs - originMs + sleptMs) as Millis };
   }
 
-  const remainingMs = ({ track, atMs }: SystemTimer) =>
-    atMs - (track === "mono" ? now().monoMs : time.wallMs());
-
-  function arm(timer: SystemTimer): void {
-    const delayMaxMs = timer.track === "mono" ? DELAY_MAX_MS : WALL_RECHECK_MS;
-    // The timer may be overdue by now, and newer versions of Node.js warn about a negative delay.
-    const delayMs = Math.min(Math.max(0, Math.ceil(remainingMs(timer))), delayMaxMs);
-    timer.handle = time.startTimer(check, delayMs, timer, timer.keepsAlive);
-  }
-
-  function check(timer: SystemTimer): void {
-    timer.handle = undefined;
-    // Rearm if the timer is early: its delay was capped, the wall clock was set back, or `setTimeout` rounded
-    // down.
-    if (remainingMs(timer) > 0) arm(timer);
-    else timer.ring();
-  }
-
-  function clockOf(keepsAlive: boolean): Clock {
-    return createClock<SystemTimer>(
-      {
-        now,
-        start(track, atMs, ring) {
-          const timer: SystemTimer = { track, atMs, ring, keepsAlive, handle: undefined };
-          arm(timer);
-          return timer;
-        },
-        restart(timer, atMs) {
-          timer.atMs = atMs;
-          arm(timer);
-        },
-        stop(timer) {
-          time.stopTimer(timer.handle);
-          timer.handle = undefined;
-        },
-      },
-      { emit: options.emit, lateTicks: "skip" },
-    );
-  }
-
   let moment: Instant | null = null;
   const forget = (): void => {
     moment = null;
@@ -114,10 +74,79 @@ export function createSystemClock(options: SystemClockOptions = {}): Clock {
     return moment;
   }
 
-  const own = {
-    giveWay: createGiveWay(time),
-    nextTurn: time.nextTurn,
-    ...(options.standsStill === true && { now: nowInOneGo }),
+  const shownNow = options.standsStill === true ? nowInOneGo : now;
+  const turns = { giveWay: createGiveWay(time), nextTurn: time.nextTurn };
+
+  /** @param blocked the time to leave out, or null for a clock that follows real time */
+  function viewOf(blocked: BlockedTime | null): Clock {
+    const clockOf = (keepsAlive: boolean): Clock => ({
+      ...createClock(createTimerHost(time, without(blocked, now), blocked, keepsAlive), {
+        emit: options.emit,
+        lateTicks: "skip",
+      }),
+      ...turns,
+      now: without(blocked, shownNow),
+    });
+    return { ...clockOf(true), background: clockOf(false) };
+  }
+
+  if (time.detectsBlocks !== true) return viewOf(null);
+  const blocked = new BlockedTime(time, () => now().monoMs);
+  return { ...viewOf(null), running: viewOf(blocked), blockedMs: () => blocked.totalMsAt(shownNow().monoMs) };
+}
+
+function without(blocked: BlockedTime | null, now: () => Instant): () => Instant {
+  if (blocked === null) return now;
+  return () => {
+    const { wallMs, monoMs } = now();
+    return { wallMs, monoMs: (monoMs - blocked.totalMsAt(monoMs)) as Millis };
   };
-  return { ...clockOf(true), ...own, background: { ...clockOf(false), ...own } };
+}
+
+function createTimerHost(
+  time: ProcessTime,
+  now: () => Instant,
+  blocked: BlockedTime | null,
+  keepsAlive: boolean,
+): TimerHost<SystemTimer> {
+  const remainingMs = ({ track, atMs }: SystemTimer) =>
+    atMs - (track === "mono" ? now().monoMs : time.wallMs());
+
+  function arm(timer: SystemTimer): void {
+    const delayMaxMs = timer.track === "mono" ? DELAY_MAX_MS : WALL_RECHECK_MS;
+    // The timer may be overdue by now, and newer versions of Node.js warn about a negative delay.
+    const delayMs = Math.min(Math.max(0, Math.ceil(remainingMs(timer))), delayMaxMs);
+    timer.handle = time.startTimer(check, delayMs, timer, keepsAlive);
+    if (blocked !== null) blocked.timerCount++;
+  }
+
+  function check(timer: SystemTimer): void {
+    forgetHandle(timer);
+    // Rearm if the timer is early: its delay was capped, the wall clock was set back, `setTimeout` rounded
+    // down, or blocked time does not count.
+    if (remainingMs(timer) > 0) arm(timer);
+    else timer.ring();
+  }
+
+  function forgetHandle(timer: SystemTimer): void {
+    if (blocked !== null && timer.handle !== undefined) blocked.timerCount--;
+    timer.handle = undefined;
+  }
+
+  return {
+    now,
+    start(track, atMs, ring) {
+      const timer: SystemTimer = { track, atMs, ring, handle: undefined };
+      arm(timer);
+      return timer;
+    },
+    restart(timer, atMs) {
+      timer.atMs = atMs;
+      arm(timer);
+    },
+    stop(timer) {
+      time.stopTimer(timer.handle);
+      forgetHandle(timer);
+    },
+  };
 }

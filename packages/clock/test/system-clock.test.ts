@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { createSystemClock, ms, type Clock } from "@phyxius/clock";
+import { createSystemClock, ms, type Clock, whileRunning } from "@phyxius/clock";
 
 // What a real clock does over days, or when the wall time is set, is shown on replaced globals. The short
 // waits of the conformance suite run on the real ones.
@@ -101,6 +101,31 @@ describe("the system clock", () => {
     await vi.advanceTimersByTimeAsync(35);
     handle.cancel();
     expect(failures).toEqual([new Error("tick 1"), new Error("tick 2"), new Error("tick 3")]);
+  });
+
+  it.each([
+    { blocksMs: [], leftMs: 1000 },
+    { blocksMs: [5000], leftMs: 980 },
+    { blocksMs: [900], leftMs: 980 },
+    { blocksMs: [500, 500, 500], leftMs: 780 },
+  ])("has $leftMs ms of a running second left after blocks of $blocksMs ms", async ({ blocksMs, leftMs }) => {
+    let heldUpMs = 0;
+    const monotonic = performance.now.bind(performance);
+    vi.spyOn(performance, "now").mockImplementation(() => monotonic() + heldUpMs);
+    let isAwake = false;
+    void whileRunning(clock)
+      .sleep(ms(1000))
+      .then(() => (isAwake = true));
+    for (const blockMs of blocksMs) {
+      heldUpMs += blockMs;
+      await vi.advanceTimersByTimeAsync(10);
+    }
+    expect(whileRunning(clock).now().monoMs).toBe(1000 - leftMs);
+    await vi.advanceTimersByTimeAsync(leftMs - 1);
+    expect(isAwake).toBe(false);
+    await vi.advanceTimersByTimeAsync(300);
+    expect([isAwake, vi.getTimerCount()]).toEqual([true, 0]);
+    vi.restoreAllMocks();
   });
 
   it("passes no negative delay to setTimeout when the process stalls while setting a timer", () => {

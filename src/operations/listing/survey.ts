@@ -8,7 +8,7 @@ import { majorityOf } from "../../replication/membership/placement.ts";
 import { isObject } from "../../replication/policy-bodies.ts";
 import type { OperationHost } from "../host.ts";
 import type { ListingReply, Question } from "./answers.ts";
-import type { TimerHandle } from "@phyxius/clock";
+import { type TimerHandle, whileRunning } from "@phyxius/clock";
 import { after } from "../../base/timers.ts";
 import { requireDeadline } from "../../base/arguments.ts";
 
@@ -34,11 +34,11 @@ export class Survey {
   }
 
   renew(): void {
-    this.untilMs = this.node.clock.now().monoMs + this.limitMs;
+    this.untilMs = whileRunning(this.node.clock).now().monoMs + this.limitMs;
   }
 
   leftMs(): number {
-    return Math.round(this.untilMs - this.node.clock.now().monoMs);
+    return Math.round(this.untilMs - whileRunning(this.node.clock).now().monoMs);
   }
 
   hasSilentNodes(): boolean {
@@ -108,7 +108,8 @@ export class Survey {
         }
       });
       Promise.all(asked).then(resolve, reject);
-      if (nodes.length > 1) timer = after(clock, WAIT_SHARE * deadlineMs, () => isEnough() && resolve(null));
+      if (nodes.length > 1)
+        timer = after(whileRunning(clock), WAIT_SHARE * deadlineMs, () => isEnough() && resolve(null));
     }).finally(() => timer?.cancel());
     if (problem !== null && !isEnough()) throw problem;
     for (const name of nodes) if (!answers.has(name)) this.silent.add(name);

@@ -7,7 +7,7 @@
 import { BriefMap } from "../../base/brief-map.ts";
 import { IN_FLIGHT, oldestOf } from "../../base/in-flight.ts";
 import type { Json, PolicyRequest } from "../../base/messages.ts";
-import { endTooOld, type Operation } from "../../replication/operation.ts";
+import { endTooOld, type Operation, deadlineOf } from "../../replication/operation.ts";
 import { isCount, isObject } from "../../replication/policy-bodies.ts";
 import { isLarge, slowdownOf } from "../transaction.ts";
 import {
@@ -119,7 +119,8 @@ export class Group implements ReplicaOwner {
     const { id, operation } = request;
     const nowMs = this.shared.kit.clock.now().monoMs;
     request.beganMs = request.sentMs = nowMs;
-    if (nowMs > this.sendDeadlineMs(operation) && nowMs < operation.untilMonoMs) return endTooOld(operation);
+    if (nowMs > this.sendDeadlineMs(operation) && nowMs < deadlineOf(operation, this.shared.kit.clock))
+      return endTooOld(operation);
     if (!this.mayStillSend(request, nowMs) || !this.hasRoute()) return;
     this.send({ id, command: this.prepareToSend(request), done: (result) => this.finish(id, result) });
   }
@@ -227,7 +228,7 @@ export class Group implements ReplicaOwner {
       operation.context.timeout(0);
       return false;
     }
-    return nowMs <= Math.min(operation.untilMonoMs, this.sendDeadlineMs(operation));
+    return nowMs <= Math.min(deadlineOf(operation, kit.clock), this.sendDeadlineMs(operation));
   }
 
   private sendDeadlineMs({ startedMonoMs }: Operation): number {

@@ -1,4 +1,4 @@
-import type { Clock } from "@phyxius/clock";
+import { type Clock, whileRunning } from "@phyxius/clock";
 import type { CheckedNode } from "../../base/observe/events.ts";
 import { type CacheState, withParts } from "../../base/state.ts";
 import type { PendingCall } from "../../wire/transport/rpc.ts";
@@ -6,6 +6,9 @@ import { createNodeHealth, type NodeHealth } from "../../base/observe/node-healt
 import { type BackgroundKit, type BackgroundProcess, createPeriodicProcess } from "./background.ts";
 
 type Peers = ReadonlyMap<string, number>;
+
+/** The time that a node gets to read its sockets before it counts a ping as unanswered. */
+const READ_MS = 20;
 
 /**
  * Pings all peers in every round. A peer that has not responded by the next round, or whose connection was
@@ -18,6 +21,7 @@ export function createHealthProcess(
 ): BackgroundProcess {
   const { clock, rpc, state, timing } = kit;
   let round: PingRound | null = null;
+  let isPostponed = false;
   /** The cached peer list, valid until other code changes `nodes`. Rebuilding it costs more than a ping. */
   let listed: { nodes: CacheState["nodes"]; readonly peers: Peers } | null = null;
 
@@ -55,7 +59,7 @@ export function createHealthProcess(
       listed = { nodes, peers: new Map([...nodes.keys()].map((peer, place) => [peer, place])) };
     }
     const { peers } = listed;
-    round = new PingRound(peers, rpc.nextRequest(), clock);
+    round = new PingRound(peers, rpc.nextRequest(), whileRunning(clock));
     const { request } = round;
     rpc.expect(request, round);
     const frame = rpc.encode({ type: "ping", incarnation: kit.incarnation, request });
@@ -68,10 +72,17 @@ export function createHealthProcess(
     everyMs: timing.healthMs,
     work() {
       if (round !== null) {
+        // After a blocked event loop, timers fire before sockets are read, so the responses may be waiting.
+        if (clock.running !== undefined && !isPostponed && round.hasSilentPeers()) {
+          isPostponed = true;
+          return READ_MS;
+        }
+        isPostponed = false;
         round.failSilent();
         conclude(round);
       }
       startRound();
+      return timing.healthMs;
     },
   });
 }
@@ -98,6 +109,10 @@ class PingRound implements PendingCall {
 
   onReset(peer: string): void {
     this.fail(peer, "connection reset");
+  }
+
+  hasSilentPeers(): boolean {
+    return [...this.peers.keys()].some((peer) => this.openPlaceOf(peer) !== undefined);
   }
 
   failSilent(): void {
