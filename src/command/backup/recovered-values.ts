@@ -75,7 +75,7 @@ export async function importRecovered(
     // pass, which reads every value back, and then compare the replicas.
     if (replica.hasPeers()) {
       await importAll();
-      await awaitAllCopies(platform, replica.backups, { log, signal });
+      await awaitAllCopies(platform, replica.backups, { log, onProblem, signal });
     }
     await computer.rm(file);
     await syncFolder(computer, folder);
@@ -97,7 +97,7 @@ export async function importRecovered(
 async function awaitAllCopies(
   { clock }: Platform,
   backups: Backups,
-  { log, signal }: Pick<ImportContext, "log" | "signal">,
+  { log, onProblem, signal }: ImportContext,
 ): Promise<void> {
   let fewest = Infinity;
   for (let idlePauses = 0; ; idlePauses++, await clock.sleep(PAUSE_MS)) {
@@ -114,10 +114,15 @@ async function awaitAllCopies(
         log("warn", `could not check that "${name}" has the recovered values: it is down or catching up`);
       return;
     }
-    if (total < fewest) [fewest, idlePauses] = [total, 0];
-    else if (isLastAttempt) {
-      const lacks = [...found.counts].map(([name, count]) => `"${name}" lacks ${count} of its values`);
-      throw new MissingValuesError(lacks.join(", "));
-    }
+    const lacks = [...found.counts].map(([name, count]) => `"${name}" lacks ${count} values`).join(", ");
+    if (total < fewest) {
+      [fewest, idlePauses] = [total, 0];
+      const message = `${lacks}. If the nodes do not catch up, raise --max-memory on each`;
+      onProblem({
+        code: "waiting",
+        address: null,
+        message: `this node is importing the values, and ${message}`,
+      });
+    } else if (isLastAttempt) throw new MissingValuesError(lacks);
   }
 }
