@@ -18,3 +18,8 @@ export function pause(clock: Pick<Clock, "interval">, context: RunContext, delay
     context.defer(() => timer.cancel());
   });
 }
+
+/** Like `queueMicrotask`, which Jest's fake timers hold back. */
+export function inMicrotask(work: () => void): void {
+  void Promise.resolve().then(work);
+}

@@ -1,4 +1,3 @@
-import { createSystemClock } from "@phyxius/clock";
 import type { Disk } from "../storage/wal/disk.ts";
 import { DEFAULT_REPLICATION } from "../replication/membership/placement.ts";
 import { describe, requireOptions } from "../base/names.ts";
@@ -16,6 +15,7 @@ import { withFirstName } from "../policies/index.ts";
 import { nameOfPolicy } from "./policy-name.ts";
 import type { Problem } from "./problems.ts";
 import type { Endpoint, Sockets } from "./sockets.ts";
+import { createHostClock } from "../base/host-clock.ts";
 
 /** The cache options that `joinCluster` sets itself, so callers cannot pass them. */
 const DECIDED = ["transport", "start", "incarnation", "durability"] as const;
@@ -186,7 +186,7 @@ export function readClusterOptions(options: ClusterOptions, ownDisk: Disk | null
   const knownPolicy = withFirstName(givenPolicy);
   return {
     sockets: peerSocketsOf({ tls, proxy, sockets, onListening }, members, report),
-    clock: setup.clock ?? createSystemClock(),
+    clock: setup.clock ?? createHostClock(),
     random: setup.random ?? drawUnguessable,
     cluster: cluster ?? "cache",
     nameAt: (port) => name ?? `${machineName()}:${port}`,

@@ -1,4 +1,5 @@
 import type { Transport } from "../wire/transport/transport.ts";
+import { inMicrotask } from "../base/timers.ts";
 
 /**
  * The cache's transport over the links of a cluster. Frames that arrive before a receiver is registered are
@@ -43,7 +44,7 @@ export function createClusterTransport(
     // These are only the peers at startup. Later changes are reported through `onPeers`.
     peers: first,
     send(to, frame) {
-      if (gone.has(to) && !links.isLinked(to)) queueMicrotask(() => notifyReset(to));
+      if (gone.has(to) && !links.isLinked(to)) inMicrotask(() => notifyReset(to));
       else links.send(to, frame);
     },
     onFrame(receive) {

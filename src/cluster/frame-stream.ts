@@ -1,5 +1,6 @@
 import type { Connection, SocketError } from "./sockets.ts";
 import { FrameBatch, FrameParser } from "./frames.ts";
+import { inMicrotask } from "../base/timers.ts";
 
 /**
  * Sends and receives frames over one connection. Frames that are sent in the same tick are combined into one
@@ -56,7 +57,7 @@ export class FrameStream {
 
   send(kind: number, body: Uint8Array): void {
     if (this.isClosed) return;
-    if (this.batch.bytes === 0) queueMicrotask(() => this.flush());
+    if (this.batch.bytes === 0) inMicrotask(() => this.flush());
     this.batch.add(kind, body);
     this.hasSent = true;
   }

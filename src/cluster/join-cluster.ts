@@ -9,12 +9,13 @@ import { createFileDiskOn } from "../storage/wal/file-disk.ts";
 import { COMPUTER, type Computer } from "../storage/wal/file-system.ts";
 import { readOwnRecovery, readRecoveryMarker, writeRecoveryMarker } from "../storage/wal/recovery-files.ts";
 import type { Disk } from "../storage/wal/disk.ts";
-import { CacheError, type ProblemCode, StoppedError } from "../base/errors.ts";
+import { CacheError, NotSupportedError, type ProblemCode, StoppedError } from "../base/errors.ts";
 import { type ClusterOptions, readClusterOptions } from "./cluster-options.ts";
 import { type ClusterCache, type MemberOptions, startMember } from "./member.ts";
 import { BlockingProblems, ProblemError } from "./problems.ts";
 import { NO_RECOVERY, type RecoveryStart, RecoveryState } from "./recovery.ts";
 import { SocketError, type SocketErrorCode } from "./sockets.ts";
+import { detectStandstill } from "../base/host-clock.ts";
 
 /** This node cannot join the cluster with its current options or data. The message says what to change. */
 export class ClusterError extends CacheError {
@@ -35,6 +36,12 @@ export class ClusterError extends CacheError {
  * @throws InvalidArgumentError, ClusterError, DiskError, or the reason of the option `signal`
  */
 export async function joinCluster(options: ClusterOptions): Promise<ClusterCache> {
+  const standstill = options?.clock === undefined ? detectStandstill() : null;
+  if (standstill !== null && (await standstill)) {
+    throw new NotSupportedError(
+      "joinCluster cannot form a cluster while fake timers hold the time still: call it before useFakeTimers(), or use createCache() in this test",
+    );
+  }
   const problems = new BlockingProblems();
   let certificates: CertificateWatch | undefined;
   let member!: MemberOptions;

@@ -19,6 +19,8 @@ import { PendingSockets } from "./pending-sockets.ts";
 import { problemOf } from "./socket-problems.ts";
 import { connectThrough, limitWait } from "./through-proxy.ts";
 import type { Connection, ConnectionHandlers, Endpoint, SocketError, Sockets } from "./sockets.ts";
+import { inMicrotask } from "../base/timers.ts";
+import { inNextTurn } from "../base/host-clock.ts";
 
 /**
  * A node's TLS key and certificate, in PEM format. If `ca` is set, the other side must present a certificate
@@ -290,7 +292,7 @@ class NodeConnection implements Connection {
     const { socket } = this;
     this.handlers = handlers;
     if (socket.destroyed) {
-      queueMicrotask(() => handlers.onClose(this.problem));
+      inMicrotask(() => handlers.onClose(this.problem));
       return;
     }
     socket.on("close", () => handlers.onClose(this.problem));
@@ -311,7 +313,7 @@ class NodeConnection implements Connection {
     if (!socket.writable) return true;
     if (!isLast && socket.writableCorked === 0) {
       socket.cork();
-      if (this.corked.push(socket) === 1) setImmediate(uncork, this.corked);
+      if (this.corked.push(socket) === 1) inNextTurn(() => uncork(this.corked));
     }
     return socket.write(bytes);
   }

@@ -1,5 +1,5 @@
 import type { Clock, TimerHandle } from "@phyxius/clock";
-import { after } from "../base/timers.ts";
+import { after, inMicrotask } from "../base/timers.ts";
 
 /** Runs a step function periodically, and also soon after each change. */
 export interface Steps {
@@ -21,7 +21,7 @@ export function createSteps(clock: Clock): Steps {
   function soon(): void {
     if (isDue || isStopped) return;
     isDue = true;
-    queueMicrotask(() => {
+    inMicrotask(() => {
       isDue = false;
       if (!isStopped) step();
     });

@@ -1,5 +1,5 @@
 /** Fills in the options that callers may omit when they create a cache, and checks their types. */
-import { type Clock, createSystemClock } from "@phyxius/clock";
+import type { Clock } from "@phyxius/clock";
 import { describe, didYouMean, requireOptions } from "../base/names.ts";
 import type { CacheOptions } from "./cache-options.ts";
 import { invalid } from "./resolve-options.ts";
@@ -7,6 +7,7 @@ import { policyNamed, policyNames } from "../policies/index.ts";
 import type { Policy } from "../policies/policy.ts";
 import { createInMemoryNetwork } from "../wire/transport/in-memory-transport.ts";
 import type { Transport } from "../wire/transport/transport.ts";
+import { createHostClock } from "../base/host-clock.ts";
 
 /** `CacheOptions` in which every option is optional. */
 export interface CacheSetup extends Omit<CacheOptions, "transport" | "clock" | "policy"> {
@@ -64,7 +65,7 @@ export function completeOptions(setup: CacheSetup | undefined): CacheOptions {
   }
   return {
     transport: transport === undefined ? aloneTransport() : requireTransport(transport),
-    clock: clock === undefined ? createSystemClock() : requireMethods("clock", clock, CLOCK),
+    clock: clock === undefined ? createHostClock() : requireMethods("clock", clock, CLOCK),
     policy: policy === undefined ? undefined : policyOf(policy),
     ...others,
   };

@@ -2,7 +2,7 @@
  * Serves a cache to Redis clients over RESP2 and RESP3. Any client can connect to any node, and reach the
  * whole cluster's data. Sockets and the clock are injected, so the server also runs in a simulation.
  */
-import { type Clock, createSystemClock, ms } from "@phyxius/clock";
+import { type Clock, ms } from "@phyxius/clock";
 import type { Cache } from "../node/cache.ts";
 import type { Connection, Endpoint, Sockets } from "../cluster/sockets.ts";
 import { InvalidArgumentError } from "../base/errors.ts";
@@ -36,6 +36,7 @@ import { TUNABLES } from "./tunables.ts";
 import { CommandStatistics } from "./command-statistics.ts";
 import { replicaOf } from "../node/replica.ts";
 import { Turns } from "./turns.ts";
+import { createHostClock } from "../base/host-clock.ts";
 
 export interface ServerOptions {
   /**
@@ -228,7 +229,7 @@ function requestLimitsOf({ wordBytesMax = WORD_BYTES_MAX }: ServerOptions): Conn
 }
 
 function createHost(options: ServerOptions, endpoint: Endpoint, clients: ServerHost["clients"]): ServerHost {
-  const { cache, clock = createSystemClock(), password, databases = 16, clientsMax = CLIENTS_MAX } = options;
+  const { cache, clock = createHostClock(), password, databases = 16, clientsMax = CLIENTS_MAX } = options;
   const { processInfo = () => NO_PROCESS, settings = {}, notifyKeyspaceEvents } = options;
   const { splitTransactions = "warn", onWarning, outputBytesMax = OUTPUT_BYTES_MAX } = options;
   const sequence = new ScriptRandom();

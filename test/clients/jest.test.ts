@@ -5,6 +5,7 @@ import { expect, test } from "vitest";
 import { execute, root } from "../support/cli.ts";
 import { isFull } from "../support/depth.ts";
 import { type Files, writeProject } from "../support/project.ts";
+import { expectFakeTimersToWork } from "../support/fake-timer-suite.ts";
 
 const JEST = join(root, "test/clients/node_modules/jest/bin/jest.js");
 
@@ -96,3 +97,11 @@ test("simulate() under Jest says to use node:test, from CommonJS and from ES mod
     expect(stderr).toContain("Run this file with node:test");
   }
 });
+
+test("an embedded node works under Jest's fake timers", () =>
+  expectFakeTimersToWork("const runner = import.meta.jest;", [
+    "--experimental-vm-modules",
+    JEST,
+    "--json",
+    "-i",
+  ]));

@@ -16,6 +16,6 @@ export {
 } from "./controlled-clock.ts";
 export { InvalidArgumentError } from "./invalid-argument.ts";
 export { ms } from "./millis.ts";
-export type { ProcessTime } from "./process-time.ts";
+export { PROCESS_TIME, type ProcessTime } from "./process-time.ts";
 export { createSystemClock, type SystemClockOptions } from "./system-clock.ts";
 export type { TimerHost, Track } from "./timer-host.ts";

@@ -4,9 +4,12 @@ export interface ProcessTime {
   monoMs(): number;
   /** Returns the wall time, like `Date.now`. */
   wallMs(): number;
-  /** Starts a timer like `setTimeout`, which may fire slightly early. Returns a handle for `stopTimer`. */
+  /**
+   * Starts a timer like `setTimeout`, which may fire slightly early. Returns a handle for `stopTimer`. The
+   * clock waits again if the time has not come, unless `ring` is called with `isForced`.
+   */
   startTimer<Argument>(
-    ring: (argument: Argument) => void,
+    ring: (argument: Argument, isForced?: boolean) => void,
     delayMs: number,
     argument: Argument,
     keepsAlive: boolean,

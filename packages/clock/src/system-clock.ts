@@ -112,19 +112,19 @@ function createTimerHost(
   const remainingMs = ({ track, atMs }: SystemTimer) =>
     atMs - (track === "mono" ? now().monoMs : time.wallMs());
 
-  function arm(timer: SystemTimer): void {
+  function arm(timer: SystemTimer, periodMs = Infinity): void {
     const delayMaxMs = timer.track === "mono" ? DELAY_MAX_MS : WALL_RECHECK_MS;
     // The timer may be overdue by now, and newer versions of Node.js warn about a negative delay.
-    const delayMs = Math.min(Math.max(0, Math.ceil(remainingMs(timer))), delayMaxMs);
+    const delayMs = Math.min(Math.max(0, Math.ceil(remainingMs(timer))), delayMaxMs, periodMs);
     timer.handle = time.startTimer(check, delayMs, timer, keepsAlive);
     if (blocked !== null) blocked.timerCount++;
   }
 
-  function check(timer: SystemTimer): void {
+  function check(timer: SystemTimer, isForced = false): void {
     forgetHandle(timer);
     // Rearm if the timer is early: its delay was capped, the wall clock was set back, `setTimeout` rounded
     // down, or blocked time does not count.
-    if (remainingMs(timer) > 0) arm(timer);
+    if (!isForced && remainingMs(timer) > 0) arm(timer);
     else timer.ring();
   }
 
@@ -141,8 +141,10 @@ function createTimerHost(
       return timer;
     },
     restart(timer, atMs) {
+      // After a forced tick, the next one is due in more than a period.
+      const periodMs = Math.ceil(atMs - timer.atMs);
       timer.atMs = atMs;
-      arm(timer);
+      arm(timer, periodMs);
     },
     stop(timer) {
       time.stopTimer(timer.handle);

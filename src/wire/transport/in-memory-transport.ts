@@ -4,10 +4,12 @@
  * Frames arrive in order, in the next microtask or after `latencyMs`. They are lost only if the receiver has
  * left or the link is cut.
  */
-import { type Clock, createSystemClock, ms } from "@phyxius/clock";
+import { type Clock, ms } from "@phyxius/clock";
 import { InvalidArgumentError } from "../../base/errors.ts";
 import { describe, didYouMean, requireOptions } from "../../base/names.ts";
 import type { Transport } from "./transport.ts";
+import { createHostClock } from "../../base/host-clock.ts";
+import { inMicrotask } from "../../base/timers.ts";
 
 export interface InMemoryNetworkOptions {
   /** The names of all nodes that may ever join. */
@@ -57,13 +59,13 @@ function requireNetworkOptions(options: InMemoryNetworkOptions): void {
 export function createInMemoryNetwork(options: InMemoryNetworkOptions): InMemoryNetwork {
   requireNetworkOptions(options);
   const { nodes, latencyMs = 0 } = options;
-  const clock = latencyMs === 0 ? null : (options.clock ?? createSystemClock());
+  const clock = latencyMs === 0 ? null : (options.clock ?? createHostClock());
   const endpoints = new Map<string, Endpoint>();
   const starts = new Map<string, number>();
   const cutLinks = new Map<string, Set<string>>();
 
   function later(run: () => void): void {
-    if (clock === null) queueMicrotask(run);
+    if (clock === null) inMicrotask(run);
     else void clock.sleep(ms(latencyMs)).then(run);
   }
 
