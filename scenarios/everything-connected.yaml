@@ -96,6 +96,7 @@ faults:
   - { kind: full-disk, count: 0..1, lasts: 200ms..2s }
   - { kind: slow-disk, factor: 10..300, count: 0..2, lasts: 200ms..2s }
   - { kind: sync-failure, share: 20%..100%, count: 0..2, lasts: 200ms..1500ms }
+  - { kind: blocked-loop, count: 0..1, lasts: 50ms..1500ms }
 
 budget: { forgetting: 1, catchUp: 4s, clockSkew: 250ms }
 

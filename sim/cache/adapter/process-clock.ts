@@ -1,29 +1,33 @@
 /** Runs the production system clock on a simulated machine's timers. */
-import { type Clock, createSystemClock, type ProcessTime } from "@phyxius/clock";
+import { type Clock, createSystemClock, type ProcessTime, PROCESS_TIME } from "@phyxius/clock";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { mistakeNote } from "../../engine/contract/system-note.ts";
 import { changedEnv } from "../../engine/run/changed-env.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import type { Holdings } from "../monitors/holdings.ts";
+import { hasFault } from "./uses.ts";
 
 /**
- * Gives the machine the production clock if the plan sets `workPerTurn`. An idle node must then have no timer
- * that keeps its process alive.
+ * Gives the machine the production clock if the plan sets `workPerTurn` or blocks an event loop. An idle node
+ * must then have no timer that keeps its process alive.
  */
 export function withProcessClock(
   machine: MachineEnv,
-  { thresholds }: Pick<Plan, "thresholds">,
+  plan: Pick<Plan, "thresholds" | "faults">,
   { add }: Pick<Holdings, "add">,
 ): MachineEnv {
-  const workPerTurn = thresholds?.["workPerTurn"];
+  // Only these plans pay for the heartbeat that detects blocks.
+  const detectsBlocks = hasFault(plan, "blocked-loop");
+  const workPerTurn = plan.thresholds?.["workPerTurn"] ?? (detectsBlocks ? PROCESS_TIME.atOnce : undefined);
   if (workPerTurn === undefined) return machine;
-  return changedEnv(machine, { clock: createProcessClock(machine, workPerTurn, add) });
+  return changedEnv(machine, {
+    clock: createProcessClock(machine, { atOnce: workPerTurn, detectsBlocks }, add),
+  });
 }
 
-/** @param atOnce how many tasks run in one event loop turn. Further tasks wait for the next turn. */
 function createProcessClock(
   machine: Pick<MachineEnv, "timers" | "journal">,
-  atOnce: number,
+  { atOnce, detectsBlocks }: Pick<ProcessTime, "atOnce" | "detectsBlocks">,
   holds: Holdings["add"],
 ): Clock {
   const { timers } = machine;
@@ -59,6 +63,7 @@ function createProcessClock(
     nextTurn: (callback) => void startIn(0, callback),
     turnMs: 0,
     atOnce,
+    detectsBlocks,
   };
   const report = (mistake: string): void => machine.journal(mistakeNote(mistake));
 

@@ -24,6 +24,7 @@ export type ShippedScenarioName =
   | "batch-deadlines"
   | "behind-a-load-balancer"
   | "bit-rot"
+  | "blocked-event-loop"
   | "bridge"
   | "brief-absences"
   | "brief-cuts"

@@ -17,12 +17,15 @@ import { requireDeadline } from "../../base/arguments.ts";
  * follow-up requests.
  */
 const WAIT_SHARE = 0.75;
+/** A shorter stall of this process does not make peers close their connections. */
+const FROZEN_MS_MIN = 2000;
 
 export class Survey {
   private readonly node: OperationHost;
   private readonly namespace: string | null;
   private readonly limitMs: number;
   private untilMs = 0;
+  private hasRestarted = false;
   private readonly silent = new Set<string>();
 
   constructor(node: OperationHost, namespace: string | null, limitMs: number) {
@@ -71,7 +74,18 @@ export class Survey {
       const leftMs = this.leftMs();
       if (leftMs < 1) throw new UnavailableError(`${problem}: ask again`);
       const askedIn = this.node.membership.epoch;
-      const answers = await this.askOnce<Kind>(topic, question, leftMs);
+      const blockedBeforeMs = this.blockedMs();
+      let answers: Map<string, Kind>;
+      try {
+        answers = await this.askOnce<Kind>(topic, question, leftMs);
+      } catch (error) {
+        // Peers close their connections to a frozen process, and a lost question is not resent by itself.
+        const wasFrozen = this.blockedMs() - blockedBeforeMs >= FROZEN_MS_MIN;
+        if (!(error instanceof UnavailableError) || !wasFrozen || this.hasRestarted) throw error;
+        this.hasRestarted = true;
+        this.renew();
+        continue;
+      }
       if ([...answers.values()].every(({ epoch = askedIn }) => epoch === askedIn)) return answers;
       problem = "the members changed while nodes told of their keys";
     }
@@ -126,6 +140,10 @@ export class Survey {
     const { membership, acknowledgedBy } = this.node;
     const slow = silent.filter((name) => !this.isSuspected(name));
     return silent.length < majorityOf(membership.replication) && slow.length < (acknowledgedBy ?? Infinity);
+  }
+
+  private blockedMs(): number {
+    return this.node.clock.blockedMs?.() ?? 0;
   }
 
   private isSuspected(name: string): boolean {

@@ -40,7 +40,7 @@ const FAILING: readonly Call[] = [
       },
       options,
     ),
-  (part, key, options) => part.getOrLoad(key, () => Promise.reject(Object.create(null)), options),
+  (part, key, options) => part.getOrLoad(key, () => Promise.reject({ status: 404 }), options),
   // Use `whenUnavailable: "fail"`, because otherwise an unavailable cache would let the load succeed without
   // evaluating the invalid TTL.
   (part, key, options) =>

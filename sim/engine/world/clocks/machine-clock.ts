@@ -144,7 +144,7 @@ export function createMachineTimers(
   function fire(timer: MachineTimer, ring: () => void): void {
     timer.unlink();
     if (processor.isFree) ring();
-    else timer.scheduled = processor.enter(ring) ?? timer.scheduled;
+    else timer.scheduled = processor.enterTimer(ring) ?? timer.scheduled;
   }
 
   function rescheduleAll(): void {

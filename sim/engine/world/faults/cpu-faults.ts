@@ -7,7 +7,7 @@ import { drawPositiveMs } from "./draw-amount.ts";
 export const pause = machineFault({
   kind: "pause",
   summary:
-    "A machine stops while time goes on, and then does all overdue work at once. Causes: a long garbage collection, a calculation that blocks the event loop, a virtual machine that is paused or migrated, a laptop that is closed.",
+    "A machine stops while time goes on, and then does all overdue work at once, in order of arrival. Causes: a long garbage collection, a virtual machine that is paused or migrated, a laptop that is closed.",
   effect: "pause",
   scope: "cpu",
   destroys: "nothing",

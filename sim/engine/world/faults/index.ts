@@ -17,6 +17,7 @@ import { rollingPartition } from "./rolling-partition.ts";
 import { rollingRestart } from "./rolling-restart.ts";
 import { originOutage, slowOrigin } from "./origin-faults.ts";
 import { term } from "./term.ts";
+import { blockedLoop } from "./blocked-loop.ts";
 
 /** All fault kinds. Register a new kind here. */
 const KINDS = [
@@ -65,6 +66,7 @@ const KINDS = [
   foreignDisk,
   newName,
   term,
+  blockedLoop,
 ] as const;
 
 type SchemasOf<Kinds extends readonly AnyFaultKind[]> = { [At in keyof Kinds]: Kinds[At]["faultSchema"] };

@@ -19,6 +19,8 @@ import type { SharedCores } from "./shared-cores.ts";
 /** A fault's load on a processor. With several, any pause stops it, and the largest cost applies. */
 export interface Burden {
   readonly isPaused?: boolean;
+  /** For a pause: when it ends, the queued timers move ahead of all other events. */
+  readonly runsTimersFirst?: boolean;
   /** How many microseconds each event takes. A whole number. */
   readonly costUs?: number;
 }
@@ -59,6 +61,8 @@ export class Processor {
   /** The queue of waiting events. Its head is at index `next`, unless that event was cancelled. */
   private waiting: Scheduled[] = [];
   private next = 0;
+  /** The events in the queue that are timers. */
+  private waitingTimers: Scheduled[] = [];
   private isPaused = false;
   private costUs = 0;
   /** The CPU cost of each queued event, on top of `costUs`. Null unless the plan has CPU costs. */
@@ -119,6 +123,7 @@ export class Processor {
   }
 
   lift(owner: object): void {
+    if (this.burdens.get(owner)?.runsTimersFirst === true) this.moveTimersAhead();
     if (this.burdens.delete(owner)) this.reweigh();
   }
 
@@ -162,6 +167,13 @@ export class Processor {
     return event;
   }
 
+  /** Like `enter`, for the callback of a timer. */
+  enterTimer(ring: () => void): Scheduled | null {
+    const event = this.enter(ring);
+    if (event !== null) this.waitingTimers.push(event);
+    return event;
+  }
+
   /** Cancels an event, whether it is waiting for its due time or in the queue. */
   cancel(event: Scheduled): void {
     if (this.isFree) {
@@ -179,6 +191,13 @@ export class Processor {
     this.ownCostsUs?.clear();
     this.spentUntilUs = 0;
     this.serveNext();
+  }
+
+  /** Call this only during a pause, when no queued event has a due time. */
+  private moveTimersAhead(): void {
+    this.waiting = [...new Set([...this.waitingTimers, ...this.waiting])];
+    this.next = 0;
+    this.leftUs = NEVER;
   }
 
   private first(): Scheduled | undefined {
@@ -206,6 +225,7 @@ export class Processor {
     const event = this.first();
     if (event === undefined) {
       this.waiting = [];
+      if (this.waitingTimers.length > 0) this.waitingTimers = [];
       this.next = 0;
       if (!this.isPaused) this.rest();
       this.relax();
