@@ -10,33 +10,43 @@ const BLOCK = { startMs: 1000.5, endMs: 4000, machine: "n1" };
 
 /** Starts calls on n1 just before its event loop is blocked, and returns the errors of those that fail. */
 async function errorsAfterBlock(policy: string, detectsBlocks: boolean): Promise<string[]> {
-const harness = worldHarness(NODES);
-const faults = detectsBlocks ? [{ kind: "blocked-loop", ...BLOCK } as Fault] : [];
-const caches: Cache[] = [];
-let errors = ["the calls did not end"];
-harness.at(1, () => {
-for (const node of NODES) {
-const { clock, network } = withProcessClock(harness.env(node), { faults }, { add() {} });
-caches.push(createCache({ policy, clock, transport: network, random: () => 0.5 }));
-}
-});
-harness.at(1000, () => {
-const cache = caches[0] as Cache;
-const users = cache.namespace("users");
-const calls = [cache.set("a", 1, 60_000, { tags: ["t"] }), cache.get("b"), users.set("c", 1), users.get("d"), cache.getOrLoad("e", () => 1, { deadlineMs: 1000, whenUnavailable: "fail" }), cache.countKeys()];
-void Promise.allSettled(calls).then((ends) => {
-errors = ends.flatMap((end) => (end.status === "rejected" ? [String(end.reason)] : []));
-});
-});
-injure(harness, "blocked-loop", BLOCK);
-await harness.kernel.run(5_500_000);
-return errors;
+  const harness = worldHarness(NODES);
+  const faults = detectsBlocks ? [{ kind: "blocked-loop", ...BLOCK } as Fault] : [];
+  const caches: Cache[] = [];
+  let errors = ["the calls did not end"];
+  harness.at(1, () => {
+    for (const node of NODES) {
+      const { clock, network } = withProcessClock(harness.env(node), { faults }, { add() {} });
+      caches.push(createCache({ policy, clock, transport: network, random: () => 0.5 }));
+    }
+  });
+  harness.at(1000, () => {
+    const cache = caches[0] as Cache;
+    const users = cache.namespace("users");
+    const calls = [
+      cache.set("a", 1, 60_000, { tags: ["t"] }),
+      cache.get("b"),
+      users.set("c", 1),
+      users.get("d"),
+      cache.getOrLoad("e", () => 1, { deadlineMs: 1000, whenUnavailable: "fail" }),
+      cache.countKeys(),
+    ];
+    void Promise.allSettled(calls).then((ends) => {
+      errors = ends.flatMap((end) => (end.status === "rejected" ? [String(end.reason)] : []));
+    });
+  });
+  injure(harness, "blocked-loop", BLOCK);
+  await harness.kernel.run(5_500_000);
+  return errors;
 }
 
-test.each(["abd", "quorum", "async-primary", "chain", "paxos", "multi-paxos"])("calls under %s succeed after a block that is longer than their deadline", async (policy) => {
-expect(await errorsAfterBlock(policy, true)).toEqual([]);
-});
+test.each(["abd", "quorum", "async-primary", "chain", "paxos", "multi-paxos"])(
+  "calls under %s succeed after a block that is longer than their deadline",
+  async (policy) => {
+    expect(await errorsAfterBlock(policy, true)).toEqual([]);
+  },
+);
 
 test("the same calls fail on a clock that does not detect blocks", async () => {
-expect(await errorsAfterBlock("abd", false)).toHaveLength(6);
+  expect(await errorsAfterBlock("abd", false)).toHaveLength(6);
 });
