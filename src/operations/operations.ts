@@ -33,6 +33,11 @@ export interface Operations {
   readonly within: <A>(timeoutMs: number, work: (context: RunContext) => Promise<A>) => Promise<A>;
   /** Like `within`, but the timeout does not keep the Node.js process alive. */
   readonly aside: <A>(timeoutMs: number, work: (context: RunContext) => Promise<A>) => Promise<A>;
+  /**
+   * Like `aside`, but the timeout also runs while the event loop is blocked. Background work needs that, because
+   * its timeouts bound how long a copy can be stale.
+   */
+  readonly inRealTime: Operations["aside"];
   /** Sends a request to several replicas, and retries while the operation lasts. */
   readonly gather: (host: QuorumCallHost, operation: Operation, options: QuorumCallOptions) => QuorumCall;
   /**
@@ -81,6 +86,8 @@ export function createOperations(options: OperationsOptions): Operations {
     oldestMs: () => retries.oldestMs(),
     within: (timeoutMs, work) => runEffect(work, { clock, context: root, timeoutMs }),
     aside: (timeoutMs, work) => runEffect(work, { clock: inBackground(clock), context: root, timeoutMs }),
+    inRealTime: (timeoutMs, work) =>
+      runEffect(work, { clock: inBackground(options.clock), context: root, timeoutMs }),
     task: (work, deadlineMs) => runEffect(work, { clock, context: root, timeoutMs: deadlineMs ?? undefined }),
     onEnd: (cleanUp) => root.defer(cleanUp),
     end,

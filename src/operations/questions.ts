@@ -79,14 +79,14 @@ type QuestionsKit = Pick<
 
 export function createQuestions(
   kit: QuestionsKit,
-  operations: Pick<Operations, "within" | "aside">,
+  operations: Pick<Operations, "within" | "inRealTime">,
   limits: Limits,
 ): Questions {
   const endpoint = new QuestionEndpoint(kit, limits);
   const ask = endpoint.askWithin(operations.within);
   return {
     ask,
-    askAside: endpoint.askWithin(operations.aside),
+    askAside: endpoint.askWithin(operations.inRealTime),
     onAsk(topic, answer) {
       endpoint.ownTopics.add(topic);
       return endpoint.onAsk(topic, answer);
