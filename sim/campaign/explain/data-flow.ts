@@ -9,10 +9,13 @@ import { valueAt } from "../../engine/plan/load/load-issues.ts";
 import type { States } from "../../engine/trace/state-recording.ts";
 import { type ReplicaChange, replicaChanges } from "./replica-changes.ts";
 import { ownerOf } from "../../engine/trace/causality.ts";
+import { valueStores } from "./value-stores.ts";
 
 export interface DataFlow {
   /** The replica changes made while the operations ran, and each replica's last changes before they began. */
   readonly changes: readonly ReplicaChange[];
+  /** The changes that stored the values of the counterexample. `changes` includes them. */
+  readonly stores: readonly ReplicaChange[];
   /**
    * The indexes of the events that produced `changes` or the operations' responses, and of the events that
    * caused those.
@@ -52,7 +55,9 @@ export function dataFlow(
   const start =
     events.find(({ activity }) => ids.has(activity) || alsoNecessary.includes(activity))?.index ?? 0;
   const end = responses.at(-1)?.index ?? events.length;
-  const all = replicaChanges(events, states, key).filter(({ event }) => event < end);
+  const ofRun = replicaChanges(events, states, key);
+  const stores = valueStores(ofRun, operations);
+  const all = ofRun.filter((change) => change.event < end || stores.includes(change));
   const relevant = new Set(
     all
       .filter(({ isDown, copy, variables }) => !isDown && (typeof copy === "string" || variables.length > 0))
@@ -60,7 +65,9 @@ export function dataFlow(
   );
   const lastEarlier = stillInEffect(all.filter(({ event }) => event < start));
   const changes = all.filter(
-    (change) => relevant.has(change.machine) && (change.event >= start || lastEarlier.has(change)),
+    (change) =>
+      relevant.has(change.machine) &&
+      (change.event >= start || lastEarlier.has(change) || stores.includes(change)),
   );
   const causesOfChange = (change: ReplicaChange | undefined): TraceEvent[] =>
     change === undefined || change.isInitial ? [] : originOf(events, change);
@@ -103,6 +110,7 @@ export function dataFlow(
   if (causes.length > 0) causes.push(...responses.flatMap(({ index }) => nearestCauses(events, index)));
   return {
     changes,
+    stores,
     causes: new Set(causes.map(({ index }) => index)),
     inputs: new Set(inputs.map(({ index }) => index)),
     decisive: new Set(decisive.map(({ index }) => index)),

@@ -32,6 +32,8 @@ export interface DecisiveEvent {
 export interface FailedRun {
   readonly events: readonly TraceEvent[];
   readonly changes: readonly ReplicaChange[];
+  /** The changes that stored the values of the counterexample. */
+  readonly stores?: readonly ReplicaChange[];
   readonly claims: ClaimsByKind | undefined;
   readonly operations: readonly Operation[];
   /** The operation whose result no linearization explains, if there is one. */
@@ -42,14 +44,15 @@ export interface FailedRun {
   readonly faults?: Plan["faults"];
 }
 
-const OUTCOMES_MAX = 4;
+/** How many of the contradicting results are selected. They get the highest ranks. */
+export const OUTCOMES_MAX = 4;
 
 /**
  * Returns the decisive events: the ranked ones, most important first, and then the required ones. An event
  * may appear more than once.
  */
 export function decisiveEvents(run: FailedRun): DecisiveEvent[] {
-  const { events, changes, operations, faults = [] } = run;
+  const { events, changes, operations, faults = [], stores = [] } = run;
   const outcomes = outcomesOf(run).slice(0, OUTCOMES_MAX);
   // A violation such as diverged replicas shows only at the end of the run, so faults after the last outcome
   // count too.
@@ -103,6 +106,7 @@ export function decisiveEvents(run: FailedRun): DecisiveEvent[] {
       .map((event) => selected(event)),
     ...ofFaults,
     ...lastChangeOfValue(events, atSources, last).map(required),
+    ...stores.map(({ event, isSilent }) => ({ event, isSilent, isRequired: true })),
   ];
 }
 

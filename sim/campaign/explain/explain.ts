@@ -15,7 +15,8 @@ import { dataFlow } from "./data-flow.ts";
 import { incarnationNames } from "./incarnation-names.ts";
 import type { ReplicaChange } from "./replica-changes.ts";
 import { type Experiment, type ExperimentRunner, runExperiment } from "./experiment.ts";
-import { type PlanPart, necessaryParts } from "./necessary-parts.ts";
+import { budgetedReruns, type SkippedReruns } from "./budgeted-reruns.ts";
+import type { PlanPart } from "./necessary-parts.ts";
 import { type NoReturn, noReturn, type Probing } from "./no-return.ts";
 import { notingChoices, type TakenChoice } from "./taken-choices.ts";
 import {
@@ -74,10 +75,12 @@ export interface FailureExplanation {
    * failure needs it.
    */
   readonly parts: readonly PlanPart[];
+  /** Set if `timeMsMax` ended the reruns early. */
+  readonly skipped?: SkippedReruns;
 }
 
 /** The part of an explanation that the failing run alone provides. */
-export type FailureSteps = Omit<FailureExplanation, "noReturn" | "jumpEffect" | "parts">;
+export type FailureSteps = Omit<FailureExplanation, "noReturn" | "jumpEffect" | "parts" | "skipped">;
 
 export interface ExplainOptions {
   readonly registry: Registry;
@@ -89,6 +92,8 @@ export interface ExplainOptions {
    * and 3 at a few others.
    */
   readonly runs?: number | undefined;
+  /** No rerun starts after this many milliseconds of real time. Default: no limit. */
+  readonly timeMsMax?: number | undefined;
   readonly signal?: AbortSignal | undefined;
   /** Called with the violation and the steps that led to it, before the first rerun. */
   readonly onSteps?: ((steps: FailureSteps) => void) | undefined;
@@ -122,17 +127,18 @@ export async function explain(
   runner: ExperimentRunner = (experiment, { isAborted }) =>
     runExperiment(options.registry, experiment, isAborted),
 ): Promise<FailureExplanation | null> {
-  const { registry, signal } = options;
+  const { registry, signal, timeMsMax = Infinity } = options;
   const isAborted = (): boolean => signal?.aborted === true;
   const startedMs = performance.now();
   const traced = await runTraced(given, options, isAborted);
   if (traced === null) return null;
   const limitMs = limitMsAfter(performance.now() - startedMs);
   const { plan, outcome, kind, violation, fingerprint, events, taken } = traced;
+  const isSmall = partCount(plan) <= SMALL_PARTS_MAX;
   if (options.onSteps !== undefined) {
     // No experiment has shown yet which parts the failure needs. A small plan has usually been shrunk, and
     // needs all of them.
-    const needed = partCount(plan) <= SMALL_PARTS_MAX ? plan : { operations: [], faults: [] };
+    const needed = isSmall ? plan : { operations: [], faults: [] };
     const steps = await stepsOf(traced, needed, null);
     options.onSteps(steps);
     if (options.skipsReruns === true) return { ...steps, noReturn: { odds: [], jump: null }, parts: [] };
@@ -155,15 +161,18 @@ export async function explain(
   };
 
   const { runs, probing } = effortOf(traced, options.runs);
-  const found = await noReturn(
-    await openChoices(traced, registry, isAborted),
-    runs,
-    (choiceCount, seed) => fails(plan, { choiceCount, seed }),
-    probing,
-  );
-  const parts = await necessaryParts(plan, (candidate) => fails(candidate));
+  const {
+    noReturn: found,
+    parts,
+    skipped,
+  } = await budgetedReruns(plan, {
+    fails,
+    findMoment: async (redraw) =>
+      noReturn(await openChoices(traced, registry, isAborted), runs, redraw, probing),
+    usedShare: () => (performance.now() - startedMs) / timeMsMax,
+  });
   const isNeeded = (wanted: PlanPart["part"]) => (_: unknown, place: number) =>
-    parts.some(({ part, index, isNecessary }) => part === wanted && index === place && isNecessary);
+    parts.find(({ part, index }) => part === wanted && index === place)?.isNecessary ?? isSmall;
   const needed = {
     operations: plan.operations.filter(isNeeded("operation")),
     faults: plan.faults.filter(isNeeded("fault")),
@@ -172,6 +181,7 @@ export async function explain(
   return {
     ...(await stepsOf(traced, needed, jumpEventOf(events, found))),
     noReturn: found,
+    ...(skipped && { skipped }),
     ...(found.jump?.decisive && { jumpEffect: choiceEffect(events, found.jump.decisive) }),
     parts: parts.map((part) => {
       if (part.part !== "choice" || !part.isNecessary) return part;
@@ -313,6 +323,7 @@ function storyOf(
   const decisive = decisiveEvents({
     events,
     changes: flow.changes,
+    stores: flow.stores,
     claims: record?.claims,
     faults,
     operations: violation.operations,

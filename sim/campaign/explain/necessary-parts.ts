@@ -16,34 +16,28 @@ export interface PlanPart {
   readonly effect?: ChoiceEffect;
 }
 
+interface RemovablePart extends Pick<PlanPart, "part" | "index"> {
+  /** Builds the plan without this part. */
+  readonly rest: () => Plan;
+}
+
 /**
- * Finds which parts of a plan the failure needs, by rerunning the plan without each entry of its `faults`,
- * `changes`, `detours`, `choices` and `operations` in turn. A removed choice is drawn at random, or takes its
- * mildest value if the plan says so.
+ * Lists the parts that a rerun can leave out, to learn whether the failure needs them. Faults come first,
+ * since time may run out. A removed choice is drawn at random, or takes its mildest value if the plan says so.
  */
-export async function necessaryParts(
-  plan: Plan,
-  fails: (candidate: Plan) => Promise<boolean>,
-): Promise<PlanPart[]> {
+export function removableParts(plan: Plan): RemovablePart[] {
   const { faults, operations, changes = [], detours = {}, choices = {} } = plan;
-  const parts: PlanPart[] = [];
-  async function leaveOut(part: PlanPart["part"], index: number, rest: Plan): Promise<void> {
-    parts.push({ part, index, isNecessary: !(await fails(rest)) });
-  }
-  for (const index of faults.keys()) {
-    await leaveOut("fault", index, { ...plan, faults: faults.toSpliced(index, 1) });
-  }
-  for (const index of changes.keys()) {
-    await leaveOut("change", index, { ...plan, changes: changes.toSpliced(index, 1) });
-  }
-  for (const [index, left] of Object.keys(detours).entries()) {
-    await leaveOut("detour", index, { ...plan, detours: without(detours, left) });
-  }
-  for (const [index, left] of Object.keys(choices).entries()) {
-    await leaveOut("choice", index, { ...plan, choices: without(choices, left) });
-  }
-  for (const index of operations.keys()) {
-    await leaveOut("operation", index, { ...plan, operations: operations.toSpliced(index, 1) });
-  }
-  return parts;
+  const listed = <Item>(
+    part: PlanPart["part"],
+    items: readonly Item[],
+    remove: (item: Item, index: number) => Partial<Plan>,
+  ): RemovablePart[] =>
+    items.map((item, index) => ({ part, index, rest: () => ({ ...plan, ...remove(item, index) }) }));
+  return [
+    ...listed("fault", faults, (_, index) => ({ faults: faults.toSpliced(index, 1) })),
+    ...listed("change", changes, (_, index) => ({ changes: changes.toSpliced(index, 1) })),
+    ...listed("detour", Object.keys(detours), (name) => ({ detours: without(detours, name) })),
+    ...listed("choice", Object.keys(choices), (name) => ({ choices: without(choices, name) })),
+    ...listed("operation", operations, (_, index) => ({ operations: operations.toSpliced(index, 1) })),
+  ];
 }

@@ -27,6 +27,9 @@ import { describerOf, writeExplainedPage } from "./explained-page.ts";
 import { onlyAWarning } from "./only-a-warning.ts";
 import { beginWork } from "../interrupt.ts";
 
+/** The default time budgets. A run of Node.js programs takes far longer than one of the cache. */
+const BUDGET_MS = { usual: 20_000, programs: 60_000 };
+
 async function explainPlan(context: CliContext, given: ExplainFlags, word: string): Promise<ExitCode> {
   const { process } = context;
   const flags = await withSystem(given, process.cwd());
@@ -55,6 +58,7 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
     printedCount = lines.length;
     printLines(stdout, lines);
   }
+  const defaultBudgetMs = BUDGET_MS[system.host === undefined ? "usual" : "programs"];
   const work = beginWork(context, "at once");
   let explanation: FailureExplanation | null;
   try {
@@ -64,6 +68,7 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
         registry,
         isMeant: ({ invariant }) => meant === undefined || invariant === meant,
         runs: flags.runs,
+        timeMsMax: flags.timeBudget ?? (flags.runs === undefined ? defaultBudgetMs : undefined),
         // The default output of a race or a partial failure shows nothing that depends on reruns.
         skipsReruns: isBrief && flags.html === undefined && plan.trials !== undefined,
         signal: work.signal,
@@ -114,7 +119,7 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
         ];
   // The exit code says that the explanation succeeded, so this line must not read as a failure of the
   // command.
-  const verdict = `Explained above: ${why === null ? "an unexpected failure" : "an expected violation"} (${visible(shown.violation.invariant)}).`;
+  const verdict = `${shown.skipped ? "Partly explained" : "Explained"} above: ${why === null ? "an unexpected failure" : "an expected violation"} (${visible(shown.violation.invariant)}).`;
   if (isBrief) printLines(stdout, ["", page.style.strong(verdict), ...nextLines(text, command, page)]);
   if (flags.html === undefined) return EXIT.ok;
   const options = { registry, command: replayLine(word, flags) };

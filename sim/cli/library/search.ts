@@ -40,6 +40,7 @@ export async function explain(
     harness: true,
     isMeant: true,
     runs: true,
+    timeMsMax: true,
     signal: true,
     onSteps: true,
     onProgress: true,

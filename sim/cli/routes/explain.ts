@@ -1,4 +1,4 @@
-import { parseRuns } from "../parse/parse-budget.ts";
+import { parseRuns, parseTimeBudget } from "../parse/parse-budget.ts";
 import { type FlagsOf, oneArgument, parsed, type Route, text } from "../route.ts";
 import { full, json, RUN_USAGE, whichFailure, whichRun } from "./parameters.ts";
 
@@ -19,6 +19,10 @@ first part: the calls that led to it, as replay shows them.
 --html also writes an HTML report, with numbered steps in the diagram and a
 curve of the probability of failure over time.
 
+The reruns stop after 20 s, or 60 s for Node.js programs, and the output says
+what was skipped. --time-budget sets another limit. With --runs, there is no
+default limit.
+
 Run cache-sim shrink first: a small plan has a short explanation.`,
   outro: `EXAMPLES
   cache-sim explain reports/partition-heal-seed-1.shrunk.plan.json
@@ -35,6 +39,7 @@ EXIT CODES
     ...whichRun,
     invariant: whichFailure,
     runs: parsed(parseRuns, "N", "Runs for each moment (10 to 50; fewer for Node programs)"),
+    timeBudget: parsed(parseTimeBudget, "TIME", "Time limit for the reruns, such as 5m"),
     full,
     html: text("FILE.html", "Also write an HTML report"),
     json,

@@ -15,6 +15,7 @@ import { defined } from "../../support/defined.ts";
 import { cachePlan } from "../../support/cache-plan.ts";
 import { openingSteps } from "../../../sim/campaign/report/page/opening-steps.ts";
 import { explainedSplitPage } from "../../support/failing-page.ts";
+import { storedValues } from "../../support/stored-values.ts";
 
 const batching: Policy = {
   name: "batching",
@@ -111,6 +112,27 @@ test("explain shows the necessary faults of a large plan and omits the harmless 
   expect(text).not.toContain("fault begins: pause");
 });
 
+test("a full screen still shows the wrong result, and says what the failure needs", async () => {
+  const found = defined(await explain(plan, { registry: { systems: [system], invariants }, runs: 1 }));
+  expect(renderSteps(found, null, describeCacheEvent, { ...page, width: 45 }).join()).toContain(
+    "[wrong result]",
+  );
+  expect(renderReruns(found, found, describeCacheEvent, page, 33).slice(-2)).toEqual([
+    "What the run needs in order to fail:",
+    "  2 faults and 2 operations (see --full)",
+  ]);
+});
+
+test("explain claims nothing about the parts that it had no time to try", async () => {
+  const found = defined(await explain(plan, { registry: { systems: [system], invariants }, timeMsMax: 0 }));
+  expect(found).toMatchObject({ parts: [], skipped: { partCount: 4, isTimingSkipped: true } });
+  expect(renderReruns(found, found, describeCacheEvent, page).slice(-3)).toEqual([
+    "  Skipped: the search for the deciding moment needs a larger --time-budget.",
+    "What the run needs in order to fail:",
+    "  Skipped: 4 of the plan's 4 parts. Shrink the plan, or raise --time-budget.",
+  ]);
+});
+
 /** Replicates each write through the journal. A second later, n1 sends its write again as if it were new. */
 const reminding: Policy = {
   ...batching,
@@ -155,10 +177,11 @@ test("the explanation of a stale read includes the timer and the message that pu
   const found = defined(await explain(stale, { registry, runs: 1 }));
   expect(
     found.story.filter(({ isRequired }) => isRequired).map(({ machine, kind }) => `${machine} ${kind}`),
-  ).toEqual(["n1 net.send", "n3 net.deliver", "n3 disk.sync"]);
+  ).toEqual(["n1 disk.sync", "n2 disk.sync", "n1 net.send", "n1 disk.sync", "n3 net.deliver", "n3 disk.sync"]);
   expect(textOf(found)).toMatch(
     /on a timer, n1 sends to n3 "reminder".*n3 receives from n1 "reminder".*n3 holds old/s,
   );
+  expect(await storedValues(found, registry)).toEqual({ stored: ["old", "new"], missing: [] });
 });
 
 test("explain identifies the fault that is necessary for an exceeded bound", async () => {

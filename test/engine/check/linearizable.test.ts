@@ -40,15 +40,15 @@ describe("linearizability of a register with unique values", () => {
         '"a" came back in "k": it was there by 1.000 ms, then set c1#2 wrote "b", ' +
         "yet get c3#1 on n1 (5.000 to 6.000 ms) still found it",
       notes: [
-        'The key held "a" from 1.000 ms to 5.000 ms: from the end of set c1#1 to the call of get c3#1.',
-        'At some moment between 3.000 ms and 4.000 ms, the key held "b", which get c2#1 read.',
+        'The key would have to hold "a" from 1.000 ms to 5.000 ms: from the end of set c1#1 to the call of get c3#1.',
+        'At some moment between 3.000 ms and 4.000 ms, the key would have to hold "b", which get c2#1 read.',
       ],
     });
   });
 
   test("describes a write that took no time with one timestamp instead of an interval", () => {
     const [violation] = violationsOf(linearizable, "c1 set a 0..1", "c1 set b 6..6", "c2 get a 7..8");
-    expect(violation?.notes[1]).toBe('At 6.000 ms, set c1#2 wrote "b".');
+    expect(violation?.notes[1]).toBe('At 6.000 ms, set c1#2, which wrote "b", would have to take effect.');
   });
 
   test("a violation's note says when a value was read, without claiming that it was written then", () => {
@@ -59,7 +59,7 @@ describe("linearizability of a register with unique values", () => {
       "c3 get b 6..6",
       "c2 get a 7..8",
     );
-    expect(violation?.notes[1]).toBe('At 6.000 ms, the key held "b", which get c3#1 read.');
+    expect(violation?.notes[1]).toBe('At 6.000 ms, the key would have to hold "b", which get c3#1 read.');
   });
 
   test("reports a read of a value that was overwritten before the read began", () => {
@@ -78,7 +78,7 @@ describe("linearizability of a register with unique values", () => {
     );
     expect(certificateOf(violations)).toHaveLength(6);
     expect(violations[0]?.summary).toBe(
-      '"k" held two values at once: "a" from 2.000 ms to 4.000 ms, and "b" from 3.000 ms to 6.000 ms',
+      '"k" would have to hold two values at once: "a" from 2.000 ms to 4.000 ms, and "b" from 3.000 ms to 6.000 ms',
     );
   });
 

@@ -87,7 +87,7 @@ function replicaView(table: ReplicaTable | null, select: (event: number) => void
 
 function partList(
   { payload, timeUs }: RunModel,
-  { faults, operations, changes, otherNecessary, otherParts }: PageExplanation,
+  { faults, operations, changes, otherNecessary, otherParts, untriedParts = 0 }: PageExplanation,
   select: (event: number) => void,
 ): Node {
   const parts: (Node | string)[][] = [
@@ -104,12 +104,13 @@ function partList(
     }),
   ];
   const nothing = "No single part is required: the run still fails if any one is removed.";
-  const others = `The run still fails if any one of the other ${otherParts} parts is removed.`;
+  const others = `The run still fails if any one of ${untriedParts > 0 ? "another" : "the other"} ${otherParts} parts is removed.`;
   return element(
     "ul",
     { class: "parts", id: "parts" },
-    ...(parts.length === 0 ? [[nothing]] : parts).map((part) => element("li", {}, ...part)),
+    ...(parts.length + untriedParts === 0 ? [[nothing]] : parts).map((part) => element("li", {}, ...part)),
     otherParts > 0 && element("li", { class: "quiet" }, others),
+    untriedParts > 0 && element("li", {}, `Time ran out, so ${untriedParts} of the parts were not tried.`),
   );
 }
 

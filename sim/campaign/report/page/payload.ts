@@ -197,6 +197,7 @@ export interface PageExplanation {
    */
   readonly otherNecessary: readonly string[];
   readonly otherParts: number;
+  readonly untriedParts?: number;
 }
 
 /** One of the few steps that an explanation opens with. */

@@ -9,17 +9,23 @@ import { renderReplicaTable, explainedReplicas } from "./replica-table.ts";
 import { cuttable, SCREEN, screenLines, section } from "../text/screen.ts";
 import { partText } from "./part-text.ts";
 import { describeDecision } from "./render-jump.ts";
-import { describeStory } from "./render-story.ts";
+import { type DescribedStory, describeStory } from "./render-story.ts";
 import { instant } from "../../../engine/text/time-text.ts";
 import { count, counted, percent } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
 import { paragraph, wrap } from "../text/wrap.ts";
 import { textDiagram, type TextDiagram } from "./text-diagram.ts";
+import { listed } from "../../../engine/check/wording.ts";
+import { countEach } from "../../../engine/kernel/collections.ts";
+import { OUTCOMES_MAX } from "../../explain/decisive-events.ts";
+import { DECISIVE_STEPS_MAX } from "../page/opening-steps.ts";
 
 const PARTS_SHOWN_MAX = 20;
 const BAR_WIDTH = 40;
 /** The two halves of an explanation are printed separately, so each has its own part of the screen. */
 const STEP_LINES_MAX = 30;
+/** The part of those lines that the diagram and its steps may take. */
+const DIAGRAM_LINES_MAX = 18;
 const CLOSING_LINES = 4;
 
 /** The legend of the steps. Each sentence is printed if the steps match its pattern. */
@@ -48,10 +54,12 @@ export function renderSteps(
       ? [page.style.strong(title), ...storyLines(steps, describe, page)]
       : reporter.renderCallStory(callStory, page);
   const shown = shownViolation(violation, steps.plan, !isFull && callStory !== undefined);
+  // The steps of `storyLines` already fit. Cutting their end would remove the wrong result.
+  const keptCount = callStory === undefined ? Infinity : 2;
   const sections = [
     cuttable(renderViolation(shown, whyExpected, page), 3, 3),
     // A violation that lists its own steps needs no second list on one screen.
-    cuttable(isFull || violation.steps === undefined ? ["", ...story] : [], 2, 12),
+    cuttable(isFull || violation.steps === undefined ? ["", ...story] : [], keptCount, 12),
   ];
   return screenLines(sections, STEP_LINES_MAX, page);
 }
@@ -77,30 +85,44 @@ export function renderReruns(
   const question = hasMoment ? "When it was decided that the run fails" : "Whether timing matters";
   const decided = style.strong(question + method);
   const needs = style.strong("What the run needs in order to fail:");
+  const lineCountMax = SCREEN.lineCount - CLOSING_LINES - printedCount;
+  const timing = ["", decided, ...noReturnLines(explanation, describe, page)];
+  const further = furtherSteps(explanation, printed, describe, page);
+  const freeCount = lineCountMax - timing.length - 1;
+  const partLinesMax = isBrief ? Math.max(freeCount - further.flat().length, freeCount / 2 - 1) : Infinity;
   const sections = [
-    cuttable(furtherStepLines(explanation, printed, describe, page), 0, 3),
+    section([], further, 1, "further steps"),
     section(isBrief ? [] : renderReplicaTable(explainedReplicas(explanation), page)),
-    cuttable(["", decided, ...noReturnLines(explanation, describe, page)], 3, 2),
-    cuttable([...(isBrief ? [] : [""]), needs, ...partLines(explanation, page)], 1, 2),
+    cuttable(timing, 3, 3),
+    section([...(isBrief ? [] : [""]), needs, ...partLines(explanation, partLinesMax, page)]),
   ];
-  return screenLines(sections, SCREEN.lineCount - CLOSING_LINES - printedCount, page);
+  return screenLines(sections, lineCountMax, page);
 }
 
 export function explainProgressText(runsDone: number): string {
   return `explaining: rerunning with small changes, to see what the failure depends on (${count(runsDone)} done)`;
 }
 
-function storyLines(
+/** Describes the story. To fit one screen, it drops ranked steps, but no outcome and no required step. */
+function fittedStory(
   { story, plan, incarnations }: FailureSteps,
   describe: DescribeEvent,
   page: Page,
-): string[] {
+): DescribedStory & { readonly opening: string[] } {
+  for (let countMax = DECISIVE_STEPS_MAX; ; countMax--) {
+    const described = describeStory(story, plan, describe, incarnations, countMax);
+    const labelled = described.decisive.map((step) =>
+      step.label === null ? step : { ...step, text: `[${step.label}] ${step.text}` },
+    );
+    const opening = stepLines(labelled, page, textDiagram(labelled, page.width / 3)).flat();
+    if (page.isBrief !== true || opening.length <= DIAGRAM_LINES_MAX || countMax === OUTCOMES_MAX)
+      return { ...described, opening };
+  }
+}
+
+function storyLines(failure: FailureSteps, describe: DescribeEvent, page: Page): string[] {
   const { style, width } = page;
-  const { steps, decisive, leftOut } = describeStory(story, plan, describe, incarnations);
-  const labelled = decisive.map((step) =>
-    step.label === null ? step : { ...step, text: `[${step.label}] ${step.text}` },
-  );
-  const opening = stepLines(labelled, page, textDiagram(decisive, width / 3));
+  const { steps, decisive, leftOut, opening } = fittedStory(failure, describe, page);
   const folded = steps.length - decisive.length;
   if (page.isBrief === true) {
     const notation = NOTATION.filter(([pattern]) => opening.some((line) => pattern.test(line)));
@@ -115,7 +137,7 @@ function storyLines(
     ...stepLines(
       steps.map(({ step, text }) => ({ ...step, text })),
       page,
-    ),
+    ).flat(),
     ...(leftOut === 0 ? [] : [style.faint(`${counted(leftOut, "less important step")} left out`)]),
   ];
 }
@@ -124,33 +146,34 @@ function storyLines(
  * The steps that were not printed at first, because only the reruns have shown which operations and faults
  * the failure needs.
  */
-function furtherStepLines(
+function furtherSteps(
   explanation: FailureExplanation,
   printed: FailureSteps,
   describe: DescribeEvent,
   page: Page,
-): string[] {
+): string[][] {
   if (explanation.callStory !== undefined) return [];
-  const shownOf = ({ story, plan, incarnations }: FailureSteps) => {
-    const { steps, decisive } = describeStory(story, plan, describe, incarnations);
+  const shownOf = (failure: FailureSteps) => {
+    const { steps, decisive } = fittedStory(failure, describe, page);
     return page.isBrief === true ? decisive : steps.map(({ step, text }) => ({ ...step, text }));
   };
   const known = new Set(shownOf(printed).map(({ event }) => event));
   const further = shownOf(explanation).filter(({ event }) => !known.has(event));
-  if (further.length === 0) return [];
-  return ["", page.style.strong("Further steps that the reruns have revealed:"), ...stepLines(further, page)];
+  const title = ["", page.style.strong("Further steps that the reruns have revealed:")];
+  return stepLines(further, page).map((lines, index) => (index === 0 ? [...title, ...lines] : lines));
 }
 
+/** Returns the lines of each step, after the diagram's head if there is one. */
 function stepLines(
   steps: readonly { readonly event: number; readonly timeUs: number; readonly text: string }[],
   { style, width, isBrief = false }: Page,
   { head = "", rows = [], idle = "" }: Partial<TextDiagram> = {},
-): string[] {
+): string[][] {
   const numberWidth = String(steps.length).length + 2;
   const timeWidth = Math.max(0, ...steps.map(({ timeUs }) => instant(timeUs).length));
   const eventWidth = Math.max(0, ...steps.map(({ event }) => String(event).length)) + 1;
   const indent = " ".repeat(numberWidth + timeWidth + 2 + (isBrief ? 0 : eventWidth + 2));
-  const lines = steps.flatMap(({ event, timeUs, text }, index) => {
+  const lines = steps.map(({ event, timeUs, text }, index) => {
     const number = `${index + 1}. `.padStart(numberWidth);
     const place = `${instant(timeUs).padStart(timeWidth)}  ${isBrief ? "" : `${`#${event}`.padStart(eventWidth)}  `}`;
     const shown = isBrief ? text.replaceAll(/ \(version [^()]*\)/g, "") : text;
@@ -160,7 +183,7 @@ function stepLines(
       ...others.map((line) => indent + idle + line),
     ];
   });
-  return head === "" ? lines : [indent + head.trimEnd(), ...lines];
+  return head === "" ? lines : [[indent + head.trimEnd()], ...lines];
 }
 
 function noReturnLines(explanation: FailureExplanation, describe: DescribeEvent, page: Page): string[] {
@@ -181,16 +204,34 @@ function oddsLine({ fromUs, failures, runs }: FailureOdds, all: readonly Failure
   return `  ${from(fromUs).padStart(fromWidth)}  ${bar}  ${percent(Math.round((failures / runs) * 100) / 100)} of ${count(runs)}`;
 }
 
-function partLines({ parts, plan }: FailureExplanation, { style, isBrief }: Page): string[] {
+/** Lists the necessary parts. Those that do not fit are counted by kind, so the list is never empty. */
+function partLines({ parts, plan, skipped }: FailureExplanation, lineCountMax: number, page: Page): string[] {
   const necessary = parts.filter(({ isNecessary }) => isNecessary);
-  const others = parts.length - necessary.length;
-  const texts = necessary.map((part) => partText(part, plan, isBrief));
-  const shown = texts.slice(0, PARTS_SHOWN_MAX).map((text) => `  ${visible(text)}`);
-  const hidden = necessary.length - shown.length;
-  const needless = `No ${necessary.length === 0 ? "single" : "other"} operation, fault or setting is needed: it fails without any one of them`;
-  return [
-    ...shown,
-    ...(hidden === 0 ? [] : [style.faint(`  … and ${count(hidden)} more`)]),
-    ...(others === 0 ? [] : [style.faint(`  ${needless} (${count(others)} tried).`)]),
-  ];
+  const otherCount = parts.length - necessary.length;
+  const untriedCount = skipped?.partCount ?? 0;
+  const closing: string[] = [];
+  if (untriedCount > 0)
+    closing.push(
+      `Skipped: ${count(untriedCount)} of the plan's ${counted(parts.length + untriedCount, "part")}. Shrink the plan, or raise --time-budget.`,
+    );
+  else if (parts.length === 0)
+    closing.push("Nothing: the plan has no operation, fault or setting to remove.");
+  else if (otherCount > 0)
+    closing.push(
+      `No ${necessary.length === 0 ? "single" : "other"} operation, fault or setting is needed: it fails without any one of them (${count(otherCount)} tried).`,
+    );
+  if (untriedCount > 0 && necessary.length === 0 && otherCount > 0)
+    closing.unshift(`It still fails without any one of the ${counted(otherCount, "part")} tried.`);
+  for (let shownCount = Math.min(necessary.length, PARTS_SHOWN_MAX); ; shownCount--) {
+    const texts = necessary.slice(0, shownCount).map((part) => visible(partText(part, plan, page.isBrief)));
+    const hidden = countEach(necessary.slice(shownCount).map(({ part }) => part));
+    const kinds = [...hidden].map(([part, total]) => counted(total, part));
+    if (kinds.length > 0)
+      texts.push(
+        `${shownCount > 0 ? "also " : ""}${listed(kinds)} (see ${page.isBrief === true ? "--full" : "--json"})`,
+      );
+    const indented = [...texts, ...closing.map(page.style.faint)].map((text) => `  ${text}`);
+    const lines = screenLines([section(indented)], Infinity, page);
+    if (lines.length <= lineCountMax || shownCount === 0) return lines;
+  }
 }

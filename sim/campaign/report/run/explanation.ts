@@ -47,6 +47,8 @@ export interface Explanation {
   };
   /** The number of remaining parts, any one of which can be removed without making the run pass. */
   readonly otherParts: number;
+  /** The number of parts that were not tried, because time ran out. */
+  readonly untriedParts?: number;
 }
 
 /** @param describe formats the tested system's own messages and journal entries */
@@ -78,5 +80,6 @@ export function explanationOf(explained: FailureExplanation, describe: DescribeE
         .map((part) => partText(part, plan)),
     },
     otherParts: parts.filter(({ isNecessary }) => !isNecessary).length,
+    ...(explained.skipped && { untriedParts: explained.skipped.partCount }),
   };
 }

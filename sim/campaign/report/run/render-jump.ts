@@ -18,13 +18,16 @@ const CHOICES_SHOWN_MAX = 3;
 export function describeDecision(
   explained: Pick<
     FailureExplanation,
-    "noReturn" | "jumpEvent" | "jumpEffect" | "plan" | "callStory" | "incarnations"
+    "noReturn" | "jumpEvent" | "jumpEffect" | "plan" | "callStory" | "incarnations" | "skipped"
   >,
   describe: DescribeEvent,
   isBrief = false,
 ): string {
   const { noReturn, jumpEvent, plan, callStory } = explained;
   const { odds, jump } = noReturn;
+  const rate = `${odds[0]?.failures} of ${odds[0]?.runs} reruns with other random timing fail too.`;
+  if (explained.skipped?.isTimingSkipped === true)
+    return `Skipped: the search for the deciding moment needs a larger --time-budget.${odds.length > 0 ? ` ${rate}` : ""}`;
   if (jump !== null) {
     const where =
       callStory === undefined
@@ -37,7 +40,7 @@ export function describeDecision(
   const shares = odds.map(shareOf);
   return Math.max(...shares) - Math.min(...shares) > 0.2
     ? "No single moment causes the failure: its probability changes gradually."
-    : `Timing makes little difference: ${odds[0]?.failures} of ${odds[0]?.runs} reruns with other random timing fail too.`;
+    : `Timing makes little difference: ${rate}`;
 }
 
 function atEvent(event: StoryStep | null, plan: Plan, describe: DescribeEvent): string {

@@ -35,6 +35,7 @@ export function describeStory(
   plan: Plan,
   describe: DescribeEvent,
   incarnations?: IncarnationNames,
+  decisiveMax = DECISIVE_STEPS_MAX,
 ): DescribedStory {
   const requests = requestsOf(plan, story);
   const described = withoutRepeats(
@@ -44,7 +45,11 @@ export function describeStory(
     }),
   );
   const steps = described.length <= STEPS_MAX ? described : mostImportant(described);
-  return { steps, decisive: decisiveSteps(steps, story), leftOut: described.length - steps.length };
+  return {
+    steps,
+    decisive: decisiveSteps(steps, story, decisiveMax),
+    leftOut: described.length - steps.length,
+  };
 }
 
 /**
@@ -52,9 +57,13 @@ export function describeStory(
  * places, except routine steps and steps after the last one with a priority. A required step takes the place
  * of such a filler, or else is added.
  */
-function decisiveSteps(described: readonly DescribedStep[], story: readonly StoryStep[]): DecisiveStep[] {
+function decisiveSteps(
+  described: readonly DescribedStep[],
+  story: readonly StoryStep[],
+  countMax: number,
+): DecisiveStep[] {
   const end = described.findLast(({ step }) => step.priority !== undefined)?.step.event ?? Infinity;
-  const isShort = described.length <= DECISIVE_STEPS_MAX;
+  const isShort = described.length <= countMax;
   const priorityOf = ({ priority = Number.MAX_SAFE_INTEGER }: StoryStep): number => priority;
   const ranked = described
     .map(({ step }) => step)
@@ -66,9 +75,9 @@ function decisiveSteps(described: readonly DescribedStep[], story: readonly Stor
     )
     .sort((a, b) => priorityOf(a) - priorityOf(b) || rankOf(a) - rankOf(b) || b.event - a.event);
   const required = described.map(({ step }) => step).filter(({ isRequired }) => isRequired === true);
-  const best = ranked.slice(0, DECISIVE_STEPS_MAX);
+  const best = ranked.slice(0, countMax);
   const kept = new Set([...required, ...best.filter(({ priority }) => priority !== undefined)]);
-  for (const step of best) if (kept.size < DECISIVE_STEPS_MAX) kept.add(step);
+  for (const step of best) if (kept.size < countMax) kept.add(step);
   return described
     .filter(({ step }) => kept.has(step))
     .map(({ step, text }) => {

@@ -89,7 +89,7 @@ function describeZones(key: string, { condition, clusters, operations }: Registe
   }
   const notes = [describeZone(first), describeZone(second)];
   if (condition === "two-values-at-once") {
-    const summary = `${quoted(key)} held two values at once: ${span(first)}, and ${span(second)}`;
+    const summary = `${quoted(key)} would have to hold two values at once: ${span(first)}, and ${span(second)}`;
     return { summary, operations, notes };
   }
   const summary =
@@ -158,7 +158,7 @@ function describeZone(cluster: Cluster): string {
   const { write, earliestEnd, earliestEndUs, latestCall, latestCallUs } = cluster;
   if (isForward(cluster)) {
     return (
-      `The key held ${span(cluster)}: from the end of ${named(earliestEnd)} ` +
+      `The key would have to hold ${span(cluster)}: from the end of ${named(earliestEnd)} ` +
       `to the call of ${named(latestCall)}.`
     );
   }
@@ -166,8 +166,8 @@ function describeZone(cluster: Cluster): string {
   // may have taken effect before the interval began.
   const event =
     cluster.links === undefined && latestCallUs > write.callUs
-      ? `the key held ${content(write)}, which ${named(latestCall)} read`
-      : `${named(write)} ${effect(write)}`;
+      ? `the key would have to hold ${content(write)}, which ${named(latestCall)} read`
+      : `${named(write)}, which ${effect(write)}, would have to take effect`;
   if (latestCallUs === earliestEndUs) return `At ${time(latestCallUs)}, ${event}.`;
   const moment =
     earliestEndUs === Number.POSITIVE_INFINITY
