@@ -1,4 +1,4 @@
-# Tests this project with new seeds every night, and opens an issue for each new finding.
+# Tests this project with new seeds every night, and opens an issue for failures with new fingerprints.
 # Written by `cache-sim init ci github`.
 name: cache-sim nightly
 
@@ -76,20 +76,32 @@ jobs:
           name: cache-sim-${{ matrix.name }}
           path: reports/${{ matrix.name }}
           retention-days: 30
-      # A finding is known if the title of an open issue has its id, or that of one of its fingerprints.
+      - name: Say how to replay a failure on your computer
+        if: ${{ failure() }}
+        run: |
+          echo "The commands above need commit $GITHUB_SHA and the reports. In the repository's root, run:"
+          echo "  git fetch origin $GITHUB_SHA && git checkout $GITHUB_SHA"
+          echo "  gh run download $GITHUB_RUN_ID --name cache-sim-${{ matrix.name }} --dir reports/${{ matrix.name }}"
+      # Two bugs can share a finding's id, so compare fingerprints. One is known if an open issue names it.
       - name: Open an issue for each new finding
         if: ${{ failure() && steps.run.outcome != 'skipped' }}
         env:
           GH_TOKEN: ${{ github.token }}
         run: |
           __CD__
-          open=$(gh issue list --state open --search "cache-sim in:title" --limit 1000 --json title --jq '.[].title')
+          open=$(gh issue list --state open --search "cache-sim in:title" --limit 1000 --json title,body --jq '.[] | .title, .body')
           find "$REPORTS" -name campaign.json -exec jq -c '.findings[]' {} + | while read -r finding; do
-            ids=$(jq -r '[.id, .fingerprints[].id] | join("|")' <<< "$finding")
-            ! grep -qE "$ids" <<< "$open" || continue
-            open="$open $ids"
-            title=$(jq -r '"cache-sim: \(.name[:80]) under \(.policies | join(", ")[:80]), \(.id)"' <<< "$finding")
-            jq -r --arg commit "$GITHUB_SHA" --arg run "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/actions/runs/$GITHUB_RUN_ID" \
-              '"\(.summary[:20000])\n\nIn \(.seedCount) runs of \(.scenarios | length) scenarios. At \($commit):\n\n    \(.replay)\n\n\($run)"' <<< "$finding" |
+            new=""
+            for id in $(jq -r '.fingerprints[].id' <<< "$finding"); do
+              grep -qw "$id" <<< "$open" || new="$new $id"
+            done
+            [ -n "$new" ] || continue
+            open="$open$new"
+            title=$(jq -r --arg new "$new" '"cache-sim: \(.name[:80]) under \(.policies | join(", ")[:80]),\($new[:72])"' <<< "$finding")
+            jq -r --arg new "$new" --arg commit "$GITHUB_SHA" --arg run "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/actions/runs/$GITHUB_RUN_ID" '
+              "Finding \(.id) has new fingerprints at \($commit):\($new)\n",
+              limit(8; . + (.fingerprints[] | select(.id | inside($new))) |
+                "**\(.id)**, in \(.seedCount) of the runs: \(.summary[:2000])\n\n    \(.replay)\n"),
+              "The log and the reports: \($run)"' <<< "$finding" |
               gh issue create --title "$title" --body-file -
           done

@@ -94,3 +94,9 @@ jobs:
           name: cache-sim-${{ matrix.name }}
           path: reports/${{ matrix.name }}
           retention-days: 14
+      - name: Say how to replay a failure on your computer
+        if: ${{ failure() }}
+        run: |
+          echo "The commands above need commit $GITHUB_SHA and the reports. In the repository's root, run:"
+          echo "  git fetch origin $GITHUB_SHA && git checkout $GITHUB_SHA"
+          echo "  gh run download $GITHUB_RUN_ID --name cache-sim-${{ matrix.name }} --dir reports/${{ matrix.name }}"

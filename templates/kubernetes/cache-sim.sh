@@ -43,4 +43,11 @@ while state=$(kubectl get job/cache-sim --output 'jsonpath={.status.conditions[*
   sleep 5
 done
 
+# The reports name saved plans by their paths in the pods. Make the commands name the fetched files.
+for part in reports/cache-sim/*/*/part.*.json; do
+  [ -f "$part" ] || continue
+  sed 's|"/reports/cache-sim/|"reports/cache-sim/|g' "$part" > "$part.local"
+  mv "$part.local" "$part"
+done
+
 __MERGE_SHARDS__

@@ -65,8 +65,14 @@ test.each([
 test("merge writes a partial report and names the missing shard", async () => {
   const { code, stdout, stderr } = await cli(["merge", "one.json"], { cwd });
   expect(linesOf(stderr)).toEqual([expect.stringMatching(/^no report of shard 2: /)]);
-  expect(stdout).toMatch(/^PARTIAL, no report of shard 2; OK: no unexpected violation/m);
+  expect(stdout).toMatch(/^PARTIAL, no report of shard 2; INCOMPLETE/m);
+  expect(stdout).not.toMatch(/\bOK\b/);
   expect(code).toBe(2);
+
+  const repeat = (linesOf(stdout).at(-1) ?? "").replace(/ *npx cache-sim /, "").split(" ");
+  expect((await cli(repeat, { cwd })).code).toBe(0);
+  const whole = await cli(["merge", "one.json", "shard-2-of-2.json"], { cwd });
+  expect(whole.stdout).toMatch(/^OK: no unexpected violation; 4 runs/m);
 });
 
 test("merge counts a duplicate shard once, and names truncated or missing files", async () => {
@@ -87,7 +93,7 @@ test("merge counts a duplicate shard once, and names truncated or missing files"
 
   const part = await cli(["merge", "half.json", "two.json"], { cwd });
   expect(linesOf(part.stderr)).toHaveLength(2);
-  expect(part.stdout).toMatch(/^PARTIAL, no report of shard 1; OK/m);
+  expect(part.stdout).toMatch(/^PARTIAL, no report of shard 1; INCOMPLETE/m);
   expect(part.code).toBe(2);
 });
 
@@ -99,7 +105,7 @@ test("merge says that a shard was interrupted, and that the report is incomplete
   );
   const { code, stdout, stderr } = await cli(["merge", "stopped.json", "two.json"], { cwd });
   expect(linesOf(stderr)).toEqual(["shard 1 was interrupted: stopped.json has only its first results"]);
-  expect(stdout).toMatch(/^PARTIAL, stopped before the end; OK/m);
+  expect(stdout).toMatch(/^PARTIAL, stopped before the end; INCOMPLETE[^]* --shard 1\/2 /m);
   expect(code).toBe(2);
 });
 

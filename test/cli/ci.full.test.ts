@@ -170,7 +170,9 @@ test("the nightly workflow opens one issue for each finding, and keeps a plan of
   const titles = linesOf(text).filter((line) => line.startsWith("issue create"));
   expect(new Set(titles).size).toBe(titles.length);
   for (const { name } of findings) expect(titles).toContainEqual(expect.stringContaining(`: ${name} under`));
-  expect(findings.filter(({ replay }) => text.includes(`    ${replay}\n`)).length).toBeGreaterThanOrEqual(
+  const fingerprints = findings.flatMap((finding) => finding.fingerprints);
+  for (const { id } of fingerprints) expect(text).toContain(id);
+  expect(fingerprints.filter(({ replay }) => text.includes(`    ${replay}\n`)).length).toBeGreaterThanOrEqual(
     titles.length,
   );
 
@@ -184,6 +186,23 @@ test("the nightly workflow opens one issue for each finding, and keeps a plan of
   const fixed = await step(cwd, NIGHTLY, "Replay");
   expect(fixed).toMatchObject({ code: 0, stdout: expect.stringMatching(/removed \d+ plans? \(fixed\)/) });
   expect(readdirSync(corpus)).toEqual([]);
+});
+
+test("the nightly workflow reports a new fingerprint of a known finding once, with its own command", async () => {
+  const cwd = await project("github", "sound");
+  mkdirSync(join(cwd, REPORTS), { recursive: true });
+  for (const ids of [["aaaaaaaa"], ["aaaaaaaa", "bbbbbbbb"], ["bbbbbbbb"]]) {
+    const fingerprints = ids.map((id) => ({ id, summary: "", seedCount: 1, replay: `replay ${id}` }));
+    const findings = [{ id: "0123abcd", name: "linearizable", policies: ["abd"], fingerprints }];
+    writeFileSync(join(cwd, REPORTS, "campaign.json"), JSON.stringify({ findings }));
+    expect(await step(cwd, NIGHTLY, "Open an issue")).toMatchObject({ code: 0, stderr: "" });
+  }
+  expect(readFileSync(join(cwd, "issues"), "utf8").match(/issue create|replay \w+/g)).toEqual([
+    "issue create",
+    "replay aaaaaaaa",
+    "issue create",
+    "replay bbbbbbbb",
+  ]);
 });
 
 test("an issue for a huge finding fits GitHub's size limits and keeps the replay command", async () => {

@@ -34,7 +34,10 @@ test("--corpus saves failing plans, fails later campaigns on them, and removes t
   expect(first.code).toBe(1);
   const { findings } = JSON.parse(readFileSync(join(cwd, "first.json"), "utf8"));
   const kept = plans();
-  expect(kept).toHaveLength(findings.length);
+  const fingerprints: { seed: number }[] = findings.flatMap(
+    (each: { fingerprints: unknown }) => each.fingerprints,
+  );
+  expect(kept).toHaveLength(new Set(fingerprints.map(({ seed }) => seed)).size);
   // Other seeds find the same again: it is there already.
   await night(cwd, "7..12");
   for (const plan of kept) expect(plans()).toContain(plan);
@@ -52,7 +55,12 @@ test("--corpus saves failing plans, fails later campaigns on them, and removes t
   );
   const [, replay = ""] =
     /npx cache-sim (replay [^\s<]+)/.exec(readFileSync(join(cwd, "junit.xml"), "utf8")) ?? [];
-  expect((await cli(replay.split(" "), { cwd })).code).toBe(1);
+  // Another computer has the checkout and the reports, but not the corpus.
+  const laptop = project();
+  cpSync(join(cwd, "reports"), join(laptop, "reports"), { recursive: true });
+  expect((await cli(replay.split(" "), { cwd: laptop })).code).toBe(1);
+  expect(quiet.stdout).toContain(replay);
+  expect(quiet.stdout).not.toContain("replay corpus");
 
   // Mended: taken out, and what cannot be read is left for somebody to look at.
   writeFileSync(join(cwd, "mine.mjs"), policyText(false));

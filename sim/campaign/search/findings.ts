@@ -47,7 +47,7 @@ export interface Finding extends Omit<CampaignRow, "replication" | "tally" | "is
   /** For services: the explanation and source line, if this finding is the example for its cause. */
   readonly diagnosis?: Diagnosis;
   /**
-   * The name of the finding's plan in the folder `findings`, if its seed cannot replay it. That is so after a
+   * The path of the finding's saved plan, if its seed cannot replay it. That is so after a
    * survey that left out routes, because the next survey numbers the request pairs differently.
    */
   readonly savedPlan?: string;

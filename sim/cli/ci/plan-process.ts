@@ -2,7 +2,6 @@
  * Runs plans one at a time in a checkout, with the public library of the cache-sim that is installed there.
  */
 import { spawn } from "node:child_process";
-import { once } from "node:events";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { ComparedCheckout } from "./base-checkout.ts";
@@ -22,11 +21,13 @@ export function startPlanProcess({ folder, bin = "" }: ComparedCheckout, signal:
     serialization: "advanced",
     signal,
   });
-  const ended = new Promise<[]>((done) => child.on("error", () => done([])).on("exit", () => done([])));
+  const ended = new Promise<null>((done) => child.on("error", () => done(null)).on("exit", () => done(null)));
+  // One listener serves all plans. A listener for each plan would never be removed once the process has ended.
+  let onReply: ((violations: Violation[] | null) => void) | undefined;
+  child.on("message", ([violations]: [Violation[] | null]) => onReply?.(violations));
   return async (plan, eventsMax) => {
     if (!child.connected) return null;
     child.send([plan, { eventsMax }]);
-    const [reply] = await Promise.race([once(child, "message").catch(() => []), ended]);
-    return (reply as [Violation[] | null] | undefined)?.[0] ?? null;
+    return Promise.race([new Promise<Violation[] | null>((done) => (onReply = done)), ended]);
   };
 }

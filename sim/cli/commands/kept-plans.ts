@@ -3,7 +3,7 @@
  * of failing plans that earlier campaigns collected.
  */
 import { existsSync, readFileSync } from "node:fs";
-import { basename, resolve } from "node:path";
+import { basename, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { keptPlanCommand } from "../../campaign/report/campaign/kept-plans.ts";
 import { gapRemarks, renderRegressions } from "../../campaign/report/run/regressions-report.ts";
@@ -19,6 +19,7 @@ import type { Plan, SavedFailure } from "../../engine/contract/plan.ts";
 import { subjectBaseName } from "../../engine/contract/subject-text.ts";
 import { isSubjectFile, systemFileOf } from "../../engine/contract/subject-file.ts";
 import { packageFile } from "../../engine/files/package-files.ts";
+import { writeFileWholeSync } from "../../engine/files/write-file.ts";
 import { readPlan } from "../../engine/plan/load/load-file.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
 import {
@@ -216,7 +217,7 @@ export async function runCorpus(
   context: CliContext,
   folder: string,
   options: ReplayOptions,
-  isStrict: boolean,
+  { strict: isStrict, reports }: Pick<RunFlags, "strict" | "reports">,
 ): Promise<readonly CorpusFailure[]> {
   const { stdout, stderr, env } = context.process;
   requireWritableFolder(folder);
@@ -247,13 +248,14 @@ export async function runCorpus(
     }
   }
   failing.sort((one, other) => (one.file < other.file ? -1 : 1));
+  const copied = failing.map((failure) => ({ ...failure, copy: copyInto(reports, failure.file) }));
   const { style } = pageFor(stdout, env);
   const fixed = fixedCount === 0 ? "" : `; removed ${counted(fixedCount, "plan")} (fixed)`;
   const summary = visible(
     `${counted(entries.length, "plan")} of ${folder}/: ${failing.length} still fail${fixed}`,
   );
   printLines(stdout, [
-    ...failing.flatMap((failure) => [
+    ...copied.flatMap((failure) => [
       style.bad(visible(`${basename(failure.file)}: ${failure.summary}`)),
       `  ${style.command(keptPlanCommand(failure))}`,
     ]),
@@ -261,7 +263,19 @@ export async function runCorpus(
     failing.length === 0 ? style.good(summary) : style.bad(summary),
     "",
   ]);
-  return failing;
+  return copied;
+}
+
+/** Copies a corpus plan, even an invalid one, to the reports. Returns the copy's path, if it was written. */
+function copyInto(reports: string, file: string): string | undefined {
+  const copy = join(reports, "failing-corpus", basename(file));
+  try {
+    writeFileWholeSync(copy, readFileSync(file, "utf8"));
+    return copy;
+  } catch {
+    // Commands then name the original. Saving the findings reports a folder that cannot be written.
+    return undefined;
+  }
 }
 
 /** Loads a saved failing plan. A plan that cannot be loaded counts as a failure. */

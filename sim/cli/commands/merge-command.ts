@@ -19,6 +19,7 @@ import { EXIT, type ExitCode } from "../exit-code.ts";
 import type { MergeFlags } from "../routes/merge.ts";
 import { asUsageError, UsageError } from "../usage-error.ts";
 import { documentIn } from "./document-file.ts";
+import { repeatShardLines } from "./repeat-shards.ts";
 import { detailsOf, writeOutputs } from "./write-outputs.ts";
 
 const BASE_BUDGET_MS = 60_000;
@@ -33,8 +34,13 @@ async function merge(context: CliContext, flags: MergeFlags, ...files: string[])
   const details = await detailsOf(document);
   printLines(stdout, renderCampaign({ document, comparison }, page, details));
   const missing = missingText(document);
-  const problems = { ...comparison, keptPlans: document.keptPlans, missing };
-  printLines(stdout, ["", campaignSummary(document, problems, page, details)]);
+  const isIncomplete = missing !== null || document.stoppedBy === "signal";
+  const problems = { ...comparison, keptPlans: document.keptPlans, missing, isIncomplete };
+  printLines(stdout, [
+    "",
+    campaignSummary(document, problems, page, details),
+    ...repeatShardLines(shards, page),
+  ]);
   if (remarks.length > 0) printLines(context.process.stderr, remarks);
   if (missing !== null) {
     printLines(context.process.stderr, [
@@ -52,7 +58,7 @@ async function merge(context: CliContext, flags: MergeFlags, ...files: string[])
   const isWritten = await writeOutputs(context, outputs, { document, comparison, pageFolders });
   if (comparison.decidingBudgetMs !== undefined) return EXIT.unknown;
   if (isFailure(document, comparison)) return EXIT.violation;
-  const isLacking = missing !== null || document.stoppedBy === "signal" || isOutOfTime(document);
+  const isLacking = isIncomplete || isOutOfTime(document);
   return isWritten && !isLacking ? EXIT.ok : EXIT.usage;
 }
 

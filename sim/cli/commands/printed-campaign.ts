@@ -82,7 +82,7 @@ export async function printedCampaign(
     if (regressions.length > 0 || corpus !== undefined) budget.begin("the saved plans");
     const { wrong, remarks } = begun ?? (await runRegressions(context, regressions, replay));
     const failing =
-      begun?.corpus ?? (corpus === undefined ? [] : await runCorpus(context, corpus, replay, flags.strict));
+      begun?.corpus ?? (corpus === undefined ? [] : await runCorpus(context, corpus, replay, flags));
     budget.begin("the search");
     const timeBudgetMs = searchBudgetMs(context, flags.timeBudget, parts);
     const report =

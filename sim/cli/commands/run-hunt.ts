@@ -34,6 +34,7 @@ import { earlierHunt, type HuntFolder, openHunt, usualPolicies } from "./hunt-fo
 import { prepareCampaign, type PreparedCampaign } from "./prepare-campaign.ts";
 import { keepFindings } from "./keep-findings.ts";
 import { findingPlans, keepCauses } from "./save-findings.ts";
+import { sharedArguments } from "./repeat-shards.ts";
 import { createCheckpoints, detailsOf, writeOutputs } from "./write-outputs.ts";
 
 /**
@@ -81,7 +82,10 @@ export async function runHunt(
     firstSeed: flags.firstSeed,
     earlier,
   });
-  const documentNow = (): CampaignDocument => huntDocument(hunt, prepared, flags);
+  const documentNow = (): CampaignDocument => ({
+    ...huntDocument(hunt, prepared, flags),
+    ...(shard && { shardArguments: sharedArguments(context.process.argv) }),
+  });
   const before =
     hunt.seedCount === 0 ? "the hunt begins" : `the hunt resumes after ${counted(hunt.seedCount, "run")}`;
   printText(stdout, `${before}; report: ${files.page}`);

@@ -19,6 +19,7 @@ import {
   type CampaignDocument,
   documentFindings,
   documentOf,
+  isSurveyCut,
 } from "../../campaign/search/document/document.ts";
 import { type CliContext, pageFor, printLines, screenFor, silencing, withChecks } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
@@ -35,6 +36,7 @@ import type { RunFlags } from "../routes/run.ts";
 import { keepFindings } from "./keep-findings.ts";
 import { regressionsFor } from "./kept-plans.ts";
 import { addToCorpus, findingPlans, saveFindings } from "./save-findings.ts";
+import { sharedArguments } from "./repeat-shards.ts";
 import { searchInStages } from "./search-in-stages.ts";
 import type { TimeBudget } from "./time-budget.ts";
 import { createCheckpoints, detailsOf, writeOutputs } from "./write-outputs.ts";
@@ -68,7 +70,7 @@ export async function runScenarios(
   const { announce, printed } = createAnnouncer(context, flags.json ? plainPage : page, isExpected, known);
   const regressions = await regressionsFor(prepared.outline ?? prepared.jobs, flags, words, process.cwd());
   const checkpoints = createCheckpoints(flags.output ?? [], (ran: Omit<FinishedCampaign, "exitCode">) => {
-    const document = campaignDocument(ran, prepared, flags, regressions.length);
+    const document = campaignDocument(ran, prepared, flags, regressions.length, process.argv);
     // Checkpoints link to no HTML pages, because those are only written at the end.
     return { document, comparison: compareWith(document, baseline), pageFolders: [] };
   });
@@ -94,7 +96,7 @@ export async function runScenarios(
   prepared = { ...prepared, jobs: ran.jobs ?? prepared.jobs };
   const outOfTime = isOutOfTime(ran.report) ? budget.usedUpLines() : null;
   await checkpoints.end();
-  const searched = campaignDocument(ran, prepared, flags, regressions.length);
+  const searched = campaignDocument(ran, prepared, flags, regressions.length, process.argv);
   const settings = { ...searched.campaign, runLimitMs: flags.runLimit };
   const plans = findingPlans(registry, prepared.jobs, documentFindings(searched), settings);
   const findingFiles = keepFindings(stderr, flags.reports, plans, searched.keptPlans);
@@ -249,17 +251,26 @@ function campaignDocument(
   { jobs, registry }: PreparedCampaign,
   flags: RunFlags,
   regressionCount: number,
+  argv: readonly string[],
 ): CampaignDocument {
-  return documentOf(report, {
+  const document = documentOf(report, {
     jobs,
     isStrict: flags.strict,
     shard: flags.shard ?? null,
     regressions: { replayed: regressionCount, wrong: wrong.map(({ file }) => basename(file, ".json")) },
-    keptPlans: [...wrong, ...corpus.map(({ file, summary }) => ({ from: "corpus" as const, file, summary }))],
+    keptPlans: [
+      ...wrong,
+      ...corpus.map(({ file, summary, copy }) => ({ from: "corpus" as const, file, summary, copy })),
+    ],
     invariants: registry.invariants,
     isExpected: expectedViolations(registry, flags.strict),
     systems: registry.systems,
   });
+  return {
+    ...document,
+    ...(flags.shard && { shardArguments: sharedArguments(argv) }),
+    ...(document.rows.some(isSurveyCut) && { reportsFolder: flags.reports }),
+  };
 }
 
 /**

@@ -14,12 +14,7 @@ import {
 import { plainPage } from "../../campaign/report/text/page.ts";
 import { counted } from "../../campaign/report/text/units.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
-import {
-  type FindingGroup,
-  findingIdentity,
-  groupFindings,
-  groupFingerprints,
-} from "../../campaign/search/finding-groups.ts";
+import { type FindingGroup, findingIdentity, groupFindings } from "../../campaign/search/finding-groups.ts";
 import type { Finding } from "../../campaign/search/findings.ts";
 import { pageFileName, planFileName, shrunkFileName } from "../../campaign/search/plan-files.ts";
 import { corpusStore, keepPage, type PlanStore, reportStore } from "../../campaign/search/plan-store.ts";
@@ -145,20 +140,16 @@ export function addToCorpus(
     ({ kind, name, seedsRun }) =>
       kind !== "bound" || seedsRun === 1 || expectationOf(name).measure.isOfRun === true,
   );
-  keepPlans({ stderr, store: corpusStore(folder, isStrict), plans }, failuresIn(replayable, kept));
+  const lacking = replayable.filter((finding) => isFailing(finding) && !kept.has(findingIdentity(finding)));
+  const examples = [...groupBy(lacking, findingIdentity).values()].flatMap(failuresIn);
+  keepPlans({ stderr, store: corpusStore(folder, isStrict), plans }, examples);
 }
 
-/**
- * Picks one finding for each bug that fails the campaign.
- *
- * @param kept the identities of findings to skip; a different finding of the same bug is picked instead
- */
-function failuresIn(findings: readonly Finding[], kept: ReadonlySet<string> = new Set()): Finding[] {
-  const failures = findings.filter(({ isExpected, kind }) => !isExpected && kind !== "untested");
-  return groupFindings(failures).flatMap((group) => {
-    const ways = [group, ...groupFingerprints(group.findings)].map(({ finding }) => finding);
-    return ways.find((finding) => !kept.has(findingIdentity(finding))) ?? [];
-  });
+const isFailing = ({ isExpected, kind }: Finding): boolean => !isExpected && kind !== "untested";
+
+/** Picks one finding for each bug that fails the campaign. */
+function failuresIn(findings: readonly Finding[]): Finding[] {
+  return groupFindings(findings.filter(isFailing)).map(({ finding }) => finding);
 }
 
 export interface CauseOptions {

@@ -6,13 +6,14 @@ import { groupFindings } from "../../../sim/campaign/search/finding-groups.ts";
 import { emptyTally } from "../../../sim/campaign/search/tally.ts";
 import { UNSURVEYED } from "../../../sim/campaign/trials/trials.ts";
 
-function findingsAfterSkipping(why: string) {
+function findingsAfterSkipping(why: string, reportsFolder?: string) {
   const errors = [{ name: "TypeError", shape: ["x"], seedCount: 1, seed: 3, example: "x is undefined" }];
   const races = { pairs: 4, skipped: [{ request: "POST /orders", why }] };
   const tally = { ...emptyTally, seedCount: 4, errors, races };
   const rows = [{ scenario: "races", policy: "./shop.sim.ts", tally, mustHold: [] }];
   return documentFindings({
     rows,
+    reportsFolder,
     campaign: { shard: null, isStrict: false },
   } as unknown as CampaignDocument);
 }
@@ -23,6 +24,9 @@ test("a finding's replay command uses its saved plan instead of its seed if some
     groupFindings(findings).map(({ id }) => `npx cache-sim replay reports/findings/${id}.plan.json`),
   );
   expect(findings).toHaveLength(1);
+  expect(
+    findingsAfterSkipping(UNSURVEYED, "reports/shop/run").map((each) => findingCommand(each, "races")),
+  ).toEqual([expect.stringContaining(" replay reports/shop/run/findings/")]);
 });
 
 test("a finding's replay command uses --seed if a route was skipped for always failing, not for lack of time", () => {

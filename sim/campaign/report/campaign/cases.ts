@@ -3,7 +3,12 @@ import { isInvariantFile } from "../../../engine/contract/invariant-file.ts";
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
 import { type CampaignDocument, documentFindings, type DocumentRow } from "../../search/document/document.ts";
 import { wasChecked } from "../../search/document/row-checks.ts";
-import { type FindingGroup, findingIdentity, groupFindings } from "../../search/finding-groups.ts";
+import {
+  type FindingGroup,
+  findingIdentity,
+  groupFindings,
+  groupFingerprints,
+} from "../../search/finding-groups.ts";
 import { type Finding, untestedReasons } from "../../search/findings.ts";
 import { SERVER_NONDETERMINISM } from "../../search/tally.ts";
 import { isUnchanged } from "../../trials/trial-tally.ts";
@@ -142,6 +147,13 @@ export function caseText({ problems, file }: Case): string {
         ...storyText(storyOf(here.finding) ?? storyOf(whole.finding)),
         ...(isOnlyHere ? [] : [`the same bug, ${whole.id}: ${groupSeeds(whole)}`]),
         findingCommand(here.finding, file),
+        // A known bug must not hide another that violates the same invariant.
+        ...groupFingerprints(here.findings)
+          .filter(({ findings }) => !findings.includes(here.finding))
+          .flatMap(({ id, finding }) => [
+            `possibly another bug, ${id}: ${finding.summary}`,
+            findingCommand(finding, file),
+          ]),
       ].join("\n");
     })
     .join("\n\n");
@@ -177,8 +189,7 @@ export function findingCommand(
   file: string,
   invariantFiles: readonly string[] = isInvariantFile(name) ? [name] : [],
 ): string {
-  if (savedPlan !== undefined)
-    return commandLine(["npx", "cache-sim", "replay", `reports/findings/${savedPlan}`]);
+  if (savedPlan !== undefined) return commandLine(["npx", "cache-sim", "replay", savedPlan]);
   const named = violation?.isLater === true && invariantFiles.length === 0 ? [name] : invariantFiles;
   const invariants = named.flatMap((each) => ["--invariant", each]);
   return replayCommand(file, { policy, system }, seed, [

@@ -84,6 +84,8 @@ const STOPPED: Readonly<Record<StoppedBy, string>> = {
 
 export interface SummarizedProblems extends Pick<BaselineComparison, "news" | "known" | "decidingBudgetMs"> {
   readonly keptPlans: readonly KeptPlan[];
+  /** Whether a shard of a merged report is missing or was interrupted. Such a report cannot pass. */
+  readonly isIncomplete?: boolean;
   /** A description of the shards whose reports are missing. */
   readonly missing?: string | null;
 }
@@ -96,7 +98,7 @@ export function campaignSummary(
   report: Pick<CampaignReport, "rows" | "stoppedBy"> & {
     readonly timings: Omit<CampaignReport["timings"], "rows">;
   },
-  { news, known, keptPlans, decidingBudgetMs, missing = null }: SummarizedProblems,
+  { news, known, keptPlans, decidingBudgetMs, missing = null, isIncomplete = false }: SummarizedProblems,
   page: Page,
   details?: ReportDetails,
 ): string {
@@ -127,7 +129,9 @@ export function campaignSummary(
     ? "NOTHING RUN"
     : isOutOfTime(report)
       ? "NOTHING TESTED"
-      : `OK: no unexpected violation${others}${hiddenKindsText(rows, page.isBrief)}`;
+      : isIncomplete
+        ? `INCOMPLETE: no unexpected violation so far${others}`
+        : `OK: no unexpected violation${others}${hiddenKindsText(rows, page.isBrief)}`;
   const notPassed = undecidedText(newCount, decidingBudgetMs) ?? `FAILED: ${failed.join(", ")}`;
   const [before, after] = why === null ? ["", ""] : [`PARTIAL, ${why}; `, `. The search was PARTIAL: ${why}`];
   const verdict = `${failed.length > 0 ? notPassed + others + after : before + passed};`;

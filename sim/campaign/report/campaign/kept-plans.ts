@@ -12,8 +12,8 @@ export function keptPlanTitle({ from, file }: KeptPlan): string {
   return `${file}, of the ${from}`;
 }
 
-export function keptPlanCommand({ file }: Pick<KeptPlan, "file">): string {
-  return commandLine(["npx", "cache-sim", "replay", file]);
+export function keptPlanCommand({ file, copy }: Pick<KeptPlan, "file" | "copy">): string {
+  return commandLine(["npx", "cache-sim", "replay", copy ?? file]);
 }
 
 export function renderKeptPlans(plans: readonly KeptPlan[], page: Page): string[] {

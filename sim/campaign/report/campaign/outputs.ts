@@ -79,6 +79,8 @@ export function listedFindings(document: CampaignDocument, comparison: BaselineC
         seedCount: way.seedCount,
         scenario: way.finding.scenario,
         seed: way.finding.seed,
+        summary: way.finding.summary,
+        replay: findingCommand(way.finding, scenarioFileOf(document, way.finding)),
       }));
       const replay = findingCommand(finding, scenarioFileOf(document, finding));
       return {

@@ -104,7 +104,11 @@ export function runResult(
       };
     }),
     warnings: listedWarnings(document).slice(0, WARNINGS_MAX).map(problemOf),
-    keptPlans: keptPlans.map(({ file, summary }) => ({ file, summary, replay: keptPlanCommand({ file }) })),
+    keptPlans: keptPlans.map(({ file, summary, copy }) => ({
+      file,
+      summary,
+      replay: keptPlanCommand({ file, copy }),
+    })),
   };
 }
 

@@ -1,5 +1,4 @@
 /** Renders a campaign's report for the terminal, except for the closing summary. */
-import { basename } from "node:path";
 import { listed } from "../../../engine/check/wording.ts";
 import { subjectName } from "../../../engine/contract/subject.ts";
 import { groupBy, sumOf } from "../../../engine/kernel/collections.ts";
@@ -121,12 +120,7 @@ export function renderCampaign(options: TerminalOptions, page: Page, details?: R
 }
 
 function replayCommandOf(finding: Finding, options: TerminalOptions): string {
-  const plan = [...(options.findingFiles?.values() ?? [])].find(
-    (file) => basename(file) === finding.savedPlan,
-  );
-  return plan === undefined
-    ? findingCommand(finding, fileOf(finding, options), options.invariantFiles)
-    : commandLine(["npx", "cache-sim", "replay", plan]);
+  return findingCommand(finding, fileOf(finding, options), options.invariantFiles);
 }
 
 function fileOf(finding: Finding, { document, scenarioWord = (file) => file }: TerminalOptions): string {
@@ -146,7 +140,8 @@ export function findingNextLines(options: TerminalOptions, page: Page): string[]
   const shrink = shrinkLines(options, page).slice(1);
   if (shrink.length > 0) return shrink;
   const [first] = groupCompared(comparison).news;
-  const plan = first === undefined ? document.keptPlans[0]?.file : findingFiles?.get(first.id);
+  const [kept] = document.keptPlans;
+  const plan = first === undefined ? (kept?.copy ?? kept?.file) : findingFiles?.get(first.id);
   if (plan !== undefined)
     return nextLines("To replay the first failure:", keptPlanCommand({ file: plan }), page);
   const example =

@@ -393,9 +393,18 @@ export const documentSchema = z
       .array(count)
       .optional()
       .describe("The shards whose reports are missing from a merged report."),
+    shardArguments: z.array(text).optional().describe("The command-line arguments that all shards share."),
+    reportsFolder: text.optional().describe("The folder whose saved plans the replay commands name."),
     regressions: z.strictObject({ replayed: count, wrong: z.array(name) }),
     keptPlans: z
-      .array(z.strictObject({ from: z.enum(["regressions", "corpus"]), file: text, summary: text }))
+      .array(
+        z.strictObject({
+          from: z.enum(["regressions", "corpus"]),
+          file: text,
+          summary: text,
+          copy: text.optional(),
+        }),
+      )
       .optional()
       .describe("Plans of earlier failures whose replay had an unexpected result."),
     rows: z.array(row),
@@ -432,6 +441,8 @@ export const documentSchema = z
                 seedCount: count,
                 scenario: name,
                 seed,
+                summary: text.optional(),
+                replay: text.optional(),
               }),
             )
             .optional()

@@ -44,6 +44,10 @@ export interface CampaignDocument {
   readonly stoppedBy: StoppedBy | null;
   /** In a merged report: the shards that have no report. */
   readonly missingShards?: readonly number[] | undefined;
+  /** In a shard's report: the command-line arguments that all shards share. */
+  readonly shardArguments?: readonly string[] | undefined;
+  /** The `--reports` folder. Set only if findings must be replayed from their saved plans. */
+  readonly reportsFolder?: string | undefined;
   readonly regressions: RegressionCounts;
   /** The regression and corpus plans that had an unexpected result, which fails the campaign. */
   readonly keptPlans: readonly KeptPlan[];
@@ -175,7 +179,10 @@ export interface ListedTested {
 export interface ListedFingerprint extends Pick<
   ListedFinding,
   "id" | "name" | "policy" | "shape" | "seedCount" | "scenario" | "seed"
-> {}
+> {
+  readonly summary?: string;
+  readonly replay?: string;
+}
 
 export interface RegressionCounts {
   readonly replayed: number;
@@ -189,6 +196,8 @@ export interface KeptPlan {
   /** The plan file's path, as it should appear in printed commands. */
   readonly file: string;
   readonly summary: string;
+  /** A copy of a corpus plan in the reports folder. Commands name it, because CI uploads no corpus. */
+  readonly copy?: string | undefined;
 }
 
 export interface NamedJob extends Job {
@@ -275,14 +284,17 @@ function plannedChecks(
 }
 
 /** The findings of all rows. Each row's `mustHold` determines which of them are expected. */
-export function documentFindings({ rows, campaign, diagnoses }: CampaignDocument): Finding[] {
+export function documentFindings({ rows, campaign, diagnoses, reportsFolder }: CampaignDocument): Finding[] {
   const scope = campaign.shard === null ? "whole" : "runs";
   const found = rows.flatMap((row) => rowFindings(row, expectationIn(row, campaign.isStrict), scope));
   const diagnosed = found.map((finding) => {
     const diagnosis = diagnosisOf(diagnoses, finding);
     return diagnosis === undefined ? finding : { ...finding, diagnosis };
   });
-  return [...untestedFindings(rows), ...(rows.some(isSurveyCut) ? withSavedPlans(diagnosed) : diagnosed)];
+  return [
+    ...untestedFindings(rows),
+    ...(rows.some(isSurveyCut) ? withSavedPlans(diagnosed, reportsFolder) : diagnosed),
+  ];
 }
 
 /**
@@ -292,11 +304,13 @@ export function documentFindings({ rows, campaign, diagnoses }: CampaignDocument
 export const isSurveyCut = ({ tally }: DocumentRow): boolean =>
   trialCountsOf(tally)?.skipped?.some(({ why }) => why === UNSURVEYED) === true;
 
-function withSavedPlans(findings: readonly Finding[]): Finding[] {
+function withSavedPlans(findings: readonly Finding[], reports = "reports"): Finding[] {
   const groups = groupFindings(findings.filter(({ isExpected }) => !isExpected));
   return findings.map((finding) => {
     const group = groups.find((each) => each.findings.includes(finding));
-    return group === undefined ? finding : { ...finding, savedPlan: `${group.id}.plan.json` };
+    return group === undefined
+      ? finding
+      : { ...finding, savedPlan: `${reports}/findings/${group.id}.plan.json` };
   });
 }
 

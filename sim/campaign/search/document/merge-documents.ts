@@ -1,4 +1,4 @@
-import { groupBy } from "../../../engine/kernel/collections.ts";
+import { groupBy, without } from "../../../engine/kernel/collections.ts";
 import { mergeTallies } from "../tally.ts";
 import type { CampaignDocument, DocumentRow, KeptPlan } from "./document.ts";
 import { hasFewerMonitors, monitorLevelOf } from "./row-checks.ts";
@@ -25,8 +25,10 @@ export function mergeDocuments({ parts, missing }: Pick<Shards, "parts" | "missi
     first: Math.min(...ranges.map((range) => range.first)),
     last: Math.max(...ranges.map((range) => range.last)),
   };
+  const reportsFolder = documents.find((document) => document.reportsFolder)?.reportsFolder;
   return {
-    ...first,
+    ...without(first, "shardArguments"),
+    ...(reportsFolder !== undefined && { reportsFolder }),
     campaign: { ...first.campaign, seeds, shard: null },
     isComplete,
     stoppedBy: wasInterrupted ? "signal" : (reasons[0] ?? null),
