@@ -23,7 +23,8 @@ interface RemovablePart extends Pick<PlanPart, "part" | "index"> {
 
 /**
  * Lists the parts that a rerun can leave out, to learn whether the failure needs them. Faults come first,
- * since time may run out. A removed choice is drawn at random, or takes its mildest value if the plan says so.
+ * since time may run out. A removed choice is drawn at random, or takes its mildest value if the plan says
+ * so.
  */
 export function removableParts(plan: Plan): RemovablePart[] {
   const { faults, operations, changes = [], detours = {}, choices = {} } = plan;

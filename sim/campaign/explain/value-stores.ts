@@ -5,7 +5,7 @@ import type { ReplicaChange } from "./replica-changes.ts";
 /**
  * For each value that the operations wrote or read, returns the change that first stored it on any replica.
  * If a replica replaced the value and stored it again before the operations ended, as when a write is
- * applied twice, the first such change is returned too.
+ * applied twice, the first such change is returned too. So is the first change that each delete made.
  */
 export function valueStores(
   changes: readonly ReplicaChange[],
@@ -14,12 +14,16 @@ export function valueStores(
   const values = new Set(operations.flatMap(({ value, found, expected }) => [value, found, expected]));
   const endUs = operations.reduce((us, { returnUs }) => Math.max(us, returnUs), 0);
   const copies = changes.filter(({ copy }) => typeof copy === "string");
-  return [...values].flatMap((value) => {
+  const tombstones = operations.flatMap(({ id, kind }) =>
+    kind === "delete" ? (copies.find(({ activity }) => activity === id) ?? []) : [],
+  );
+  const ofValues = [...values].flatMap((value) => {
     if (typeof value !== "string") return [];
     const stores = copies.filter(({ copy }) => showsValue(copy ?? "", value));
     const again = firstReturn(copies, new Set(stores));
     return [...stores.slice(0, 1), ...(again !== undefined && again.timeUs <= endUs ? [again] : [])];
   });
+  return [...ofValues, ...tombstones];
 }
 
 /** The first of a value's `stores` that brings it back to a replica which had replaced it. */

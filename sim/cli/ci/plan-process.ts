@@ -22,7 +22,8 @@ export function startPlanProcess({ folder, bin = "" }: ComparedCheckout, signal:
     signal,
   });
   const ended = new Promise<null>((done) => child.on("error", () => done(null)).on("exit", () => done(null)));
-  // One listener serves all plans. A listener for each plan would never be removed once the process has ended.
+  // One listener serves all plans. A listener for each plan would never be removed once the process has
+  // ended.
   let onReply: ((violations: Violation[] | null) => void) | undefined;
   child.on("message", ([violations]: [Violation[] | null]) => onReply?.(violations));
   return async (plan, eventsMax) => {

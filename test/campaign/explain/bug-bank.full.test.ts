@@ -23,15 +23,6 @@ test.each(explainable)("the explanation of $name shows the step that stored each
       skipsReruns: true,
     });
     const { stored, missing } = await storedValues(defined(steps), registry);
-    console.log(
-      "STAT",
-      bug.name,
-      name,
-      steps?.violation.key,
-      steps?.violation.operations.length,
-      stored.length,
-      missing.length,
-    );
     expect(missing, name).toEqual([]);
     valueCount += stored.length;
   }

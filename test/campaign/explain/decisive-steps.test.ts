@@ -177,7 +177,14 @@ test("the explanation of a stale read includes the timer and the message that pu
   const found = defined(await explain(stale, { registry, runs: 1 }));
   expect(
     found.story.filter(({ isRequired }) => isRequired).map(({ machine, kind }) => `${machine} ${kind}`),
-  ).toEqual(["n1 disk.sync", "n2 disk.sync", "n1 net.send", "n1 disk.sync", "n3 net.deliver", "n3 disk.sync"]);
+  ).toEqual([
+    "n1 disk.sync",
+    "n2 disk.sync",
+    "n1 net.send",
+    "n1 disk.sync",
+    "n3 net.deliver",
+    "n3 disk.sync",
+  ]);
   expect(textOf(found)).toMatch(
     /on a timer, n1 sends to n3 "reminder".*n3 receives from n1 "reminder".*n3 holds old/s,
   );
