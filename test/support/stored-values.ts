@@ -22,13 +22,13 @@ export async function storedValues(steps: FailureSteps, registry: Registry) {
   })
     .join("\n")
     .split(/^ ?\d+\. +/m)
-    .map((step) => `${step.replaceAll(/[\s|,]+/g, " ")} `);
+    .map((step) => `${step.replaceAll(/[\s|,"]+/g, " ")} `);
   const stored = new Set<string>();
   const missing = new Set<string>();
   for (const { key, value: own, found, expected } of violation.operations)
     for (const value of [own, found, expected].filter((each) => typeof each === "string")) {
       const first = recording.states.transitions?.find(({ snapshot }) =>
-        snapshot?.copyOf?.(key)?.startsWith(`${value} (`),
+        snapshot?.copyOf?.(key)?.replaceAll('"', "").startsWith(`${value} (`),
       );
       if (first === undefined) continue;
       stored.add(value);

@@ -126,7 +126,10 @@ function recordText(record: unknown): string {
 
 /** Formats a stored JSON value, without the quotes if it is a simple string. */
 export function valueText(value: unknown): string {
-  return String(value).replace(/^"([\w:.-]*)"$/, "$1");
+  // Large values are padded with thousands of dots, which would fill the screen.
+  return String(value)
+    .replace(/^=(".*")\.*$/, "$1")
+    .replace(/^"([\w:.-]*)"$/, "$1");
 }
 
 function fieldsOf(value: unknown): Data {

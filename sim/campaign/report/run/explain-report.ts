@@ -25,7 +25,9 @@ const BAR_WIDTH = 40;
 /** The two halves of an explanation are printed separately, so each has its own part of the screen. */
 const STEP_LINES_MAX = 30;
 /** The part of those lines that the diagram and its steps may take. */
-const DIAGRAM_LINES_MAX = 18;
+const DIAGRAM_LINES_MAX = 16;
+/** These first lines of a violation have its summary, and usually all of its operations. */
+const VIOLATION_LINES_MIN = 9;
 const CLOSING_LINES = 4;
 
 /** The legend of the steps. Each sentence is printed if the steps match its pattern. */
@@ -57,7 +59,7 @@ export function renderSteps(
   // The steps of `storyLines` already fit. Cutting their end would remove the wrong result.
   const keptCount = callStory === undefined ? Infinity : 2;
   const sections = [
-    cuttable(renderViolation(shown, whyExpected, page), 3, 3),
+    cuttable(renderViolation(shown, whyExpected, page), callStory === undefined ? VIOLATION_LINES_MIN : 3, 3),
     // A violation that lists its own steps needs no second list on one screen.
     cuttable(isFull || violation.steps === undefined ? ["", ...story] : [], keptCount, 12),
   ];
