@@ -1,4 +1,7 @@
 /** Reports which single faults a script was tested with, as the result of `simulate()` and as warnings. */
+import { shortList } from "../../engine/check/wording.ts";
+import { bestOf, type CaseResult, countCases } from "../../engine/contract/account.ts";
+import { reasonTexts, shareText } from "../report/text/account-text.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import { outputText } from "../../engine/files/output.ts";
 
@@ -35,54 +38,33 @@ export const NO_SWEEP: SimulationCoverage = Object.freeze({
   untried: Object.freeze([]),
 });
 
-/** The message for each way of disturbing a call that the scenario has no suitable fault for. */
-export const NO_SUCH_FAULT: Readonly<Record<UntriedFault["outcome"], string>> = {
-  fails: "the scenario has no fault that can make the call fail",
-  "loses its response": "the scenario has no fault that can lose the call's response",
-  "is late": "the scenario has no fault that can delay the call",
-};
+/** One outcome of one call. Calls with the same `place` are made by the same code. */
+export type SweptCase = CaseResult & Omit<UntriedFault, "reason"> & { readonly place: string };
 
-/**
- * Replaces those messages for a call that waits for no other machine, because the scenario may well have
- * faults of the network.
- */
-export const NO_LOCAL_FAULT = "the call waits for no message, and no other fault of the scenario fits";
-
+const NOUN = "single faults";
 const PLACES_SHOWN = 5;
 
-export function coverageOf(total: number, untried: readonly UntriedFault[]): SimulationCoverage {
-  const covered = total - untried.length;
+export function coverageOf(cases: readonly SweptCase[]): SimulationCoverage {
   return {
-    summary: `${covered} of ${total} single faults`,
-    covered,
-    total,
-    untried: untried.map((each) => ({ ...each, call: outputText(each.call) })),
+    summary: shareText({ noun: NOUN, cases }),
+    covered: countCases(cases, "tested"),
+    total: cases.length,
+    untried: cases.flatMap(({ call, source, outcome, reason }) =>
+      reason === undefined ? [] : { call: outputText(call), source, outcome, reason },
+    ),
   };
 }
 
-/**
- * Removes from `untried` the outcomes that no fault of the scenario can cause. The user chose the scenario,
- * so these gaps must not fail a test.
- */
-export function withinScenario(coverage: SimulationCoverage): SimulationCoverage {
-  const untried = coverage.untried.filter(
-    ({ outcome, reason }) => ![NO_SUCH_FAULT[outcome], NO_LOCAL_FAULT].includes(reason),
-  );
-  return { ...coverage, untried };
-}
-
-/**
- * Returns one warning for each reason why faults were not tried. Each warning completes the sentence
- * "simulate() did not check ...".
- */
-export function coverageWarnings({ total, untried }: SimulationCoverage): string[] {
-  return [...groupBy(untried, ({ reason }) => reason)].map(([reason, faults]) => {
-    const places = Array.from(groupBy(faults, ({ source, call }) => source || call).values(), (atPlace) => {
-      const { source, call } = atPlace[0];
-      const outcomes = [...new Set(atPlace.map(({ outcome }) => outcome))].join(", ");
-      return `\n  ${`${source} ${call}`.trim()}: ${outcomes}`;
-    });
-    const more = places.length > PLACES_SHOWN ? `\n  and ${places.length - PLACES_SHOWN} more` : "";
-    return `${faults.length} of ${total} single faults, because ${reason}:${places.slice(0, PLACES_SHOWN).join("")}${more}`;
+/** Warns about the outcomes that no call from a place has had. Completes "simulate() did not check ...". */
+export function coverageWarnings(swept: readonly SweptCase[], status: CaseResult["status"]): string[] {
+  const outcomes = Array.from(groupBy(swept, ({ place, outcome }) => place + outcome).values(), bestOf);
+  const cases = Array.from(groupBy(outcomes, ({ place, reason }) => `${place}${reason}`).values(), (same) => {
+    const name = `${same[0].source} ${same[0].call}: ${same.map(({ outcome }) => outcome).join(", ")}`;
+    return { ...same[0], name: `\n  ${outputText(name.trim())}`, count: same.length };
   });
+  return reasonTexts(
+    { noun: NOUN, cases },
+    status,
+    (title, names) => title + shortList(names, PLACES_SHOWN, ""),
+  );
 }

@@ -6,7 +6,13 @@ import { missingEvidence, withRequested } from "../../engine/contract/run-eviden
 import { outputText } from "../../engine/files/output.ts";
 import { groupBy, without } from "../../engine/kernel/collections.ts";
 import { missingEvidenceText } from "../testing/verdict.ts";
-import { coverageWarnings, NO_SWEEP, type SimulationCoverage, withinScenario } from "./coverage.ts";
+import {
+  coverageOf,
+  coverageWarnings,
+  NO_SWEEP,
+  type SimulationCoverage,
+  type SweptCase,
+} from "./coverage.ts";
 import { checkFaultList, type PlacedFault } from "./placed-fault.ts";
 import type { Script } from "./script-driver.ts";
 import { errorOfBrokenRun, errorOfFailedRun } from "./script-failure.ts";
@@ -32,12 +38,15 @@ export async function runScript<Api>(
   const runner = new ScriptRunner(setup, script, unchecked);
   let coverage = NO_SWEEP;
   if (options.faults === undefined) {
-    coverage = await sweep(runner);
+    const cases = await sweep(runner);
+    if (cases !== undefined) coverage = coverageOf(cases);
     for (let seed = seeds.first; seed <= seeds.last; seed++) await passingRun(runner, { seed });
-    const reported = options.onUnchecked === undefined ? coverage : withinScenario(coverage);
+    const warnings = coverageWarnings(cases ?? [], "not tested");
+    // The user chose the scenario, so an outcome that it cannot cause must not fail a test.
+    if (options.onUnchecked === undefined) warnings.push(...coverageWarnings(cases ?? [], "not applicable"));
     if (scenario.faults.length > 0 && !runner.hasMetFault)
       unchecked.add("the faults of the scenario, because none of them happened while the script ran");
-    else for (const warning of coverageWarnings(reported)) unchecked.add(warning);
+    else for (const warning of warnings) unchecked.add(warning);
   } else await runListedFaults(runner, options.faults);
 
   const missing = missingEvidence(withRequested(runner.evidence, { invariants: required, isShipped }));
@@ -55,10 +64,10 @@ export async function runScript<Api>(
  * Tries each single fault in turn. All these runs use the first seed, so that the `seed` option can repeat
  * their failures.
  */
-async function sweep<Api>(runner: ScriptRunner<Api>): Promise<SimulationCoverage> {
+async function sweep<Api>(runner: ScriptRunner<Api>): Promise<SweptCase[] | undefined> {
   const { setup } = runner;
   const { sweepRunsMax } = setup.options;
-  if (setup.scenario.faults.length === 0 || sweepRunsMax === 0) return NO_SWEEP;
+  if (setup.scenario.faults.length === 0 || sweepRunsMax === 0) return undefined;
   const seed = setup.seeds.first;
   const singleFaults = new SingleFaults(setup.scenario, setup.planFor(seed), timerLateMsMaxOf(setup));
   return new Sweep(singleFaults, (faults) =>

@@ -3,11 +3,12 @@
  * to fail, lose its response and be late, in separate runs. Calls that appear only after a fault are tried
  * too, with a second fault on top of the first.
  */
+import { type CaseResult, notApplicable, notTested, TESTED } from "../../engine/contract/account.ts";
 import { countEach, memoized } from "../../engine/kernel/collections.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
 import { namelessText } from "../../engine/shrink/signature.ts";
 import { wholeMicros } from "../../engine/world/quantities/quantity-text.ts";
-import { coverageOf, NO_LOCAL_FAULT, NO_SUCH_FAULT, type SimulationCoverage } from "./coverage.ts";
+import type { SweptCase } from "./coverage.ts";
 import type { PlacedFault } from "./placed-fault.ts";
 import { type FinishedRun, withExactTime } from "./script-runner.ts";
 import { type CallOutcome, type Candidate, clamped, type SingleFaults } from "./single-faults.ts";
@@ -32,10 +33,7 @@ interface Case {
   readonly earlier: readonly SweptFault[];
   /** How many calls each source location made in the run without this fault. */
   readonly siteCounts: ReadonlyMap<string, number>;
-  /**
-   * The reason why this combination of call and failure has not been tested. Null once it has been tested.
-   */
-  reason: string | null;
+  result: CaseResult;
 }
 
 /**
@@ -60,13 +58,17 @@ const CANDIDATES_MAX = 3;
 const LATE_MS_MIN = 50;
 const OUTCOMES: readonly CallOutcome[] = ["fails", "loses its response", "is late"];
 
-const REASONS = {
-  runs: "the sweep reached its limit of runs (raise sweepRunsMax)",
-  budget: "the scenario's budget allows no further fault at that moment",
-  gone: "the call did not happen when the script ran again (create its state inside the script)",
-  calm: "the call came after sim.calm(), which began while calls or timers were open (let that work finish first)",
-  local: NO_LOCAL_FAULT,
-  ...NO_SUCH_FAULT,
+const LEFT = {
+  runs: notTested("the sweep reached its limit of runs (raise sweepRunsMax)"),
+  budget: notTested("the scenario's budget allows no further fault at that moment"),
+  gone: notTested("the call did not happen when the script ran again (create its state inside the script)"),
+  calm: notTested(
+    "the call came after sim.calm(), which began while calls or timers were open (let that work finish first)",
+  ),
+  local: notApplicable("the call waits for no message, and no other fault of the scenario fits"),
+  fails: notApplicable("the scenario has no fault that can make the call fail"),
+  "loses its response": notApplicable("the scenario has no fault that can lose the call's response"),
+  "is late": notApplicable("the scenario has no fault that can delay the call"),
 };
 
 export class Sweep {
@@ -95,7 +97,7 @@ export class Sweep {
     this.run = run;
   }
 
-  async cover(seed: number, givenRunsMax: number | undefined): Promise<SimulationCoverage> {
+  async cover(seed: number, givenRunsMax: number | undefined): Promise<SweptCase[]> {
     const { calls, notes } = await this.run([]);
     const listed = calls.filter((call) => this.isListed(call));
     const siteCounts = this.countSites(calls);
@@ -119,10 +121,10 @@ export class Sweep {
     // falls back to the line of that run's first call with the same name.
     const sourceOf = (call: TrackedCall): string =>
       call.programLine ?? userLines(call.at)[0] ?? findCall(calls, { call: call.call })?.programLine ?? "";
-    const untried = this.cases.flatMap(({ call, outcome, reason }) =>
-      reason === null ? [] : { call: anchorText(call), source: sourceOf(call), outcome, reason },
-    );
-    return coverageOf(this.cases.length, untried);
+    return this.cases.map(({ call, outcome, result }) => {
+      const source = sourceOf(call);
+      return { ...result, call: anchorText(call), source, outcome, place: `${source} ${methodOf(call)}` };
+    });
   }
 
   /**
@@ -135,7 +137,7 @@ export class Sweep {
       if (!this.isListed(call) || sites.has(this.siteOf(call))) continue;
       sites.add(this.siteOf(call));
       for (const outcome of OUTCOMES)
-        this.cases.push({ call, outcome, earlier: [], siteCounts, reason: REASONS.calm });
+        this.cases.push({ call, outcome, earlier: [], siteCounts, result: LEFT.calm });
     }
   }
 
@@ -149,7 +151,7 @@ export class Sweep {
         this.firstCalls.length > 0 ? this.firstCalls : this.turns.find(({ length }) => length > 0);
       const attempt = queue?.shift();
       if (queue === undefined || attempt === undefined) return undefined;
-      if (attempt.isFallback === true && attempt.of.reason === null) continue;
+      if (attempt.isFallback === true && attempt.of.result === TESTED) continue;
       if (queue !== this.firstCalls) this.turns = [...this.turns.filter((each) => each !== queue), queue];
       return attempt;
     }
@@ -177,8 +179,8 @@ export class Sweep {
         .map((each) => each.filter(isAllowed).slice(0, CANDIDATES_MAX))
         .filter((each) => each.length > 0);
       const lacking = call.isExport === true && isLocalCall(call) ? "local" : outcome;
-      const reason = REASONS[allowed.length > 0 ? "runs" : variants.length > 0 ? "budget" : lacking];
-      const of: Case = { ...fields, outcome, reason };
+      const result = LEFT[allowed.length > 0 ? "runs" : variants.length > 0 ? "budget" : lacking];
+      const of: Case = { ...fields, outcome, result };
       // To save runs, try further faults on a retry only if the first one did not produce the intended
       // outcome.
       for (const candidates of allowed) queue.push({ of, candidates, queue, isFallback: isRetry });
@@ -196,18 +198,14 @@ export class Sweep {
     const faults = [...of.earlier, { placed, exact, source: candidate.source }];
     const run = await this.run(faults);
     const call = findCall(run.calls, of.call);
-    const reason =
-      call === undefined
-        ? REASONS.gone
-        : run.missed.length > 0
-          ? REASONS.budget
-          : whyMissed(of, call, placed);
-    if (of.reason !== null) of.reason = reason;
-    if (reason !== null && others.length > 0) queue.push({ of, candidates: others, queue });
+    const result =
+      call === undefined ? LEFT.gone : run.missed.length > 0 ? LEFT.budget : judge(of, call, placed);
+    if (of.result !== TESTED) of.result = result;
+    if (result !== TESTED && others.length > 0) queue.push({ of, candidates: others, queue });
     if (call === undefined || run.missed.length > 0) return;
     this.addRecoveryCalls(of, call, faults, run.calls);
     const isFirstOfItsPlace = queue === this.firstCalls || queue === this.recoveryCalls;
-    if (reason === null && of.outcome === "is late" && isFirstOfItsPlace)
+    if (result === TESTED && of.outcome === "is late" && isFirstOfItsPlace)
       this.addShorterDelays(of, candidate, call, run.calls);
   }
 
@@ -237,7 +235,7 @@ export class Sweep {
       const cases = this.addCases({ call, earlier, siteCounts }, this.recoveryCalls, isRetry);
       // If this retry was already delayed by the first fault, mark its "is late" case as tested.
       if (isRetry && extraMsOf(call, of.call) >= LATE_MS_MIN)
-        for (const each of cases) if (each.outcome === "is late") each.reason = null;
+        for (const each of cases) if (each.outcome === "is late") each.result = TESTED;
     }
   }
 
@@ -273,14 +271,7 @@ export class Sweep {
    * used instead.
    */
   private siteOf(call: TrackedCall): string {
-    return memoized(this.sites, call, () => {
-      const lines = siteLines(call.at);
-      // Identify a script's call by its source lines and method name only. One line may make calls with many
-      // different keys and nodes.
-      const isByLine = call.caller === undefined && lines.length > 0;
-      const name = isByLine ? call.call.replace(/[( ].*/s, "") : namelessText(call.call);
-      return [name, ...lines].join(" ");
-    });
+    return memoized(this.sites, call, () => [methodOf(call), ...siteLines(call.at)].join(" "));
   }
 
   /**
@@ -300,6 +291,10 @@ export class Sweep {
   }
 }
 
+/** Names a script's call by its method only, because one line may use many keys and nodes. */
+const methodOf = ({ call, caller, at }: TrackedCall): string =>
+  caller === undefined && siteLines(at).length > 0 ? call.replace(/[( ].*/s, "") : namelessText(call);
+
 /** A call for several keys has failed if one of its keys has. */
 const resultOf = ({ keysResult, end }: TrackedCall): CallEnd["result"] | undefined =>
   keysResult ?? end?.result;
@@ -309,21 +304,21 @@ function extraMsOf(call: TrackedCall, usual: TrackedCall): number {
   return (durationUs(call) - durationUs(usual)) / 1000;
 }
 
-/** Returns why the fault did not give the call the intended outcome, or null if it did. */
-function whyMissed({ outcome, call: usual }: Case, call: TrackedCall, fault: PlacedFault): string | null {
+/** Whether the fault gave the call the intended outcome. */
+function judge({ outcome, call: usual }: Case, call: TrackedCall, fault: PlacedFault): CaseResult {
   const { end, isRead } = call;
   const result = resultOf(usual) === "ok" ? resultOf(call) : end?.result;
   if (outcome === "is late") {
     if (result !== "ok" && end?.isAbandoned !== true)
-      return "the scenario's faults made the call fail instead of delaying it";
+      return notTested("the scenario's faults made the call fail instead of delaying it");
     return extraMsOf(call, usual) >= Math.min(LATE_MS_MIN, (fault.lastsMs ?? 0) / 2)
-      ? null
-      : "the scenario's faults did not delay the call";
+      ? TESTED
+      : notTested("the scenario's faults did not delay the call");
   }
-  if (end === undefined) return "the call never ended under the scenario's faults";
-  if (result === "ok") return "the call still succeeded under the scenario's faults";
+  if (end === undefined) return notTested("the call never ended under the scenario's faults");
+  if (result === "ok") return notTested("the call still succeeded under the scenario's faults");
   // A fault that loses the response begins only after the call took effect, so any failure is the intended
   // outcome.
-  if (outcome === "loses its response" || result === "rejected" || isRead === true) return null;
-  return "the scenario's faults made the call fail only in a way that may have left an effect";
+  if (outcome === "loses its response" || result === "rejected" || isRead === true) return TESTED;
+  return notTested("the scenario's faults made the call fail only in a way that may have left an effect");
 }

@@ -14,7 +14,7 @@ import { missedExpectations, type JudgedScope } from "./expectations/missed-expe
 import type { IsExpected } from "../../engine/registry/expected-violations.ts";
 import type { CampaignReport, CampaignRow } from "./ledger.ts";
 import type { JobTally, ProblemKind } from "./tally.ts";
-import { isUnchanged, unracedIn } from "../trials/trial-tally.ts";
+import { isUnchanged } from "../trials/trial-tally.ts";
 import type { FailureExtent } from "./failure-extent.ts";
 import type { Diagnosis } from "./diagnosis.ts";
 
@@ -242,6 +242,6 @@ export function rowVerdict(
   )
     return "unconfirmed";
   if (!isComplete) return "partial";
-  if (unracedIn(tally.races).length > 0) return "unraced";
+  if (tally.races?.obligations?.some(({ why }) => why !== undefined)) return "unraced";
   return isUnchanged(tally) ? "unchanged" : verdict;
 }

@@ -1,3 +1,4 @@
+import { sendFeature } from "../../engine/contract/program-steps.ts";
 import { parseSubject } from "../../engine/contract/subject-text.ts";
 import type { FoundSubject } from "../../engine/registry/registry.ts";
 import type { Job } from "../../engine/registry/job.ts";
@@ -34,7 +35,7 @@ export function reachableIn(
       ...named("detour", scenario.detours.share > 0 ? Object.keys(detours) : []),
       ...named("probe", Object.keys(probes)),
       ...named("message", system.messages ?? []),
-      ...(guarantees.messageKinds ?? []).map((kind) => `message/${kind}`),
+      ...(guarantees.messageKinds ?? []).flatMap((kind) => [`message/${kind}`, sendFeature(kind)]),
       ...named("state", scenario.faults.length > 0 ? (system.stateChanges ?? []) : []),
       ...named("crash point", ambushes.length > 0 ? Object.keys(crashpoints) : []),
     ]),

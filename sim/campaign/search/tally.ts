@@ -1,3 +1,5 @@
+import { REFUSED } from "../../engine/contract/history.ts";
+import type { FaultCounts, RaceCounts } from "../trials/count-schemas.ts";
 import {
   mergeEvidence,
   type Requested,
@@ -30,7 +32,7 @@ import { mergeRoutes, mergeTested, type Route, type Tested } from "../../engine/
 import { type FileCoverage, mergeCoverage } from "../../engine/contract/code-coverage.ts";
 import { extentOf, type FailureExtent, mergeExtents } from "./failure-extent.ts";
 import type { ReportedStory } from "./diagnosis.ts";
-import { type FaultCounts, mergeCounts, type RaceCounts } from "../trials/trial-tally.ts";
+import { mergeCounts } from "../trials/trial-tally.ts";
 import { compareTexts, mergeByKey } from "../../engine/kernel/collections.ts";
 
 /**
@@ -186,6 +188,12 @@ export const emptyTally: JobTally = {
   mismatches: [],
 };
 
+const LASTING_OUTAGE = {
+  invariant: "lasting-outage",
+  summary:
+    'Operations kept failing after the system should have recovered. To make that a failure, add "operations-end" to "promises".',
+};
+
 /**
  * Tallies the outcome of one run.
  *
@@ -206,13 +214,20 @@ export function tallyOutcome(
   const owed = violations.filter(({ endedBy }) => endedBy === undefined);
   const untested = untestedIn(record);
   const isDemanded = (record.progress?.demanded.size ?? 0) > 0 && plan.invariants.includes("operations-end");
-  const warnings = warningsOf(record).map(({ invariant: name, summary }) => ({
-    name,
-    shape: [summary],
-    seedCount: 1,
-    seed,
-    example: summary,
-  }));
+  const hasOutage =
+    owed.some((each) => each.invariant === "operations-end" && shapeOf(each) === undefined) &&
+    record.history.some(
+      ({ id, result, error }) => result !== "ok" && error !== REFUSED && record.progress?.demanded.has(id),
+    );
+  const warnings = [...warningsOf(record), ...(hasOutage ? [LASTING_OUTAGE] : [])].map(
+    ({ invariant: name, summary }) => ({
+      name,
+      shape: [summary],
+      seedCount: 1,
+      seed,
+      example: summary,
+    }),
+  );
   return {
     ...emptyTally,
     seedCount: 1,

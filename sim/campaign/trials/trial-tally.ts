@@ -1,80 +1,15 @@
 /** Counts the request pairs, interleavings and faults that trials have tried. */
-import { type FaultCount, type RaceCount, TRIAL_FAULTS } from "./trials.ts";
+import type {
+  FaultCounts,
+  ObligationCount,
+  RaceCounts,
+  TrialCounts,
+  FaultCount,
+  RaceCount,
+} from "./count-schemas.ts";
+import { TRIAL_FAULTS } from "./trials.ts";
 import { sortedNames } from "../../engine/contract/tested.ts";
 import { compareTexts, groupBy, sumOf } from "../../engine/kernel/collections.ts";
-
-export interface SkippedRequest {
-  readonly request: string;
-  readonly why: string;
-}
-
-/**
- * A route with a table in which it reads a row and then writes it. The race search owes it rivals that touch
- * the same row.
- */
-export interface ObligationCount {
-  readonly request: string;
-  readonly table: string;
-  /** The number of its pairs that have a verdict, and the number of all of them. */
-  readonly pairs: number;
-  readonly pairsInAll: number;
-  /** Why it could not be raced against one of its rivals, if so. */
-  readonly why?: string | undefined;
-}
-
-export interface TrialCounts {
-  /**
-   * The number of request pairs with at least one judged interleaving, and the number of such interleavings.
-   */
-  readonly pairs: number;
-  readonly orders: number;
-  /**
-   * The number of interleavings planned for the pairs searched so far. A pair's search stops at its first
-   * failure.
-   */
-  readonly ordersExpected: number;
-  /** The total numbers of pairs and interleavings in the whole system, whether tried or not. */
-  readonly pairsInAll: number;
-  readonly ordersInAll: number;
-  /**
-   * The number of request pairs that `--changed` skipped. They are included in the seed count, but were not
-   * run.
-   */
-  readonly unchanged?: number | undefined;
-  /** For scale-out trials: the shortest time that any trial waited for background jobs. */
-  readonly watchedMs?: number | undefined;
-  readonly skipped?: readonly SkippedRequest[] | undefined;
-  /** The data on database servers whose changes the trials cannot see. */
-  readonly uncaptured?: readonly string[] | undefined;
-  /**
-   * The HTTP routes that read and then change a stored amount, but that never reached a limit on that amount,
-   * however often they were repeated.
-   */
-  readonly untestedLimits?: readonly string[] | undefined;
-  /** Only for races. Older reports have none. */
-  readonly obligations?: readonly ObligationCount[] | undefined;
-  readonly unreached?: readonly string[] | undefined;
-  /**
-   * `writes` has the labels of all known write requests. `searched` has those for which a trial reached a
-   * verdict. Older reports have neither field.
-   */
-  readonly writes?: readonly string[] | undefined;
-  readonly searched?: readonly string[] | undefined;
-}
-
-export interface RaceCounts extends TrialCounts {
-  /** The outcomes for each request, sorted by request. Absent in older reports. */
-  readonly table?: readonly RaceCount[] | undefined;
-}
-
-/**
- * The counts of the partial-failure search, in which a "pair" is a fault injection point, and an "order" is
- * one fault.
- */
-export interface FaultCounts extends TrialCounts {
-  /** The outcomes for each request and fault, sorted by both. */
-  readonly table: readonly FaultCount[];
-}
 
 interface Counted {
   readonly seedCount: number;
@@ -87,12 +22,15 @@ interface Counted {
 export const trialCountsOf = ({ races, faults, scaleOut }: Counted): TrialCounts | undefined =>
   races ?? faults ?? scaleOut;
 
-/**
- * The obligations that the race search could not meet. Those that it has only not reached yet are not among
- * them.
- */
-export const unracedIn = (counts: Pick<TrialCounts, "obligations"> | undefined): ObligationCount[] =>
-  (counts?.obligations ?? []).filter(({ why }) => why !== undefined);
+/** A search may try more interleavings of a pair than it planned. */
+export const ordersInAllOf = ({ orders, ordersExpected, ordersInAll }: TrialCounts): number =>
+  ordersInAll + Math.max(0, orders - ordersExpected);
+
+/** The distinct names in one list of all searches. */
+export const trialNames = (
+  rows: readonly { tally: Counted }[],
+  list: "writes" | "searched" | "uncaptured" | "untestedLimits",
+): string[] => [...new Set(rows.flatMap(({ tally }) => trialCountsOf(tally)?.[list] ?? []))];
 
 /** The number of a tally's seeds that actually ran, excluding those that `--changed` skipped. */
 export const runCountOf = (tally: Counted): number =>

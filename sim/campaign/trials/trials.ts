@@ -343,22 +343,3 @@ export type Damage = (typeof DAMAGES)[number];
 /** Observations that make a finding worse or milder than others with the same kind of damage. */
 export const IMPACTS = ["wrong provider call", "wrong amount", "bypassed check", "temporary damage"] as const;
 export type Impact = (typeof IMPACTS)[number];
-
-/**
- * The outcomes of all request pairs that include one particular request. Races that the user's configuration
- * accepts are counted in `warned`.
- */
-export interface RaceCount extends Omit<FaultCount, "fault"> {
-  /** The number of pairs for which no interleaving could be judged. */
-  readonly untested: number;
-}
-
-/** The outcomes of the trials of one request with one kind of fault. */
-export interface FaultCount {
-  /** The request's route, such as `POST /orders`. */
-  readonly request: string;
-  readonly fault: TrialFault;
-  readonly held: number;
-  readonly warned: number;
-  readonly failed: number;
-}

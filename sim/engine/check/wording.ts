@@ -40,7 +40,7 @@ export function listed(items: readonly string[]): string {
 }
 
 /** Joins the first names with commas, and counts the others. */
-export function shortList(names: readonly string[], countMax = 8): string {
+export function shortList(names: readonly string[], countMax = 8, separator = ", "): string {
   const rest = names.length - countMax;
-  return names.slice(0, countMax).join(", ") + (rest > 0 ? ` and ${rest} more` : "");
+  return names.slice(0, countMax).join(separator) + (rest > 0 ? ` and ${rest} more` : "");
 }

@@ -58,6 +58,8 @@ export const CLIENT_RESULT = "a result to its client";
  */
 export const HIT_FEATURE = "with-fault/";
 
+export const sendFeature = (kind: string): string => `${HIT_FEATURE}/node sends ${kind}`;
+
 /**
  * The name parts of the coverage features for events that a campaign expects to see. One feature says that
  * the event is wanted, and another that it happened. See `sim/campaign/search/assertion-tally.ts`.

@@ -1,3 +1,4 @@
+import { sendFeature } from "../contract/program-steps.ts";
 import { claimsUntil } from "../world/machines/claims.ts";
 import { excusesOf } from "../contract/conditional-promises.ts";
 import type { MachineEnd, RunRecord } from "../contract/invariant.ts";
@@ -213,8 +214,10 @@ export function collectBehaviour({ world, observed: { behaviour } }: Simulation)
   for (const [kind, count] of world.network.kinds) {
     if (kind !== null) behaviour.counted(`message/${kind}`, count);
   }
-  for (const [kind, count] of world.network.ownKinds)
+  for (const [kind, count] of world.network.ownKinds) {
+    behaviour.happened(sendFeature(kind));
     behaviour.counted(`message/${kind}`, count + (world.network.kinds.get(kind) ?? 0));
+  }
   return behaviour.result();
 }
 

@@ -1,10 +1,10 @@
 import type { ReportDetails } from "../../campaign/report/campaign/report-details.ts";
 import { markdownFaultTables, renderFaultTables } from "./fault-table.ts";
 import { servicesPage } from "./page/page.ts";
-import { listedTested, testedLines } from "./tested.ts";
+import { listedTested, scopeLines } from "./tested.ts";
 
 export const serviceDetails: ReportDetails = {
-  testedLines,
+  scopeLines,
   listedTested,
   terminalTables: renderFaultTables,
   markdownTables: markdownFaultTables,

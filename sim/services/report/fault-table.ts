@@ -2,8 +2,9 @@
  * Builds the table of requests by fault type, which shows what the partial-failure search tried and what
  * passed.
  */
+import type { FaultCount } from "../../campaign/trials/count-schemas.ts";
 import { subjectName } from "../../engine/contract/subject.ts";
-import { type FaultCount, TRIAL_FAULTS, type TrialFault } from "../../campaign/trials/trials.ts";
+import { TRIAL_FAULTS, type TrialFault } from "../../campaign/trials/trials.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import type { CampaignRow } from "../../campaign/search/ledger.ts";
 import { titledLines } from "../../campaign/report/text/columns.ts";

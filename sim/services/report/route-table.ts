@@ -2,8 +2,9 @@
  * Builds the table of race and fault results for each of a service's requests, including requests that never
  * succeeded.
  */
+import type { FaultCount, RaceCount } from "../../campaign/trials/count-schemas.ts";
 import { mergeRoutes, type Route } from "../../engine/contract/tested.ts";
-import type { FaultCount, RaceCount, TrialFault } from "../../campaign/trials/trials.ts";
+import type { TrialFault } from "../../campaign/trials/trials.ts";
 import type { CampaignRow } from "../../campaign/search/ledger.ts";
 import { trialCountsOf } from "../../campaign/trials/trial-tally.ts";
 import { faultTablesOf, severityOf } from "./fault-table.ts";

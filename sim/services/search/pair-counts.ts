@@ -1,9 +1,10 @@
 /** Computes what one searched pair of requests adds to a campaign's totals. */
+import type { TrialCounts } from "../../campaign/trials/count-schemas.ts";
 import type { TrialCatalog } from "../trials/trial-catalog.ts";
 import { sumOf } from "../../engine/kernel/collections.ts";
 import type { JobTally } from "../../campaign/search/tally.ts";
 import type { SeedResults } from "../../campaign/search/ledger.ts";
-import { mergeCounts, type TrialCounts } from "../../campaign/trials/trial-tally.ts";
+import { mergeCounts } from "../../campaign/trials/trial-tally.ts";
 
 /** The tally field that holds the counts of each scenario. */
 const COUNTS_FIELD = {

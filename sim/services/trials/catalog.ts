@@ -1,4 +1,5 @@
 /** Starts a system, finds the requests that it accepts, and lists the test cases of each search. */
+import { firstGap } from "../../engine/contract/account.ts";
 import { isCauseText } from "../../campaign/trials/trial-cause.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import { PARTIAL_FAILURES, RACES, SCALE_OUT, type TrialScenario } from "../../campaign/trials/trials.ts";
@@ -46,7 +47,7 @@ interface Listing extends CatalogOptions {
   readonly system: SystemSurvey;
   readonly leftOut: Readonly<Record<TrialScenario, ReturnType<typeof leftOutOf>>>;
   readonly races: Awaited<ReturnType<typeof listRaces>>;
-  readonly uncaptured: readonly string[];
+  readonly uncaptured: string[];
 }
 
 /** The test cases that were listed for one scenario. */
@@ -254,6 +255,6 @@ function forCatalog(
     request: labelOf(same[0].f),
     table: same[0].table,
     seeds: [...new Set(same.flatMap(({ pairs }) => pairs))].map((pair) => listed.indexOf(pair) + 1),
-    why: same.find(({ why }) => why !== undefined)?.why,
+    why: firstGap(same.flatMap(({ rivals }) => rivals))?.reason,
   }));
 }

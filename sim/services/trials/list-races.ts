@@ -4,6 +4,7 @@
  * interrupted listing has the same first pairs as a complete one, so their seeds mean the same in every
  * command.
  */
+import { notTested } from "../../engine/contract/account.ts";
 import { latestFirst, type ListedPair } from "./listed-pair.ts";
 import { likeliestRoutes, likelyFirst } from "./races/likelihood.ts";
 import type { Obligation } from "./races/obligations.ts";
@@ -61,7 +62,9 @@ export async function listRaces(
     pairs: [...first, ...likelyFirst(rest, new Set(obligations.flatMap((each) => each.pairs)))],
     firstCount: first.length,
     isFirstStage: endsEarly && survey.unfinished.size > 0,
-    obligations: obligations.map((each) => (mayLackRival(each) ? { ...each, why } : each)),
+    obligations: obligations.map((each) =>
+      mayLackRival(each) ? { ...each, rivals: [notTested(why)] } : each,
+    ),
     unfinished: [...survey.unfinished].map((f) => ({ f, why })),
   };
 }

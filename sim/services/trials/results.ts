@@ -2,17 +2,11 @@
  * The result types of the race, partial-failure and scale-out searches, and the wording that their findings
  * share.
  */
+import type { FaultCount, RaceCount } from "../../campaign/trials/count-schemas.ts";
 import type { SourceLine } from "../../engine/contract/call.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import { isCauseText, isCoveredBy } from "../../campaign/trials/trial-cause.ts";
-import {
-  ADVICE,
-  type FaultCount,
-  type TrialFault,
-  type TrialPair,
-  type RaceCount,
-  type SuspectTrial,
-} from "../../campaign/trials/trials.ts";
+import { ADVICE, type TrialFault, type TrialPair, type SuspectTrial } from "../../campaign/trials/trials.ts";
 import type { Data } from "../../engine/contract/history.ts";
 import { ruleNotes } from "./rule-reference.ts";
 

@@ -2,12 +2,12 @@
  * Runs a plan's trials (race, partial-failure and scale-out tests). This folder is loaded only for plans that
  * have trials.
  */
+import type { RaceCount } from "../../campaign/trials/count-schemas.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import type { Extras } from "../../engine/contract/host.ts";
 import type { History } from "../../engine/contract/history.ts";
 import type { Plan, PlanOperation } from "../../engine/contract/plan.ts";
 import {
-  type RaceCount,
   SCALE_OUT,
   scenarioOfTrials,
   TRIAL_SCENARIOS,

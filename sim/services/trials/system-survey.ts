@@ -1,4 +1,5 @@
 /** Sends a system's setup, probes its operations, and reports which of them the searches cannot use. */
+import type { SkippedRequest } from "../../campaign/trials/count-schemas.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import { RACES, type TrialScenario } from "../../campaign/trials/trials.ts";
@@ -12,7 +13,6 @@ import type { TrialResponse } from "./observation.ts";
 import { chooseRepeats, REPEATED_MAX } from "./repeated-requests.ts";
 import { stateFilter, type TrialSettings } from "./settings.ts";
 import { Survey } from "./survey.ts";
-import type { SkippedRequest } from "../../campaign/trials/trial-tally.ts";
 
 /**
  * The maximum number of operations to probe. Each takes about 30 requests, and the number of pairs grows

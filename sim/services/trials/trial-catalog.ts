@@ -1,8 +1,8 @@
 /** Types for the catalog: the test cases that are found by probing a system, before any of them runs. */
+import type { ObligationCount, TrialCounts } from "../../campaign/trials/count-schemas.ts";
 import type { Untested } from "../../engine/check/untested.ts";
 import type { Plan, PlanOperation } from "../../engine/contract/plan.ts";
 import type { SuspectTrial, TrialPair, Trials, TrialScenario } from "../../campaign/trials/trials.ts";
-import type { SkippedRequest } from "../../campaign/trials/trial-tally.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
 import type { Job } from "../../engine/registry/job.ts";
 import type { System } from "../../engine/contract/system.ts";
@@ -46,7 +46,10 @@ export interface TrialSubject {
 }
 
 /** All request pairs worth testing in a system, as plain data. The pair at index 0 has seed 1. */
-export interface TrialCatalog extends Omit<Trials, "pairs" | "isSearch"> {
+export interface TrialCatalog
+  extends
+    Omit<Trials, "pairs" | "isSearch">,
+    Pick<TrialCounts, "skipped" | "unreached" | "uncaptured" | "untestedLimits"> {
   readonly scenario: TrialScenario;
   /**
    * When the system's first startup is complete. Set only if tests skip that startup by using its saved
@@ -58,13 +61,6 @@ export interface TrialCatalog extends Omit<Trials, "pairs" | "isSearch"> {
   /** One-line notes on what the search leaves out, and why. */
   readonly notes: readonly string[];
   readonly requests?: SurveyedRequests;
-  readonly skipped?: readonly SkippedRequest[];
-  /** The write statements in the code that no probed request reached. See `unreachedWrites`. */
-  readonly unreached?: readonly string[];
-  /** The data on database servers whose changes the searches cannot see. */
-  readonly uncaptured?: readonly string[];
-  /** The routes that read and change a stored amount, but never reached a limit when repeated. */
-  readonly untestedLimits?: readonly string[];
   /**
    * The routes that read a row and then write it, and so must be tested for races. Set only for recorded
    * sessions.
@@ -86,17 +82,9 @@ export interface TrialCatalog extends Omit<Trials, "pairs" | "isSearch"> {
   readonly code?: CatalogCode;
 }
 
-/**
- * A route that reads a row of a table and then writes it, and so must be raced against another request for
- * that row.
- */
-export interface CatalogObligation {
-  readonly request: string;
-  readonly table: string;
+export interface CatalogObligation extends Pick<ObligationCount, "request" | "table" | "why"> {
   /** The seeds of the pairs in which both requests touch the row. */
   readonly seeds: readonly number[];
-  /** Why a competing request could not be found. Undefined if none is missing. */
-  readonly why?: string | undefined;
 }
 
 export interface SurveyedRequests {

@@ -1,6 +1,5 @@
 import { runInNewContext } from "node:vm";
 import { expect, test } from "vitest";
-import { coverageOf, coverageWarnings } from "../../../sim/campaign/script/coverage.ts";
 import { faultListText, type PlacedFault } from "../../../sim/campaign/script/placed-fault.ts";
 import { simulate } from "../../../sim/cli/entries/index.ts";
 
@@ -28,18 +27,4 @@ test.each([
   const run = simulate({ faults: [fault as PlacedFault] }, () => {});
   await expect(run).rejects.toThrow(/^simulate: faults\[0\]: /);
   await expect(run).rejects.toThrow(message);
-});
-
-test("faults that were never injected are listed in one warning per reason, with the call's source line", () => {
-  const call = { call: 'get("k") on n1', source: "a.ts:3" };
-  const coverage = coverageOf(9, [
-    { ...call, outcome: "fails", reason: "A" },
-    { ...call, outcome: "loses its response", reason: "A" },
-    { ...call, outcome: "is late", reason: "B" },
-  ]);
-  expect(coverage.summary).toBe("6 of 9 single faults");
-  expect(coverageWarnings(coverage)).toEqual([
-    '2 of 9 single faults, because A:\n  a.ts:3 get("k") on n1: fails, loses its response',
-    '1 of 9 single faults, because B:\n  a.ts:3 get("k") on n1: is late',
-  ]);
 });

@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
+import { testedLines } from "../../../sim/campaign/report/campaign/tested-lines.ts";
 import { cacheSystem } from "../../../sim/cache/cache.ts";
-import { caseTexts, listedCases } from "../../../sim/campaign/report/campaign/simple-cases.ts";
-import { hiddenKindsText } from "../../../sim/campaign/report/campaign/verdict.ts";
+import { listedCases } from "../../../sim/campaign/report/campaign/accounts.ts";
+import { casesLeftText } from "../../../sim/campaign/report/campaign/verdict.ts";
 import type { Batch } from "../../../sim/campaign/search/batches.ts";
 import type { DocumentRow } from "../../../sim/campaign/search/document/document.ts";
 import { shareBudget } from "../../../sim/campaign/search/schedule.ts";
@@ -132,10 +133,10 @@ test("the report says how many systematic fault cases ran, and names those that 
       lostMessages: ["vote"],
     },
   ]);
-  expect(hiddenKindsText([row])).toBe(", but only 1 of 6 simple cases ran");
-  expect(caseTexts([row], false)).toEqual([
-    "Simple cases under abd: 1 of 6 ran (each is one fault at one moment).",
-    "Not run under abd: c; d; e; and 1 more (see --full).",
-    "Not set up under abd: b.",
+  expect(casesLeftText([row])).toBe("5 of 6 simple cases not tested; ");
+  expect(testedLines([row])).toEqual([
+    "Tested 1 of 6 simple cases (each is one fault at one moment)",
+    "Not tested: 1 of 6 simple cases, because their runs ended early: b",
+    "Not tested: 4 of 6 simple cases, because the campaign did not reach them: c; d; e; f",
   ]);
 });

@@ -10,6 +10,7 @@ const FILE = "./policy.mjs";
 const RAFT = "test/fixtures/protocols/sticky-raft.mjs";
 const LEASE = "test/bench/protocols/lease.mjs";
 const READ_LEASES = "test/fixtures/protocols/read-leases.mjs";
+const WRITE_ALL = "test/fixtures/protocols/write-all.mjs";
 const names = ["linearizable", "no-expired-hit", "operations-end"];
 const invariants = knownInvariants.filter(({ name }) => names.includes(name));
 
@@ -34,6 +35,12 @@ async function runCase(system: System, policy: string, name: string) {
 test.each([
   ["ignores-disk-errors", "the leader has a full disk during a write, and restarts", RAFT, "linearizable"],
   ["ignores-disk-errors", "a follower has a failing disk during a write, and restarts", RAFT, "linearizable"],
+  [
+    "ignores-disk-errors",
+    "the leader has a full disk during a write, and restarts",
+    WRITE_ALL,
+    "linearizable",
+  ],
   ["skips-sync", "a follower has a slow disk during a write, and restarts", RAFT, "linearizable"],
   ["ids-only-on-leader", "the leader is cut off while an overwritten write is retried", RAFT, "linearizable"],
   ["ids-lost-at-restart", "the leader restarts while an overwritten write is retried", RAFT, "linearizable"],
@@ -69,4 +76,11 @@ test("a forced failover demands no progress from machines that are cut off, with
 test("the case with two candidates is not counted as run if nobody is elected", async () => {
   const name = "the leader restarts between the requests of two candidates";
   expect(await runCase(cacheSystem, "abd", name)).toEqual({ violated: [], isCounted: false });
+});
+
+test("the case of a full disk is not counted if no write reaches that disk", async () => {
+  const name = "a follower has a full disk during a write, and restarts";
+  expect(await runCase(await systemOf(WRITE_ALL, "backups-store-nothing"), FILE, name)).toMatchObject({
+    isCounted: false,
+  });
 });

@@ -1,5 +1,9 @@
 import { pathToFileURL } from "node:url";
 import { assert, expect, test } from "vitest";
+import { violationsOf } from "../../../sim/engine/shrink/failure.ts";
+import type { DocumentRow } from "../../../sim/campaign/search/document/document.ts";
+import { accountsOf } from "../../../sim/campaign/report/campaign/accounts.ts";
+import { tallyOutcome } from "../../../sim/campaign/search/tally.ts";
 import { cacheSystem } from "../../../sim/cache/cache.ts";
 import { knownInvariants } from "../../../sim/cache/invariants/index.ts";
 import { explain } from "../../../sim/campaign/explain/explain.ts";
@@ -79,10 +83,33 @@ test("a fault case with message loss drops only the kinds of messages that its f
   );
 });
 
-test("a fault case aimed at the leader is not counted as covered under a policy without leaders", async () => {
-  const name = "the leader is cut off while idle";
-  const { behaviour } = await runCase(cacheSystem, "abd", name);
-  expect(behaviour.features.filter((each) => each.startsWith("case"))).toEqual([`case-begun/${name}`]);
+test.each([
+  ["abd", "the leader is cut off while idle", "no node reported that it leads"],
+  ["quorum(read=1,write=1)", "a follower is cut off during a write", "the write ended before the fault"],
+])("under %s, the case in which %s is not tested, because %s", async (policy, name, reason) => {
+  const tally = tallyOutcome(1, await runCase(cacheSystem, policy, name));
+  const row = { policy, tally, reachable: [`case/${name}`] } as unknown as DocumentRow;
+  expect(accountsOf([row])).toMatchObject([{ cases: [{ name, status: "not tested", reason }] }]);
+});
+
+test("a run without aimed faults adds the kinds of its messages to those that faults must hit", async () => {
+  const { behaviour } = await runCase(systemWith(), FILE, "a follower is cut off while idle");
+  expect(behaviour.features).toContain("with-fault//node sends remove");
+});
+
+test.each([
+  ["removal-not-repeated", [], ["lasting-outage"]],
+  ["removal-not-repeated", ["operations-end"], []],
+  [undefined, [], []],
+])("a policy with the bug %s that promises %j gets the warnings %j", async (bug, promises, expected) => {
+  const system = cacheSystem.withPolicy?.(FILE, { policy: { ...createPolicy(bug), promises } }) as System;
+  const outcome = await runCase(system, FILE, "a follower is cut off and messages are lost");
+  const { warnings = [] } = tallyOutcome(
+    1,
+    outcome,
+    violationsOf({ systems: [system], invariants }, outcome),
+  );
+  expect(warnings.map(({ name }) => name)).toEqual(expected);
 });
 
 test("an edited plan cannot make a policy lose data if it does not support disk loss", async () => {

@@ -237,8 +237,11 @@ test.runIf(isFull)(
       "1",
     ];
     const { stdout, stderr } = await cli(["run", ...words, "--workers", "1", "--full", "--reports", folder]);
-    expect(stdout, stderr).toContain(`  ${ANSWER}\n    lose 1\n`);
-    expect(stdout).toContain("  bank reaches file sync\n    never hit\n");
+    const [missed] = /no aimed fault hit them: .*? Operations that worked/.exec(
+      stdout.replaceAll("\n", " "),
+    ) ?? [""];
+    expect(missed, stderr).toContain("bank reaches file sync");
+    expect(missed).not.toContain(ANSWER);
     expect(stdout).toContain("charged twice");
     const out = join(folder, "small.plan.json");
     expect(await cli(["shrink", ...words, "--out", out])).toMatchObject({ code: 0 });

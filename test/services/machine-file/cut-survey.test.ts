@@ -1,9 +1,9 @@
 /** What a survey leaves out when time is short. */
 import { randomUUID } from "node:crypto";
 import { expect, test } from "vitest";
+import { testedLines } from "../../../sim/campaign/report/campaign/tested-lines.ts";
 import type { CampaignRow } from "../../../sim/campaign/search/ledger.ts";
 import { emptyTally } from "../../../sim/campaign/search/tally.ts";
-import { testedLines } from "../../../sim/services/report/tested.ts";
 import { pairCounts, recounted } from "../../../sim/services/search/pair-counts.ts";
 import { cutShort } from "../../../sim/services/machine-file/cut-survey.ts";
 import { findPairs } from "../../../sim/services/trials/catalog.ts";
@@ -88,7 +88,7 @@ test("with little time, the race search tests only the routes that it has probed
   expect(tight.sentCount).toBeLessThanOrEqual(sentCount / 3);
   const tally = { ...emptyTally, seedCount: 1, ...pairCounts(tight, 1, { pairs: 1 }) };
   expect(testedLines([{ policy: "a.sim.ts", tally } as CampaignRow])).toContain(
-    "Not raced, left out to stay within --time-budget: POST /b, POST /c",
+    "Not tested: 2 of 3 routes that change data, because they were left out to stay within --time-budget: POST /b; POST /c",
   );
 });
 

@@ -85,8 +85,8 @@ test("if no leader is recognized, the default search says so, and a named search
   const system = ["--system", systemWith("none", 'program("./quiet.mjs", { count: 3 })'), "--seeds", "1"];
   expect((await cli(["run", ...system])).stderr).toContain("no leader was recognized among the replicas");
   const { stdout } = await cli(["run", "leaders-cases", ...system, "--full"]);
-  expect(stdout).toMatch(/Simple cases.*: 0 of \d+ ran/s);
-  expect(stdout).not.toContain("Not set up");
+  expect(stdout).toMatch(/Tested 0 of \d+ simple cases/);
+  expect(stdout).toContain("because no leader was recognized");
 });
 
 test("a case loses the first vote request, which is not sent before the fault, and no heartbeat", async () => {

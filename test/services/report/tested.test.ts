@@ -1,12 +1,16 @@
 /** What the verdict says of the operations that did not work. */
 import { expect, test } from "vitest";
+import { emptyTally } from "../../../sim/campaign/search/tally.ts";
+import { testedLines } from "../../../sim/campaign/report/campaign/tested-lines.ts";
 import { plainPage } from "../../../sim/campaign/report/text/page.ts";
-import { testedLines } from "../../../sim/services/report/tested.ts";
+import { scopeLines } from "../../../sim/services/report/tested.ts";
 import type { CampaignRow } from "../../../sim/campaign/search/ledger.ts";
 import { TESTED_LISTS } from "../../../sim/engine/contract/tested.ts";
 import { defined } from "../../support/defined.ts";
 
 const OPERATIONS = ["GET /a", "POST /b", "PUT /c"];
+
+const linesOf = (rows: CampaignRow[], page = plainPage) => testedLines(rows, { scopeLines }, page);
 
 function rowOf(worked: string[], refused: string[], operations = OPERATIONS): CampaignRow {
   const empty = Object.fromEntries(Object.keys(TESTED_LISTS).map((list) => [list, []]));
@@ -17,25 +21,25 @@ function rowOf(worked: string[], refused: string[], operations = OPERATIONS): Ca
   }));
   return {
     policy: "a.sim.ts",
-    tally: { tested: { ...empty, operations, worked }, routes },
+    tally: { ...emptyTally, tested: { ...empty, operations, worked }, routes },
   } as unknown as CampaignRow;
 }
 
 test("the summary lists operations that never worked separately from those never sent", () => {
   const first = rowOf(["GET /a"], ["POST /b"]);
-  expect(testedLines([first]).slice(0, 3)).toEqual([
+  expect(linesOf([first]).slice(0, 3)).toEqual([
     "Operations that worked: 1 of 3; no write was seen",
     "Never worked: POST /b",
     "Never sent: PUT /c",
   ]);
-  expect(testedLines([first, rowOf(["POST /b", "PUT /c"], [])]).slice(0, 2)).toEqual([
+  expect(linesOf([first, rowOf(["POST /b", "PUT /c"], [])]).slice(0, 2)).toEqual([
     "Operations that worked: 3 of 3; no write was seen",
     "Looked for: nothing",
   ]);
 });
 
 test("after only a race search, the summary lists the kinds of bugs that were not looked for", () => {
-  const lastLine = (scenario: string) => testedLines([{ ...rowOf([], []), scenario }]).at(-1);
+  const lastLine = (scenario: string) => linesOf([{ ...rowOf([], []), scenario }]).at(-1);
   expect(lastLine("races")).toBe(
     "Not looked for: races, partial failures, duplicate effects, scale-out bugs, 10 kinds of bugs that need scenarios with random faults (such as created records that vanish)",
   );
@@ -45,7 +49,7 @@ test("after only a race search, the summary lists the kinds of bugs that were no
 });
 
 test("the default summary says why scale-out bugs were not looked for", () => {
-  expect(testedLines([rowOf([], [])], { ...plainPage, isBrief: true }).at(-1)).toBe(
+  expect(linesOf([rowOf([], [])], { ...plainPage, isBrief: true }).at(-1)).toBe(
     "Not looked for: bugs that need two instances of the service, as the scenario scale-out did not run",
   );
 });
@@ -53,22 +57,27 @@ test("the default summary says why scale-out bugs were not looked for", () => {
 test("the default summary keeps a backend's limit when it cuts the list of what was not looked for", () => {
   const row = rowOf([], []);
   Object.assign(defined(row.tally.tested), { hiddenKinds: ["bugs in job queues"] });
-  expect(testedLines([row], { ...plainPage, width: 80, isBrief: true }).at(-2)).toMatch(
+  expect(linesOf([row], { ...plainPage, width: 80, isBrief: true }).at(-2)).toMatch(
     /^Not looked for: bugs in job queues, created records that vanish, .* and \d+ more$/,
   );
 });
 
-test('the summary\'s "Never sent" line names all ten unsent write routes, and only counts the unsent read', () => {
+test('the summary\'s "Never sent" line names all ten unsent write routes before the unsent read', () => {
   const writes = Array.from({ length: 10 }, (_, at) => `POST /${at}`);
-  expect(testedLines([rowOf([], [], ["GET /a", ...writes])])).toContain(
-    `Never sent: ${writes.join(", ")} and 1 more`,
+  expect(linesOf([rowOf([], [], ["GET /a", ...writes])])).toContain(
+    `Never sent: ${writes.join(", ")}, GET /a`,
   );
 });
 
 test("the summary of an interrupted scale-out search says how many sequences it compared", () => {
   const scaleOut = { pairs: 2, pairsInAll: 3, orders: 2, ordersExpected: 2, ordersInAll: 3 };
-  expect(testedLines([{ policy: "a.sim.ts", tally: { scaleOut } } as unknown as CampaignRow])).toEqual([
+  expect(
+    linesOf([
+      { policy: "a.sim.ts", tally: { ...emptyTally, seedCount: 2, scaleOut } } as unknown as CampaignRow,
+    ]),
+  ).toEqual([
     "Scale-out: compared 2 of 3 sequences of requests on one instance and on two",
+    "Not tested: 1 of 3 sequences of requests, because the campaign did not reach them",
   ]);
 });
 
@@ -78,17 +87,20 @@ test("the summary counts a write route once even if two searches tested it, and 
   const rows = [
     { races: { ...counts, searched: ["POST /a"] } },
     { faults: { ...counts, searched: ["POST /a", "POST /c"] } },
-  ].map((tally) => ({ policy: "a.sim.ts", tally }) as unknown as CampaignRow);
-  expect(testedLines(rows).slice(0, 2)).toEqual([
-    "Writes searched: 2 of 3 (sign-ups, logins and account deletions are usually not counted)",
-    "Not searched: POST /b",
+  ].map(
+    (tally) =>
+      ({ policy: "a.sim.ts", tally: { ...emptyTally, seedCount: 1, ...tally } }) as unknown as CampaignRow,
+  );
+  expect(linesOf(rows).filter((line) => line.includes("routes"))).toEqual([
+    "Writes searched: 2 of 3 routes that change data",
+    "Not tested: 1 of 3 routes that change data, because no trial of them reached a verdict: POST /b",
   ]);
 });
 
 test("the total of operations includes a request that never worked, even if clients never choose it", () => {
   const row = rowOf(["GET /a"], ["POST /b"], ["GET /a", "POST /b"]);
   const tally = { ...row.tally, tested: { ...row.tally.tested, operations: ["GET /a"] } };
-  expect(testedLines([{ ...row, tally } as CampaignRow]).slice(0, 2)).toEqual([
+  expect(linesOf([{ ...row, tally } as CampaignRow]).slice(0, 2)).toEqual([
     "Operations that worked: 1 of 2; no write was seen",
     "Never worked: POST /b",
   ]);
@@ -99,7 +111,7 @@ test("a request that was accepted without a visible effect is not said to have n
   const routes = [
     { request: "POST /b", hasWorked: false, refusals: [{ status: "no-effect", count: 1, example: "" }] },
   ];
-  expect(testedLines([{ ...row, tally: { ...row.tally, routes } }]).slice(0, 2)).toEqual([
+  expect(linesOf([{ ...row, tally: { ...row.tally, routes } }]).slice(0, 2)).toEqual([
     "Operations that worked: 1 of 1; no write was seen",
     "Accepted by the service, but no effect was seen: POST /b",
   ]);
@@ -107,6 +119,6 @@ test("a request that was accepted without a visible effect is not said to have n
 
 test("by default, a list of 300 routes is cut to two lines and ends with the number of the others", () => {
   const writes = Array.from({ length: 300 }, (_, at) => `POST /${at + 100}`);
-  const lines = testedLines([rowOf([], [], writes)], { ...plainPage, width: 100, isBrief: true });
+  const lines = linesOf([rowOf([], [], writes)], { ...plainPage, width: 100, isBrief: true });
   expect(lines).toContain(`Never sent: ${writes.slice(0, 16).join(", ")} and 284 more`);
 });

@@ -1,10 +1,10 @@
 /** How a report counts the obligations of the race search, and names those that it could not meet. */
 import { expect, test } from "vitest";
-import { hiddenKindsText } from "../../../sim/campaign/report/campaign/verdict.ts";
+import { testedLines } from "../../../sim/campaign/report/campaign/tested-lines.ts";
+import { casesLeftText } from "../../../sim/campaign/report/campaign/verdict.ts";
 import { rowVerdict } from "../../../sim/campaign/search/findings.ts";
 import type { CampaignRow } from "../../../sim/campaign/search/ledger.ts";
 import { emptyTally, mergeTallies } from "../../../sim/campaign/search/tally.ts";
-import { testedLines } from "../../../sim/services/report/tested.ts";
 import { pairCounts } from "../../../sim/services/search/pair-counts.ts";
 import type { TrialCatalog } from "../../../sim/services/trials/trial-catalog.ts";
 
@@ -25,22 +25,24 @@ function reportOf(isJudged: readonly boolean[], why?: string) {
     }))
     .reduce(mergeTallies);
   const row = { policy: "a.sim.ts", tally, isComplete: true } as CampaignRow;
-  const [, total = "", ...rest] = testedLines([row]);
-  return [rowVerdict(row, []), /raced \d of \d/.exec(total)?.[0], rest.join(), hiddenKindsText([row])];
+  const [total = "", ...rest] = testedLines([row]).filter((line) => line.includes("read-then-write"));
+  return [rowVerdict(row, []), /Raced \d of \d/.exec(total)?.[0], rest.join(), casesLeftText([row])];
 }
 
-const CAVEAT = ", but 1 route could not be raced against every rival";
+const CAVEAT = expect.stringContaining("1 of 2 read-then-write steps not tested; ");
+const gap = (why: string) =>
+  `Not tested: 1 of 2 read-then-write steps, because ${why}: POST /ship on products`;
 
 test("the report counts a write route as raced only once all its races have a verdict", () => {
-  expect(reportOf([true])).toEqual(["clean", "raced 1 of 2", "", ""]);
-  expect(reportOf([true, true])).toEqual(["clean", "raced 2 of 2", "", ""]);
+  expect(reportOf([true])).toEqual(["clean", "Raced 1 of 2", gap("the campaign did not reach them"), CAVEAT]);
+  expect(reportOf([true, true])).toEqual(["clean", "Raced 2 of 2", "", ""]);
 });
 
 test("a write with no competing request is reported as not raced, with its route, table and reason", () => {
   expect(reportOf([true, true], "a second user is rejected")).toEqual([
     "unraced",
-    "raced 1 of 2",
-    "Not raced: POST /ship on products: a second user is rejected",
+    "Raced 1 of 2",
+    gap("a second user is rejected"),
     CAVEAT,
   ]);
 });
@@ -48,8 +50,8 @@ test("a write with no competing request is reported as not raced, with its route
 test("a write is reported as not raced if one of its races has no verdict", () => {
   expect(reportOf([true, false])).toEqual([
     "unraced",
-    "raced 1 of 2",
-    "Not raced: POST /ship on products: one of its pairs never overlapped, or gives different responses when repeated",
+    "Raced 1 of 2",
+    gap("one of its pairs never overlapped, or gives different responses when repeated"),
     CAVEAT,
   ]);
 });

@@ -1,5 +1,6 @@
 /** Each request of a recorded session is searched from the state in which it worked. */
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { PairList } from "../../../sim/services/trials/races/pairs.ts";
 import type { Data } from "../../../sim/engine/contract/history.ts";
 import type { TrialCatalog } from "../../../sim/services/trials/trial-catalog.ts";
 import { findPairs } from "../../../sim/services/trials/catalog.ts";
@@ -222,6 +223,27 @@ test.each([
     const catalog = await racesOf(routes, ...steps);
     expect(catalog.obligations).toMatchObject([{ request: "claim", table: "parcels", why }]);
     expect(rivalsIn(catalog, "claim")).toEqual(["licence, parcel: claim + claim", ...rivals]);
+  },
+);
+
+test.each([
+  ["tested", couriers(() => true)],
+  ["not applicable", couriers(() => true, true)],
+  ["not tested", couriers((user) => user === 1)],
+])(
+  "an obligation tells whether a second user's rival was found, not owed or missing: %s",
+  async (status, routes) => {
+    const addRest = vi.spyOn(PairList.prototype, "addRest");
+    onTestFinished(() => addRest.mockRestore());
+    await racesOf(
+      routes,
+      SIGN_UP,
+      post("licence"),
+      post("parcel"),
+      post("claim", { id: "{{parcel.body.id}}" }),
+    );
+    const [ofParent, ofUser] = defined(addRest.mock.settledResults[0]).value.obligations[0].rivals;
+    expect([ofParent.status, ofUser.status]).toEqual(["not applicable", status]);
   },
 );
 

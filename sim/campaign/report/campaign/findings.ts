@@ -1,3 +1,4 @@
+import { testedLines } from "./tested-lines.ts";
 import { sumOf } from "../../../engine/kernel/collections.ts";
 import { countErrors } from "../../search/tally.ts";
 import type { CampaignReport, StoppedBy } from "../../search/ledger.ts";
@@ -17,7 +18,7 @@ import { visible, visibleAtMost } from "../text/visible.ts";
 import { INDENT, indented, innerPage, wrap, wrapPhrases } from "../text/wrap.ts";
 import { groupHeading } from "./group-text.ts";
 import { runCountOf } from "../../trials/trial-tally.ts";
-import { hiddenKindsText, isOutOfTime, undecidedText, warningsText } from "./verdict.ts";
+import { casesLeftText, hiddenKindsText, isOutOfTime, undecidedText, warningsText } from "./verdict.ts";
 import type { ReplayCommand } from "./failures.ts";
 import type { ReportDetails } from "./report-details.ts";
 
@@ -125,22 +126,30 @@ export function campaignSummary(
   const why = missing ?? (report.stoppedBy === null ? null : STOPPED[report.stoppedBy]);
   // The report can be empty, because a shard gets no seeds if there are more shards than seeds.
   const isEmpty = rows.length === 0 && why === null;
+  const left = casesLeftText(rows);
   const passed = isEmpty
     ? "NOTHING RUN"
     : isOutOfTime(report)
       ? "NOTHING TESTED"
       : isIncomplete
-        ? `INCOMPLETE: no unexpected violation so far${others}`
-        : `OK: no unexpected violation${others}${hiddenKindsText(rows, page.isBrief)}`;
+        ? `${left}INCOMPLETE: no unexpected violation so far${others}`
+        : `${left}OK: no unexpected violation${others}${hiddenKindsText(rows)}`;
   const notPassed = undecidedText(newCount, decidingBudgetMs) ?? `FAILED: ${failed.join(", ")}`;
   const [before, after] = why === null ? ["", ""] : [`PARTIAL, ${why}; `, `. The search was PARTIAL: ${why}`];
   const verdict = `${failed.length > 0 ? notPassed + others + after : before + passed};`;
   const colour =
-    failed.length > 0 ? style.bad : isEmpty || why !== null || warnings !== "" ? style.notable : style.good;
+    failed.length > 0
+      ? style.bad
+      : isEmpty || why !== null || left + warnings !== ""
+        ? style.notable
+        : style.good;
   const lines =
     page.isBrief === true
-      ? wrapPhrases([...wrap(verdict, page.width), figures], page.width)
+      ? wrapPhrases(
+          [...verdict.split(/ (?=OK:)/).flatMap((part) => wrap(part, page.width)), figures],
+          page.width,
+        )
       : [`${verdict} ${figures} ${speed}`];
-  const tested = (details?.testedLines(rows, page) ?? []).flatMap((line) => wrap(visible(line), page.width));
+  const tested = testedLines(rows, details, page).flatMap((line) => wrap(visible(line), page.width));
   return [...tested, ...lines.map(colour)].join("\n");
 }

@@ -1,3 +1,4 @@
+import { testedLines } from "./tested-lines.ts";
 import { packageVersion } from "../../../engine/files/package-files.ts";
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
 import { type CampaignDocument, documentFindings } from "../../search/document/document.ts";
@@ -41,6 +42,7 @@ export function indexPage(
       ? ""
       : `<section class="card"><details${open ? " open" : ""}><summary><h2>${escapeHtml(title)} (${listed.length})</h2></summary>
 ${listed.map((group) => article(group, document, options)).join("\n")}</details></section>`;
+  const tested = testedLines(document.rows).map((line) => `<p>${textHtml(line)}</p>`);
   return htmlDocument({
     title: "Campaign",
     brand: `cache-sim ${packageVersion()}`,
@@ -54,7 +56,7 @@ ${listed.map((group) => article(group, document, options)).join("\n")}</details>
       list("New problems", news, true),
       list("Known problems", known, true),
       list("Gone since the baseline", vanished, true),
-      `<section class="card"><h2>Scenarios and policies</h2>${rowsTable(document, findings)}</section>`,
+      `<section class="card"><h2>Scenarios and policies</h2>${rowsTable(document, findings)}${tested.join("")}</section>`,
       gatesSection(document),
       coverageSection(document),
       recoveriesSection(document),

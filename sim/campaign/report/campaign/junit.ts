@@ -1,3 +1,4 @@
+import { testedLines } from "./tested-lines.ts";
 import { groupBy, sumOf } from "../../../engine/kernel/collections.ts";
 import type { BaselineComparison } from "../../search/document/baseline.ts";
 import type { Finding } from "../../search/findings.ts";
@@ -18,7 +19,7 @@ export function junitXml(
 ): string {
   const cases = casesOf(document, comparison);
 
-  const tested = details?.testedLines(document.rows) ?? [];
+  const tested = testedLines(document.rows, details);
   const warnings = listedWarnings(document);
   const outputOf = (scenario: string): string[] => {
     const own = warnings

@@ -1,3 +1,4 @@
+import { testedLines } from "./tested-lines.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
 import { subjectName, subjectTitle } from "../../../engine/contract/subject.ts";
@@ -19,7 +20,6 @@ import { droppedFaultTexts } from "./dropped-faults.ts";
 import { campaignWarnings } from "./warnings.ts";
 import { listedWarnings, warningTitle } from "./check-warnings.ts";
 import type { ReportDetails } from "./report-details.ts";
-import { caseTexts } from "./simple-cases.ts";
 
 /**
  * GitHub drops a step's whole summary if it exceeds 1 MiB, including what the step's other commands wrote.
@@ -121,7 +121,6 @@ function summaryOf(
       item(warningTitle(warning), warning.summary, warning.replay, { story: warning.diagnosis ?? null }),
     ),
     ...[
-      ...caseTexts(document.rows, true),
       ...campaignWarnings(document.rows),
       ...droppedFaultTexts(document.rows),
       ...evidenceTexts(document.rows),
@@ -136,7 +135,9 @@ function summaryOf(
     "",
     ...gateTable(document, rowsMax),
     ...coverageTable(document, listedMax),
-    ...(details?.testedLines(document.rows) ?? []).slice(0, listedMax).flatMap((line) => [cell(line), ""]),
+    ...testedLines(document.rows, details)
+      .slice(0, listedMax)
+      .flatMap((line) => [cell(line), ""]),
   ].join("\n");
 }
 

@@ -18,7 +18,7 @@ import { tapText } from "./tap.ts";
 import { listedWarnings } from "./check-warnings.ts";
 import { lcovText } from "./code-coverage.ts";
 import type { ReportDetails } from "./report-details.ts";
-import { listedCases } from "./simple-cases.ts";
+import { listedAccounts, listedCases } from "./accounts.ts";
 
 export function renderOutput(
   format: OutputFormat,
@@ -32,6 +32,7 @@ export function renderOutput(
       const warnings = listedWarnings(document);
       const tested = details?.listedTested(document.rows) ?? [];
       const simpleCases = listedCases(document.rows);
+      const accounts = listedAccounts(document.rows);
       return documentText({
         ...document,
         writtenBy: `cache-sim ${packageVersion()}`,
@@ -39,6 +40,7 @@ export function renderOutput(
         ...(warnings.length > 0 && { warnings }),
         ...(tested.length > 0 && { tested }),
         ...(simpleCases.length > 0 && { simpleCases }),
+        ...(accounts.length > 0 && { accounts }),
       });
     }
     case "junit":

@@ -1,14 +1,15 @@
+import type { ListedTested } from "../../trials/count-schemas.ts";
 import type { BaselineComparison } from "../../search/document/baseline.ts";
-import type { CampaignDocument, ListedTested } from "../../search/document/document.ts";
+import type { CampaignDocument } from "../../search/document/document.ts";
 import type { CampaignRow } from "../../search/ledger.ts";
 import type { Page } from "../text/page.ts";
 import type { PageLinks } from "./run-link.ts";
 
 /** The sections that a system under test adds to the reports of its campaigns. */
 export interface ReportDetails {
-  /** Says what was tested and what was not. Every format shows these lines beside its verdict. */
-  testedLines(rows: readonly CampaignRow[], page?: Page): string[];
-  /** The information of `testedLines` as data, for the JSON report. */
+  /** Says which operations of one variant worked, and which kinds of bugs were looked for. */
+  scopeLines(rows: readonly CampaignRow[], page: Page): string[];
+  /** The information of `scopeLines` as data, for the JSON report. */
   listedTested(rows: readonly CampaignRow[]): ListedTested[];
   terminalTables(rows: readonly CampaignRow[], page: Page): string[];
   markdownTables(rows: readonly CampaignRow[], listedMax: number): string[];

@@ -3,6 +3,7 @@
  * docs/schemas/run.schema.json.
  */
 import { z } from "zod";
+import { testedLines } from "./tested-lines.ts";
 import { findingStorySchema } from "../../search/diagnosis.ts";
 import type { ListedWarning } from "../../search/document/document.ts";
 import { evidenceSchema } from "../../search/document/document-schema.ts";
@@ -15,7 +16,6 @@ import { listedFindings } from "./outputs.ts";
 import { isFailure, verdictText } from "./verdict.ts";
 import { campaignWarnings } from "./warnings.ts";
 import type { ReportDetails } from "./report-details.ts";
-import { caseTexts } from "./simple-cases.ts";
 
 const text = z.string();
 const WARNINGS_MAX = 20;
@@ -74,7 +74,7 @@ export function runResult(
   details?: ReportDetails,
 ): z.infer<typeof runResultSchema> {
   const { rows, isComplete, keptPlans } = document;
-  const lines = [...(details?.testedLines(rows) ?? []), ...caseTexts(rows, true)];
+  const lines = testedLines(rows, details);
   const isGap = (line: string): boolean => line.startsWith("Not ");
   const untested = rows.flatMap(({ scenario, tally }) =>
     untestedReasons(tally)

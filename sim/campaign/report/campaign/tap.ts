@@ -1,3 +1,4 @@
+import { testedLines } from "./tested-lines.ts";
 import type { BaselineComparison } from "../../search/document/baseline.ts";
 import type { CampaignDocument } from "../../search/document/document.ts";
 import { visible } from "../text/visible.ts";
@@ -54,7 +55,7 @@ export function tapText(
     ...lines,
     ...kept,
     ...stopped,
-    ...(details?.testedLines(document.rows) ?? []).map((line) => `# ${visible(line)}`),
+    ...testedLines(document.rows, details).map((line) => `# ${visible(line)}`),
     "",
   ].join("\n");
 }

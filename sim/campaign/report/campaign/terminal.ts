@@ -1,4 +1,5 @@
 /** Renders a campaign's report for the terminal, except for the closing summary. */
+import { testedLines } from "./tested-lines.ts";
 import { listed } from "../../../engine/check/wording.ts";
 import { subjectName } from "../../../engine/contract/subject.ts";
 import { groupBy, sumOf } from "../../../engine/kernel/collections.ts";
@@ -21,7 +22,6 @@ import type { Page } from "../text/page.ts";
 import { cuttable, nextLines, SCREEN, screenLines, type Section, section } from "../text/screen.ts";
 import { count, counted } from "../text/units.ts";
 import { trialCountsOf } from "../../trials/trial-tally.ts";
-import { renderAimedSteps } from "./aimed-steps.ts";
 import { findingCommand, scenarioFileOf } from "./cases.ts";
 import { renderComparison } from "./comparison.ts";
 import { renderCoverage } from "./coverage.ts";
@@ -37,7 +37,6 @@ import { warningSection } from "./warnings.ts";
 import { isTrialScenario } from "../../trials/trials.ts";
 import { wrap } from "../text/wrap.ts";
 import type { ReportDetails } from "./report-details.ts";
-import { caseTexts } from "./simple-cases.ts";
 
 export interface TerminalOptions {
   readonly document: CampaignDocument;
@@ -80,10 +79,8 @@ export function renderCampaign(options: TerminalOptions, page: Page, details?: R
     failures.push("", `To check your fix: ${style.command(verifyCommand(saved))}`);
   const example = isBrief && unexpected.length === 0 ? clearestOf(findings) : undefined;
   const lines = (text: string): string[] => wrap(visible(text), page.width);
-  const cases = caseTexts(rows, !isBrief);
-  const isGap = (text: string): boolean => isBrief && text.startsWith("Not ");
   const evidence = [
-    ...livenessTexts(rows, isBrief),
+    ...livenessTexts(rows, findings, isBrief),
     ...evidenceTexts(rows),
     ...(isBrief ? [] : evidenceDetails(rows)),
   ];
@@ -100,9 +97,7 @@ export function renderCampaign(options: TerminalOptions, page: Page, details?: R
     section(isBrief ? [] : ["", ...campaignLegend(!isComplete, page, !isOfServices(rows))]),
     section(isBrief ? [] : [...renderRecoveries(rows, page), ...renderCoverage(rows, campaign.seeds, page)]),
     section(details?.terminalTables(rows, page) ?? []),
-    section(hasFigures ? renderAimedSteps(rows, page) : []),
-    section(cases.filter((text) => !isGap(text)).flatMap(lines)),
-    warningSection(document, page, cases.filter(isGap)),
+    warningSection(document, page),
     cuttable(renderExpectations(rows, campaign.shard === null, page), 0, 4),
     cuttable(renderComparison(comparison, page), 0, 4),
     section(
@@ -110,7 +105,7 @@ export function renderCampaign(options: TerminalOptions, page: Page, details?: R
     ),
     section(isBrief ? [] : shrinkLines(options, page)),
   ];
-  const tested = (details?.testedLines(rows, page) ?? []).flatMap(lines);
+  const tested = testedLines(rows, details, page).flatMap(lines);
   // The limit holds for one failure. Further failures add to it.
   const firstLength = Math.ceil(
     (failures.length + (printed?.lineCount ?? 0)) / Math.max(1, unexpected.length),
@@ -179,22 +174,26 @@ function undeclaredTexts(findings: readonly Finding[]): string[] {
   });
 }
 
-/**
- * Reports how many runs checked liveness. The short runs that search pairs of requests (trials) are excluded,
- * because they have no liveness phase.
- */
-function livenessTexts(rows: readonly CampaignRow[], isBrief: boolean): string[] {
+/** Gives the result of the liveness check, whether or not the policy guarantees liveness. */
+function livenessTexts(
+  rows: readonly CampaignRow[],
+  findings: readonly Finding[],
+  isBrief: boolean,
+): string[] {
   const tallies = rows.filter(({ scenario }) => !isTrialScenario(scenario)).map(({ tally }) => tally);
   const runs = sumOf(tallies, ({ seedCount }) => seedCount);
   const demanded = sumOf(tallies, ({ operations }) => operations.progressRuns ?? 0);
   const kept = sumOf(tallies, ({ operations }) => operations.keptFaultRuns ?? 0);
+  const stalls = findings.filter(({ violation }) => violation?.invariant === "operations-end");
+  const violated = sumOf(stalls, ({ seedCount }) => seedCount);
+  const under =
+    violated > 0 ? `, under ${listed([...new Set(stalls.map(({ policy }) => subjectName(policy)))])}` : "";
   if (demanded === 0) return [];
-  const lasting =
-    kept === 0 || isBrief
-      ? ""
-      : `; in ${count(kept)} of them, the simulator kept a fault active on machines that are not needed for a quorum`;
+  const result = violated > 0 ? `was violated in ${count(violated)}` : `held in ${count(demanded)}`;
+  const others = demanded < runs ? `; ${count(runs - demanded)} did not check it` : "";
+  const lasting = kept === 0 || isBrief ? "" : `; ${count(kept)} kept a fault active outside the quorum`;
   return [
-    `Liveness (operations must succeed after faults) was checked in ${count(demanded)} of ${counted(runs, "run")}${lasting}.`,
+    `Liveness (operations must succeed after faults) ${result} of ${counted(runs, "run")}${under}${others}${lasting}.`,
   ];
 }
 

@@ -1,14 +1,16 @@
-import { listed } from "../../../engine/check/wording.ts";
-import { sumOf } from "../../../engine/kernel/collections.ts";
+import { countCases } from "../../../engine/contract/account.ts";
+import { shareText } from "../text/account-text.ts";
+import { listedAccounts } from "./accounts.ts";
+import { listed, shortList } from "../../../engine/check/wording.ts";
+import { groupBy } from "../../../engine/kernel/collections.ts";
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
-import type { CampaignDocument, DocumentRow } from "../../search/document/document.ts";
+import type { CampaignDocument } from "../../search/document/document.ts";
 import type { CampaignReport } from "../../search/ledger.ts";
-import { hasResult, runCountOf, trialCountsOf, unracedIn } from "../../trials/trial-tally.ts";
-import { count, counted, span } from "../text/units.ts";
+import { hasResult, runCountOf, trialNames } from "../../trials/trial-tally.ts";
+import { counted, span } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
-import { listedCases } from "./simple-cases.ts";
 
-const DATA_NAMES_MAX = 4;
+const NAMES_MAX = 4;
 const STOPPED = {
   signal: "interrupted",
   time: "stopped by its time budget",
@@ -19,33 +21,27 @@ const STOPPED = {
 export const isOutOfTime = ({ stoppedBy, rows }: Pick<CampaignReport, "stoppedBy" | "rows">): boolean =>
   stoppedBy === "time" && !rows.some(({ tally }) => hasResult(tally));
 
+/** The opening of a passing verdict, such as "30 of 31 routes not tested; ". Empty if no case is left. */
+export function casesLeftText(rows: CampaignReport["rows"]): string {
+  const shares = [...groupBy(listedAccounts(rows), ({ noun }) => noun)].flatMap(([noun, same]) => {
+    const cases = same.flatMap((each) => each.cases);
+    const leftCount = countCases(cases, "not tested");
+    return leftCount === 0 ? [] : shareText({ noun, cases }, leftCount);
+  });
+  return shares.length === 0 ? "" : `${listed(shares)} not tested; `;
+}
+
 /**
  * The caveat appended to a passing verdict: the kinds of bug that a backend such as PGlite cannot reveal, and
  * what the searches could not observe or reach.
  */
-export function hiddenKindsText(rows: CampaignReport["rows"], isBrief = false): string {
+export function hiddenKindsText(rows: CampaignReport["rows"]): string {
   const kinds = new Set(rows.flatMap(({ tally }) => tally.tested?.hiddenKinds ?? []));
-  function namesOf(field: "uncaptured" | "untestedLimits"): string[] {
-    const names = [...new Set(rows.flatMap(({ tally }) => trialCountsOf(tally)?.[field] ?? []))];
-    const more = names.splice(DATA_NAMES_MAX);
-    return more.length === 0 ? names : [...names, `${more.length} more`];
-  }
-  const [data, routes] = [namesOf("uncaptured"), namesOf("untestedLimits")];
-  const unraced = new Set(rows.flatMap(({ tally }) => unracedIn(tally.races).map(({ request }) => request)));
-  const lists = listedCases(rows.filter((row): row is DocumentRow => "reachable" in row));
-  const [ranCount, caseCount] = [
-    sumOf(lists, (list) => list.ranCount),
-    sumOf(lists, (list) => list.caseCount),
-  ];
-  const verb = isBrief ? "fully searched for races" : "raced against every rival";
+  const [data, routes] = [trialNames(rows, "uncaptured"), trialNames(rows, "untestedLimits")];
   const limits = [
-    ...(ranCount === caseCount
-      ? []
-      : [`only ${count(ranCount)} of ${counted(caseCount, "simple case")} ran`]),
-    ...(unraced.size === 0 ? [] : [`${counted(unraced.size, "route")} could not be ${verb}`]),
     ...(kinds.size === 0 ? [] : [`unable to find ${[...kinds].join(" or ")}`]),
-    ...(data.length === 0 ? [] : [`unable to see changes to ${listed(data)}`]),
-    ...(routes.length === 0 ? [] : [`no limit was reached or tested for ${listed(routes)}`]),
+    ...(data.length === 0 ? [] : [`unable to see changes to ${shortList(data, NAMES_MAX)}`]),
+    ...(routes.length === 0 ? [] : [`no limit was reached or tested for ${shortList(routes, NAMES_MAX)}`]),
   ];
   return limits.length === 0 ? "" : `, but ${visible(limits.join(", and "))}`;
 }
@@ -76,7 +72,7 @@ export function verdictText(document: CampaignDocument, comparison: BaselineComp
         ? "NOTHING TESTED"
         : stoppedBy === "signal"
           ? "INCOMPLETE"
-          : `nothing unexpected${hiddenKindsText(rows)}`;
+          : `${casesLeftText(rows)}nothing unexpected${hiddenKindsText(rows)}`;
   const why = missingText(document) ?? (stoppedBy === null ? null : STOPPED[stoppedBy]);
   const partial = why === null ? "" : ` (partial: ${why})`;
   const droppedCount = comparison.dropped.filter(({ kind }) => kind === "guarantee").length;

@@ -73,14 +73,9 @@ function assertionWarnings(rows: readonly CampaignRow[]): string[] {
   return neverHappened(new Set(lists.flat())).map((name) => `Never happened: ${name}`);
 }
 
-/** @param gaps further notes on what was not tested */
-export function warningSection(
-  document: CampaignDocument,
-  page: Page,
-  gaps: readonly string[] = [],
-): Section {
+export function warningSection(document: CampaignDocument, page: Page): Section {
   const { rows } = document;
-  const texts = [...gaps, ...campaignWarnings(rows, page.isBrief), ...droppedFaultTexts(rows)];
+  const texts = [...campaignWarnings(rows, page.isBrief), ...droppedFaultTexts(rows)];
   const head = [...renderCheckWarnings(document, page), ...(texts.length === 0 || page.isBrief ? [] : [""])];
   const items = texts.map((text) => wrap(visible(text), page.width).map(page.style.notable));
   return section(head, items, 8, "notes on what was not tested");

@@ -1,10 +1,15 @@
 import { z } from "zod";
+import {
+  faultCountsSchema,
+  listedTestedSchema,
+  raceCountsSchema,
+  scaleOutCountsSchema,
+} from "../../trials/count-schemas.ts";
 import { MONITOR_LEVELS } from "../../../engine/contract/monitor-level.ts";
 import { parseBound } from "../../../engine/check/measures/bounds.ts";
 import { TESTED_LISTS } from "../../../engine/contract/tested.ts";
-import { FINDING_KINDS } from "../findings.ts";
-import { DOCUMENT_KIND, DOCUMENT_VERSION, listedCasesSchema } from "./document.ts";
-import { suspectSchema, DAMAGES, IMPACTS, TRIAL_FAULTS } from "../../trials/trials.ts";
+import { DOCUMENT_KIND, DOCUMENT_VERSION, listedCasesSchema, listedFindingSchema } from "./document.ts";
+import { suspectSchema, DAMAGES, IMPACTS } from "../../trials/trials.ts";
 import { codeSchema, reportedStorySchema, diagnosisSchema } from "../diagnosis.ts";
 
 /** The schema of a campaign's report. It is published as docs/schemas/campaign.schema.json. */
@@ -66,54 +71,6 @@ const violation = z.strictObject({
   notes: z.array(text),
   endedBy: name.optional().describe("The event that waived the policy's guarantee in that run."),
 });
-
-const trialCounts = {
-  pairs: count,
-  pairsInAll: count,
-  orders: count,
-  ordersInAll: count,
-  unchanged: count
-    .optional()
-    .describe("The pairs that --changed skipped, because they passed with the same code."),
-  skipped: z
-    .array(z.strictObject({ request: text, why: text }))
-    .optional()
-    .describe("The requests that are in no trial."),
-  writes: z.array(text).optional().describe("All known writes."),
-  searched: z
-    .array(text)
-    .optional()
-    .describe("The write requests that were part of a trial that reached a verdict."),
-  uncaptured: z
-    .array(text)
-    .optional()
-    .describe("The data on database servers whose changes the search cannot see."),
-  untestedLimits: z
-    .array(text)
-    .optional()
-    .describe("The routes that read and move a stored amount, and whose repeats never reached a limit."),
-  obligations: z
-    .array(
-      z.strictObject({ request: text, table: text, pairs: count, pairsInAll: count, why: text.optional() }),
-    )
-    .optional()
-    .describe(
-      "For races: each route with a table in which it reads and then writes, how many of its pairs were judged, and why a rival is missing.",
-    ),
-  unreached: z
-    .array(text)
-    .optional()
-    .describe("The statements that write, and that no request reaches without faults, as FILE:LINE,LINE."),
-};
-const raceTable = z
-  .array(z.strictObject({ request: text, held: count, warned: count, failed: count, untested: count }))
-  .optional()
-  .describe("For each request, the outcomes of racing it against other requests.");
-const faultTable = z
-  .array(
-    z.strictObject({ request: text, fault: z.enum(TRIAL_FAULTS), held: count, warned: count, failed: count }),
-  )
-  .describe("How the trials of each request with each kind of fault have ended.");
 
 const problem = <Example extends z.ZodType>(example: Example) =>
   z.strictObject({
@@ -285,18 +242,15 @@ const tally = z.strictObject({
     .array(problem(text).extend({ story: reportedStorySchema.optional() }))
     .optional()
     .describe("What the built-in checks of programs warn of."),
-  faults: z
-    .strictObject({ ...trialCounts, ordersExpected: count, table: faultTable })
+  faults: faultCountsSchema
     .optional()
     .describe(
       "Counts of the partial-failure search. Here a pair means a fault injection point, and an order means one fault.",
     ),
-  scaleOut: z
-    .strictObject({ ...trialCounts, watchedMs: count.optional(), ordersExpected: count, table: raceTable })
+  scaleOut: scaleOutCountsSchema
     .optional()
     .describe("Counts of the scale-out search. Here a pair means a sequence of requests, and has one order."),
-  races: z
-    .strictObject({ ...trialCounts, ordersExpected: count, table: raceTable })
+  races: raceCountsSchema
     .optional()
     .describe(
       "Counts of the race search: how many request pairs and interleavings it tried, and how many exist.",
@@ -409,48 +363,7 @@ export const documentSchema = z
       .describe("Plans of earlier failures whose replay had an unexpected result."),
     rows: z.array(row),
     findings: z
-      .array(
-        z.strictObject({
-          id: name.describe("The id of the bug, which is the same in every campaign that finds it."),
-          kind: z.enum(FINDING_KINDS),
-          name,
-          policy: name,
-          shape: z.array(text).nullable(),
-          seedCount: count.describe("The number of seeds that show the bug, over all scenarios."),
-          scenarios: z.array(name),
-          routes: z.array(text).optional().describe("Every route on which trials found the bug."),
-          scenario: name.describe("The scenario of the example run."),
-          seed,
-          summary: text,
-          isKnown: z.boolean().describe("Whether the baseline has it."),
-          isUndecided: z
-            .boolean()
-            .optional()
-            .describe("Whether time ran out before the bug was clearly new or known."),
-          comparisons: z.array(text).optional().describe("Why the bug is new or known in each scenario."),
-          replay: text.describe("The command that shows it."),
-          policies: z.array(name).optional(),
-          diagnosis: diagnosisSchema.optional(),
-          fingerprints: z
-            .array(
-              z.strictObject({
-                id: name,
-                name,
-                policy: name,
-                shape: z.array(text).nullable(),
-                seedCount: count,
-                scenario: name,
-                seed,
-                summary: text.optional(),
-                replay: text.optional(),
-              }),
-            )
-            .optional()
-            .describe(
-              "The symptoms of the bug: the violated invariant, and the kinds of operations that prove it.",
-            ),
-        }),
-      )
+      .array(listedFindingSchema)
       .optional()
       .describe("The failures, each defect once; made from the rows."),
     warnings: z
@@ -468,35 +381,26 @@ export const documentSchema = z
       )
       .optional()
       .describe("The warnings of built-in checks, each once; made from the rows."),
-    simpleCases: z.array(listedCasesSchema).optional().describe("For each policy; made from the rows."),
-    tested: z
+    accounts: z
       .array(
         z.strictObject({
           policy: name,
-          operationCount: count,
-          workedCount: count.describe("Operations that succeeded at least once."),
-          neverWorked: z.array(name).optional().describe("Operations that were sent, and always failed."),
-          neverSent: z.array(name).optional().describe("Operations that no run sent."),
-          writeCount: count.describe(
-            "Operations that write. Generated operations are counted as cache-sim init counts them.",
+          noun: text,
+          cases: z.array(
+            z.strictObject({
+              name: text.optional(),
+              count: count.optional(),
+              status: z.enum(["tested", "not applicable", "not tested"]),
+              reason: text.optional(),
+            }),
           ),
-          workedWriteCount: count,
-          searchedWriteCount: count
-            .optional()
-            .describe(
-              "Write requests that were part of a races, partial-failures or scale-out trial that reached a verdict.",
-            ),
-          notSearched: z.array(text).optional().describe("The other writes."),
-          races: z.strictObject({ ...trialCounts, table: raceTable }).optional(),
-          faults: z.strictObject({ ...trialCounts, table: faultTable }).optional(),
-          scaleOut: z
-            .strictObject({ ...trialCounts, watchedMs: count.optional(), table: raceTable })
-            .optional(),
-          lookedFor: z.array(name).describe("Kinds of bugs."),
-          notLookedFor: z.array(name),
-          invariants: z.array(name).describe("The user's own invariants, which may detect any kind of bug."),
         }),
       )
+      .optional()
+      .describe("The result of each case of each search; made from the rows."),
+    simpleCases: z.array(listedCasesSchema).optional().describe("For each policy; made from the rows."),
+    tested: z
+      .array(listedTestedSchema)
       .optional()
       .describe("For services: what was tested of each variant; made from the rows."),
     diagnoses: z

@@ -3,10 +3,12 @@
  * parts, compared with an earlier one, and rendered in all formats for build servers.
  */
 import { z } from "zod";
+import type { ListedTested } from "../../trials/count-schemas.ts";
+import type { Account } from "../../../engine/contract/account.ts";
 import type { Invariant } from "../../../engine/contract/invariant.ts";
 import type { MonitorLevel } from "../../../engine/contract/monitor-level.ts";
 import type { IsExpected } from "../../../engine/registry/expected-violations.ts";
-import { type Finding, rowFindings, untestedFindings } from "../findings.ts";
+import { type Finding, FINDING_KINDS, rowFindings, untestedFindings } from "../findings.ts";
 import { adaptedScenario } from "../../../engine/registry/adapted-scenario.ts";
 import { findSubject } from "../../../engine/registry/registry.ts";
 import type { Job, SeedRange, Shard } from "../../../engine/registry/job.ts";
@@ -15,9 +17,9 @@ import { reachableIn } from "../reachable.ts";
 import type { CampaignReport, CampaignRow, StoppedBy } from "../ledger.ts";
 import { identify, type JobIdentity } from "./identity.ts";
 import { checkedIn, UNSURVEYED } from "../../trials/trials.ts";
-import { type FaultCounts, type RaceCounts, trialCountsOf } from "../../trials/trial-tally.ts";
+import { trialCountsOf } from "../../trials/trial-tally.ts";
 import { groupFindings } from "../finding-groups.ts";
-import { type Diagnosis, diagnosisOf } from "../diagnosis.ts";
+import { type Diagnosis, diagnosisOf, diagnosisSchema } from "../diagnosis.ts";
 
 export const DOCUMENT_KIND = "cache-sim campaign";
 export const DOCUMENT_VERSION = 1;
@@ -64,6 +66,7 @@ export interface CampaignDocument {
   readonly warnings?: readonly ListedWarning[];
   readonly tested?: readonly ListedTested[];
   readonly simpleCases?: readonly ListedCases[];
+  readonly accounts?: readonly (Account & { readonly policy: string })[];
   /** The figures that depend on the computer and its load. */
   readonly timings: {
     readonly workers: number;
@@ -91,31 +94,50 @@ export interface DocumentRow extends CampaignRow {
   readonly reachable: readonly string[];
 }
 
+const count = z.int().min(0);
+const text = z.string();
+
 /** One distinct bug, as far as the campaign can tell, with all the scenarios in which it occurs. */
-export interface ListedFinding extends Pick<Finding, "kind" | "name" | "policy" | "shape" | "seedCount"> {
-  readonly id: string;
-  readonly scenarios: readonly string[];
-  /** Every route of the tested service on which the search found the bug. */
-  readonly routes?: readonly string[];
-  /** The scenario and lowest seed of the example run. */
-  readonly scenario: string;
-  readonly seed: number;
-  readonly summary: string;
-  readonly isKnown: boolean;
-  /**
-   * Set if the comparison with the base commit ran out of time before it could tell whether the finding is
-   * new.
-   */
-  readonly isUndecided?: boolean;
-  /** The reason why the finding counts as new or known, for each scenario. */
-  readonly comparisons?: readonly string[];
-  readonly replay: string;
-  readonly policies?: readonly string[];
-  /** The distinct symptoms of the bug. */
-  readonly fingerprints?: readonly ListedFingerprint[];
-  /** The explanation of the bug, with its source line. */
-  readonly diagnosis?: Diagnosis | undefined;
-}
+export const listedFindingSchema = z.strictObject({
+  id: text.describe("The id of the bug, which is the same in every campaign that finds it."),
+  kind: z.enum(FINDING_KINDS),
+  name: text,
+  policy: text,
+  shape: z.array(text).readonly().nullable(),
+  seedCount: count.describe("The number of seeds that show the bug, over all scenarios."),
+  scenarios: z.array(text),
+  routes: z.array(text).optional().describe("Every route on which trials found the bug."),
+  scenario: text.describe("The scenario of the example run."),
+  seed: count,
+  summary: text,
+  isKnown: z.boolean().describe("Whether the baseline has it."),
+  isUndecided: z
+    .boolean()
+    .optional()
+    .describe("Whether time ran out before the bug was clearly new or known."),
+  comparisons: z.array(text).optional().describe("Why the bug is new or known in each scenario."),
+  replay: text.describe("The command that shows it."),
+  policies: z.array(text).optional(),
+  diagnosis: diagnosisSchema.optional(),
+  fingerprints: z
+    .array(
+      z.strictObject({
+        id: text,
+        name: text,
+        policy: text,
+        shape: z.array(text).readonly().nullable(),
+        seedCount: count,
+        scenario: text,
+        seed: count,
+        summary: text.optional(),
+        replay: text.optional(),
+      }),
+    )
+    .optional()
+    .describe("The symptoms of the bug: the violated invariant, and the kinds of operations that prove it."),
+});
+
+export type ListedFinding = z.infer<typeof listedFindingSchema>;
 
 /** A warning from one of the built-in checks on programs. */
 export type ListedWarning = Pick<
@@ -134,55 +156,6 @@ export const listedCasesSchema = z.strictObject({
 });
 
 export type ListedCases = z.infer<typeof listedCasesSchema>;
-
-/** A summary of what a campaign tested in a system of services, or in one of its variants. */
-export interface ListedTested {
-  readonly policy: string;
-  /** How many operations there are, and how many of them succeeded at least once. */
-  readonly operationCount: number;
-  readonly workedCount: number;
-  /** The operations that never succeeded: those that always failed, and those that no run sent. */
-  readonly neverWorked?: readonly string[] | undefined;
-  readonly neverSent?: readonly string[] | undefined;
-  /**
-   * The number of operations that were seen to write data. `workedWriteCount` is how many of them succeeded
-   * at least once.
-   */
-  readonly writeCount: number;
-  readonly workedWriteCount: number;
-  /**
-   * The number of write operations that a request-pair search (a trial) has checked. `notSearched` names the
-   * other write operations. Both are absent if no trials ran.
-   */
-  readonly searchedWriteCount?: number | undefined;
-  readonly notSearched?: readonly string[] | undefined;
-  /** The kinds of bug that the runs did and did not check for. */
-  readonly lookedFor: readonly string[];
-  readonly notLookedFor: readonly string[];
-  /** How many request pairs and interleavings the race search tried, and how many exist. */
-  readonly races?: Omit<RaceCounts, "ordersExpected"> | undefined;
-  /**
-   * Statistics of the search that makes requests fail partway: the injection points, the faults, and the
-   * outcomes by request and fault.
-   */
-  readonly faults?: Omit<FaultCounts, "ordersExpected"> | undefined;
-  /**
-   * Statistics of the scale-out search. It uses the same fields as the race search, but each "pair" is a
-   * sequence of requests.
-   */
-  readonly scaleOut?: Omit<RaceCounts, "ordersExpected"> | undefined;
-  /** The user's own invariants, which may detect any kind of bug. */
-  readonly invariants: readonly string[];
-}
-
-/** One symptom of a bug, with the seed that has the smallest counterexample. */
-export interface ListedFingerprint extends Pick<
-  ListedFinding,
-  "id" | "name" | "policy" | "shape" | "seedCount" | "scenario" | "seed"
-> {
-  readonly summary?: string;
-  readonly replay?: string;
-}
 
 export interface RegressionCounts {
   readonly replayed: number;

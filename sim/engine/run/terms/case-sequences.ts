@@ -2,6 +2,7 @@
  * The simple cases that need two or three faults in a certain order. Each starts in a healthy cluster, and
  * may leave faults active: the caller heals them, and reads from every node.
  */
+import { notApplicable } from "../../contract/account.ts";
 import type { Fault } from "../../world/faults/index.ts";
 import type { CaseSequence } from "../../world/faults/simple-case.ts";
 import { cutOf, oneWayCutOf, recordMessagesTo, UNTIMED } from "./case-faults.ts";
@@ -82,7 +83,7 @@ const lateResponses: Sequence = function* (run, { target, peer }) {
     run.call("read", target);
     yield run.sleep(EXCHANGE_MS);
   }
-  run.isSetUp &&= sent.size > 0;
+  run.requires(sent.size > 0, "no response was sent to the node");
   yield run.sleep(BRIEF_MS);
   cutOff(run, target, ...held);
   yield* overwrite(run, peer, target);
@@ -108,7 +109,7 @@ const voterRestarts: Sequence = function* (run, { leader, peer: voter, other: ca
   run.inject([cutOf(leader, [candidate]), ...paused]);
   run.call("read", candidate);
   yield run.sleep(LASTING_MS);
-  run.isSetUp &&= run.findLeader() === leader;
+  run.requires(run.findLeader() === leader, "the leader changed before the fault");
   yield* cutOffAndRestart(run, leader, [voter], ...paused);
   run.lift(1);
   sent.get(candidate)?.forEach((message) => message.deliverCopy?.());
@@ -133,15 +134,34 @@ const briefCut: Sequence = function* (run, { leader, target }) {
 
 /**
  * A write needs the target's bad disk for its majority. The target then loses power, and the only other copy
- * is cut off.
+ * is cut off. If the write is not acknowledged, the partition alone may have blocked it, as under a protocol
+ * that waits for all replicas. So a variant without the partition follows.
  */
 const badDisk = (faultOf: (machine: string) => Fault): Sequence =>
   function* (run, { leader, target, peer, other }) {
-    run.inject([isolation(run, other), faultOf(target)]);
-    run.isDemanding = false;
-    yield run.atEach([leader], "write", { deadlineMs: LASTING_MS });
-    yield* cutOffAndRestart(run, peer, [target]);
-    yield run.atEach([target, other], "read");
+    const isAtLeader = target === leader;
+    for (const isVariant of [false, true]) {
+      const disk = run.simulation.world.disk(target);
+      const { writeCount } = disk;
+      let isAcknowledged = false;
+      run.inject([...(isVariant ? [] : [isolation(run, other)]), faultOf(target)]);
+      run.isDemanding = false;
+      yield (resume) =>
+        run.call("write", leader, { deadlineMs: LASTING_MS }, (hasSucceeded) => {
+          isAcknowledged = hasSucceeded;
+          resume();
+        });
+      if (isVariant) yield run.sleep(BRIEF_MS);
+      const hasReached = disk.writeCount > writeCount;
+      if (isVariant) run.requires(hasReached, "the write did not reach the bad disk");
+      yield* cutOffAndRestart(run, peer, [target]);
+      yield run.atEach([target, other], "read");
+      if (isVariant || (isAcknowledged && hasReached)) return;
+      yield* run.heal(target);
+      leader = run.findLeader() ?? leader;
+      const [follower = leader, third = follower] = run.allBut(leader);
+      [target, peer, other] = isAtLeader ? [leader, follower, third] : [follower, leader, third];
+    }
   };
 
 /**
@@ -215,8 +235,7 @@ const twoCandidates: Sequence = function* (run, { leader: voter, peer, other }) 
     run.inject([apart, ...held]);
     yield run.sleep(EXCHANGE_MS);
   }
-  run.isSetUp &&= hasWinner();
-  if (!run.isSetUp) return;
+  if (!run.requires(hasWinner(), "no candidate was elected")) return;
   const [winner, rival] = run.findLeader() === peer ? [peer, other] : [other, peer];
   const requests = sent.get(rival)?.slice() ?? [];
   yield* run.restart([voter], [isolation(run, winner), ...held]);
@@ -233,7 +252,7 @@ const twoCandidates: Sequence = function* (run, { leader: voter, peer, other }) 
 const longBacklog: Sequence = function* (run, { leader, target }) {
   cutOff(run, target);
   // A policy that needs the target would let each of the writes time out.
-  run.isSetUp &&= run.isDemanding;
+  run.requires(run.isDemanding, "the policy cannot write without that node", notApplicable);
   yield* writeRepeatedly(run, leader, run.isDemanding ? BACKLOG_LENGTH : 1);
   yield* failOverTo(run, target);
 };

@@ -2,6 +2,7 @@
  * The steps of which simple cases are made: inject faults, wait, and send reads and writes to chosen
  * machines.
  */
+import { notTested, TESTED } from "../../contract/account.ts";
 import { PROGRESS_CLIENT } from "../../contract/history.ts";
 import { membersAtFirst } from "../../contract/members.ts";
 import type { PlanOperation } from "../../contract/plan.ts";
@@ -41,8 +42,8 @@ export class CaseSteps {
    * violates liveness.
    */
   isDemanding = true;
-  /** Whether the situation that the case is about has arisen. Otherwise the case does not count as run. */
-  isSetUp = false;
+  /** The first precondition that did not hold decides the result. */
+  protected result = TESTED;
   readonly stage: TermStage;
   protected active: Fault[] = [];
   protected hasStalled = false;
@@ -74,6 +75,12 @@ export class CaseSteps {
     this.isDemanding = new Set(absent).size <= spareCount && !primaries.some((each) => absent.includes(each));
     const kept = this.isDemanding ? this.active[0] : undefined;
     observed.caseQuorum = { quorum: kept ? this.allBut(...absent) : members, kept: kept ?? null };
+  }
+
+  /** States a precondition of the case. The case may go on without it, but does not count as tested. */
+  requires(holds: boolean, reason: string, otherwise = notTested): boolean {
+    if (!holds && this.result === TESTED) this.result = otherwise(reason);
+    return holds;
   }
 
   allBut(...absent: string[]): string[] {
@@ -149,6 +156,14 @@ export class CaseSteps {
       };
       for (const machine of machines) this.call(access, machine, fields, done, this.isDemanding);
     };
+  }
+
+  /** Ends all faults, and demands that every machine serves again. */
+  *heal(writer: string): Steps {
+    this.lift();
+    this.isDemanding = true;
+    yield this.atEach(this.members, "read");
+    yield this.atEach([writer], "write");
   }
 
   protected writeOf(id: string, ttlMs?: number): object | undefined {

@@ -2,6 +2,7 @@
  * Runs a `term` fault that holds a simple case: set up the role and the moment, inject the fault, probe every
  * node, and heal.
  */
+import { notApplicable, TESTED } from "../../contract/account.ts";
 import { backgroundCause } from "../../kernel/cause.ts";
 import {
   caseName,
@@ -20,30 +21,33 @@ import { TermStage, TURNAROUND_MS } from "./stage.ts";
 const FIRST_PROBE_MS = 5;
 
 export class CaseRun extends CaseSteps {
-  /**
-   * If no leader has been recognized among the replicas of a program, the roles are guesses, and the case
-   * counts as not run.
-   */
-  private readonly hasRoles =
-    this.simulation.system.machines === undefined || this.simulation.observed.leadership !== "unseen";
-
   schedule(listed: SimpleCase, onEnd: () => void): void {
     const { simulation, term, stage } = this;
     const steps = this.steps(listed);
-    const end = (): void => {
+    const name = caseName(listed);
+    const { behaviour, triggered, leadership } = simulation.observed;
+    const hasRoles = simulation.system.machines === undefined || leadership !== "unseen";
+    const end = (isFinished: boolean): void => {
       stage.close();
       this.lift();
       steps.return();
+      this.requires(triggered.has(term), "the cluster was not ready for the fault");
+      this.requires(isFinished, "their runs ended early");
+      const { result } = this;
+      behaviour.happened(
+        result === TESTED ? `case/${name}` : `case-left/${JSON.stringify({ name, ...result })}`,
+      );
       onEnd();
     };
     const resume = (): void => {
       const wait = this.hasStalled ? undefined : steps.next().value;
-      if (wait === undefined) end();
+      if (wait === undefined) end(true);
       else wait(() => stage.after(TURNAROUND_MS, resume));
     };
-    if (this.hasRoles) simulation.observed.behaviour.happened(`case-begun/${caseName(listed)}`);
+    if (this.requires(hasRoles, "no leader was recognized among the replicas"))
+      behaviour.happened(`case-begun/${name}`);
     stage.after(term.startMs - this.nowMs, resume);
-    stage.after(term.endMs - this.nowMs, end);
+    stage.after(term.endMs - this.nowMs, () => end(false));
   }
 
   private *steps(listed: SimpleCase): Steps {
@@ -61,8 +65,11 @@ export class CaseRun extends CaseSteps {
     const isOnTime = !isPlain || (yield* this.reachMoment(listed, leader, target));
     const canLose = listed.loses !== true || (system.createMessageNamer ?? system.machines) !== undefined;
     const latest = this.findLeader();
-    const hasRole = latest === undefined ? listed.role !== "leader" : !isPlain || latest === leader;
-    this.isSetUp = isOnTime && canLose && hasRole && nodes.has(target);
+    this.requires(canLose, "the system's messages have no kinds", notApplicable);
+    this.requires(latest !== undefined || listed.role !== "leader", "no node reported that it leads");
+    this.requires(!isPlain || (latest ?? leader) === leader, "the leader changed before the fault");
+    this.requires(isOnTime, "the write ended before the fault");
+    this.requires(nodes.has(target), "the node was down before the fault");
 
     const { faults, outsider } = faultsOfCase(simulation, listed, members, { leader, target });
     const partition = faults.length > 1 ? `, and ${outsider} is cut off` : "";
@@ -82,12 +89,8 @@ export class CaseRun extends CaseSteps {
       if (isSequence(listed.fault))
         yield* SEQUENCE_STEPS[listed.fault](this, { leader, target, peer, other });
       else yield* this.probe(listed, leader, outsider);
-      this.lift();
-      this.isDemanding = true;
-      yield this.atEach(members, "read");
-      yield this.atEach([outsider], "write");
+      yield* this.heal(outsider);
     } finally {
-      if (this.isSetUp && this.hasRoles) observed.behaviour.happened(`case/${caseName(listed)}`);
       actual.endMs = this.nowMs;
       switchFault(simulation, actual, "stop");
     }

@@ -147,6 +147,8 @@ export class SimulatedDisk {
   blockedUntilUs = 0;
   capacityBytes = Infinity;
   syncCount = 0;
+  /** The number of appends, including rejected ones. */
+  writeCount = 0;
   private number = 1;
   /**
    * Saved disk images: backups, keyed by the fault that made them, and disks of earlier clusters, keyed by
@@ -342,6 +344,7 @@ export class SimulatedDisk {
   }
 
   private append(bytes: Uint8Array): Promise<void> {
+    this.writeCount++;
     return this.inTurn((call) => {
       if (!this.fits(bytes.length)) {
         call.reject(this.refusal());

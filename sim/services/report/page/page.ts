@@ -1,6 +1,9 @@
 /**
  * The HTML report of a service campaign: findings, most severe first, and then what was and was not tested.
  */
+import { countCases } from "../../../engine/contract/account.ts";
+import { writeRoutes } from "../../../campaign/report/campaign/accounts.ts";
+import { testedLines } from "../../../campaign/report/campaign/tested-lines.ts";
 import { packageVersion } from "../../../engine/files/package-files.ts";
 import { subjectName } from "../../../engine/contract/subject.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
@@ -23,7 +26,7 @@ import { propertiesOf } from "../properties.ts";
 import { routeTableOf } from "../route-table.ts";
 import type { PageLinks } from "../../../campaign/report/campaign/run-link.ts";
 import { SEVERITIES, severityOf } from "../../../campaign/search/severity.ts";
-import { searchedWritesOf, testedLines, trialLines } from "../tested.ts";
+import { scopeLines } from "../tested.ts";
 import { campaignWarnings } from "../../../campaign/report/campaign/warnings.ts";
 import { findingHtml, warningHtml } from "./findings.ts";
 import { servicesStyle } from "./style.ts";
@@ -53,7 +56,7 @@ export function servicesPage(
     routesPart(document),
     codePart(document),
   ];
-  const tested = testedLines(rows).map((line) => `<p>${textHtml(line)}</p>`);
+  const tested = testedLines(rows, { scopeLines }).map((line) => `<p>${textHtml(line)}</p>`);
   const tiles = parts.map(
     ({ id, title, figure, caption, means = "" }) =>
       `<a class="card" href="#${id}"><span class="quiet">${title}</span> <b class="${means}">${figure}</b> <span class="quiet">${caption}</span></a>`,
@@ -190,19 +193,16 @@ function routesPart(document: CampaignDocument): Part {
   // Skip the rows for startups and background jobs, whose names are in parentheses.
   const routes = all.flatMap(({ rows }) => rows).filter(({ request }) => !request.startsWith("("));
   const workedCount = routes.filter(({ problem }) => problem === null).length;
-  const writes = searchedWritesOf(document.rows);
+  const writes = byVariant(document, writeRoutes, () => "").all.flatMap(({ cases }) => cases);
   const [doneCount, totalCount] =
-    writes === null
-      ? [workedCount, routes.length]
-      : [writes.searchedWriteCount, writes.searchedWriteCount + writes.notSearched.length];
-  const progress = trialLines(document.rows).map((line) => `${textHtml(line)}.`);
+    writes.length === 0 ? [workedCount, routes.length] : [countCases(writes, "tested"), writes.length];
   return {
     id: "routes",
     title: "Routes",
     figure: `${count(doneCount)} of ${count(totalCount)}`,
-    caption: writes === null ? "worked" : "writes searched",
+    caption: writes.length === 0 ? "worked" : "writes searched",
     ...(doneCount < totalCount && { means: "notable" }),
-    html: `<p>${progress.join(" ") || "The scenarios races and partial-failures did not run."}</p>${html}`,
+    html,
   };
 }
 

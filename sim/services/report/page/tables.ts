@@ -1,6 +1,7 @@
 /** HTML tables that show what a service campaign tested. */
+import type { FaultCount, RaceCount } from "../../../campaign/trials/count-schemas.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
-import type { FaultCount, RaceCount, TrialFault } from "../../../campaign/trials/trials.ts";
+import type { TrialFault } from "../../../campaign/trials/trials.ts";
 import { type HtmlCell, htmlTable, textHtml } from "../../../campaign/report/html/table.ts";
 import { counted } from "../../../campaign/report/text/units.ts";
 import type { CodeSummary } from "../../../campaign/report/campaign/code-coverage.ts";

@@ -44,7 +44,7 @@ interface Ranked {
   readonly rank: number;
 }
 
-const UNTRIED_NOTES = {
+const UNTRIED = {
   work: `no faults are injected into the background work of these requests, since it runs for over ${WORK_MS_MAX / 60_000} minutes or until the test's setup has expired`,
   repeats:
     "these routes were not recognized as webhooks, so duplicate delivery is not tested (see partialFailures.webhooks)",
@@ -53,7 +53,6 @@ const UNTRIED_NOTES = {
   calls:
     "these provider calls were not recognized as critical (like a payment), so they are not required to happen exactly once (see partialFailures.critical)",
 };
-type Untried = keyof typeof UNTRIED_NOTES;
 
 type ObservedWork = Observation & Partial<Followed>;
 
@@ -76,16 +75,15 @@ export async function listPlaces(
     const sent = { before: [], requests: [any.request], reads: [] } as const;
     places.unshift(listedPair(sent, { settleMs: 0, fault: { kind: START } }, 2, []));
   }
-  const gaps = Object.keys(UNTRIED_NOTES) as Untried[];
   return {
     places,
-    notes: gaps.flatMap((gap) => noteOf(UNTRIED_NOTES[gap], [...new Set(list.untried.get(gap))])),
+    notes: Object.values(UNTRIED).flatMap((gap) => noteOf(gap, [...new Set(list.untried.get(gap))])),
   };
 }
 
 class FaultPointList {
   /** The routes that are not fully tested, grouped by reason. */
-  readonly untried = new Map<Untried, string[]>();
+  readonly untried = new Map<string, string[]>();
   private readonly runner: TrialRunner;
   private readonly survey: Survey;
   private readonly options: PlaceOptions;
@@ -128,7 +126,7 @@ class FaultPointList {
     const seen = await this.follow(of, request);
     const { whole = seen, isCut = false } = seen;
     const label = options.labelOf(request.f);
-    if (isCut) pushTo(untried, "work", label);
+    if (isCut) pushTo(untried, UNTRIED.work, label);
     if (this.countOf(seen) + this.countOf(whole) === 0 || seen.answers[0]?.isAccepted !== true) return null;
     if (seen.calls.some((call) => call.activity === seen.answers[0]?.operation && mayHideWrite(call))) {
       await runner.enter(of.before);
@@ -161,12 +159,12 @@ class FaultPointList {
       ? await laterEvent(survey, of, request, (requests) => this.observe(of, requests, of.settleMs))
       : null;
     if (later !== null) deliveries.push(place({ kind: "reorder" }, 1, later));
-    if (isEvent && later === null) pushTo(untried, "orders", label);
+    if (isEvent && later === null) pushTo(untried, UNTRIED.orders, label);
     if (!isEvent && keyed === null && options.webhooks === undefined && mayBeEvent(seen, this.others))
-      pushTo(untried, "repeats", label);
+      pushTo(untried, UNTRIED.repeats, label);
     for (const route of routesWithoutOrder(seen))
       if (!isIgnored(route) && !options.critical.some((each) => isSamePair(each, route)))
-        pushTo(untried, "calls", route);
+        pushTo(untried, UNTRIED.calls, route);
     /**
      * Lists the fault injections to try at these points. Faults that end the process come last, because
      * restarts are slow.
@@ -243,7 +241,8 @@ class FaultPointList {
     const { whole = first } = await this.runner.withSetupSettled(lateMs + QUIET_MS, () =>
       this.observe(of, [request], QUIET_MS, { follows: true, mayRestart: false }),
     );
-    if (whole.answers[0]?.isAccepted !== true) pushTo(this.untried, "work", this.options.labelOf(request.f));
+    if (whole.answers[0]?.isAccepted !== true)
+      pushTo(this.untried, UNTRIED.work, this.options.labelOf(request.f));
     const work = this.workIn(whole);
     return work.lateMs > QUIET_MS ? work : null;
   }

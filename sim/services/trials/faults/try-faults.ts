@@ -2,7 +2,8 @@
  * Tests the faults at one injection point. A suspected failure is confirmed on a freshly started system, with
  * the longest wait.
  */
-import type { FaultCount, TrialCheck, TrialFault, TrialPair } from "../../../campaign/trials/trials.ts";
+import type { FaultCount } from "../../../campaign/trials/count-schemas.ts";
+import type { TrialCheck, TrialFault, TrialPair } from "../../../campaign/trials/trials.ts";
 import { faultCount, type TriedPair, type TryPair, unconfirmedText, UNTESTED } from "../results.ts";
 import type { TrialContext } from "../trial-context.ts";
 import { hasHung, isTurnedAway, type Observation } from "../observation.ts";

@@ -3,6 +3,7 @@
  * a route must be paired with each competing request (rival) for that row: the same route for another parent
  * resource or user, and other routes that write the row. A pair counts only if both requests change the row.
  */
+import { type CaseResult, notApplicable, notTested, TESTED } from "../../../engine/contract/account.ts";
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import { groupBy, reachableFrom, sumOf } from "../../../engine/kernel/collections.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
@@ -20,8 +21,8 @@ export interface Obligation {
   readonly table: string;
   /** The request pairs in which both requests touch the same row of `table`. */
   readonly pairs: readonly ListedPair[];
-  /** Why no competing request was found, or undefined if all that are needed were found. */
-  readonly why: string | undefined;
+  /** One result for each kind of rival. A "tested" one still needs verdicts for its `pairs`. */
+  readonly rivals: readonly CaseResult[];
 }
 
 export interface RivalOptions {
@@ -92,10 +93,7 @@ type IsRival = (a: Candidate, b: Candidate) => boolean;
 
 const isOtherUser: IsRival = (a, b) => a.request.f === b.request.f && a.choice.user !== b.choice.user;
 
-/**
- * Finds the requests that compete with one operation for one row. Each `for...` method returns the reason if
- * it finds none.
- */
+/** Finds the requests that compete with one operation for one row. */
 class Rivals {
   readonly pairs = new Set<ListedPair>();
   private readonly survey: Survey;
@@ -119,7 +117,7 @@ class Rivals {
    * Finds a competing request to the same route for another parent resource, such as a second order of one
    * product.
    */
-  async forOtherParent(): Promise<string | undefined> {
+  async forOtherParent(): Promise<CaseResult> {
     const { of } = this;
     const parent = this.parentOf(of);
     // Whether `b` uses other resources than `a`. The setup has only two of each kind, so a reversed transfer
@@ -129,61 +127,67 @@ class Rivals {
       (of.source.session === undefined
         ? referencesOf(a).join() !== referencesOf(b).join()
         : before.some(({ id }) => referencesOf(b).includes(id) && !referencesOf(a).includes(id)));
-    if (parent === undefined || this.isListed(isRival)) return undefined;
-    if (await this.buildForOtherParent(of, of, isRival)) return undefined;
-    return `no request for a second ${this.options.labelOf(parent.f)} was accepted and touched the same row`;
+    if (parent === undefined) return notApplicable("the row has no other parent");
+    if (this.isListed(isRival)) return TESTED;
+    if (await this.buildForOtherParent(of, of, isRival)) return TESTED;
+    return notTested(
+      `no request for a second ${this.options.labelOf(parent.f)} was accepted and touched the same row`,
+    );
   }
 
   /**
    * Finds the same route in another recorded test. Test requests have no references, so their user or parent
    * cannot be swapped.
    */
-  async forOtherTest(): Promise<string | undefined> {
+  async forOtherTest(): Promise<CaseResult> {
     const { of } = this;
     const { labelOf } = this.options;
     const isRival: IsRival = (a, b) =>
       labelOf(a.request.f) === labelOf(b.request.f) &&
       (a.choice.recorded ?? a.request.f) !== (b.choice.recorded ?? b.request.f);
-    if (this.isListed(isRival)) return undefined;
+    if (this.isListed(isRival)) return TESTED;
     const others = [...(of.source.repeats ?? [])].filter(([, { first }]) => first === of.request.f);
     for (const [recorded] of others.slice(0, OTHER_TESTS_MAX))
-      if (await this.build(of, of, { recorded }, isRival)) return undefined;
-    return "no other request of the tests was accepted in its state and touched the same row";
+      if (await this.build(of, of, { recorded }, isRival)) return TESTED;
+    return notTested("no other request of the tests was accepted in its state and touched the same row");
   }
 
   /**
    * Finds a competing request that another user sends to the same route, such as two drivers accepting one
    * ride.
    */
-  async forOtherUser(): Promise<string | undefined> {
+  async forOtherUser(): Promise<CaseResult> {
     const { of, survey, row } = this;
     const user = of.choice.user === 1 ? 2 : 1;
     // Check that the second user can send this request. That rules out logins and anonymous requests.
     const hasSender =
       !of.isOnlyForRaces && of.source.request(of.request.f, { ...of.choice, user, before: of.before });
-    if (!hasSender || this.isListed(isOtherUser)) return undefined;
+    if (!hasSender) return notApplicable("no second user can send the request");
+    if (this.isListed(isOtherUser)) return TESTED;
     if (this.options.userCount < 2)
       return survey.allRequests.some(({ f }) => f === LOG_IN)
-        ? "no second user could be signed in"
-        : undefined;
+        ? notTested("no second user could be signed in")
+        : notApplicable("the service has no users");
     // Send the request as the second user. If that fails, change its values, since the first user may have
     // taken a name.
     const other = { user, owner: user } as const;
     const own = (await survey.variant(of, other)) ?? (await survey.tryVariant(of, { ...other, values: 1 }));
     const isAccepted = own !== null && "choice" in own;
     const change = isAccepted ? own.choice : other;
-    if (await this.build(of, of, change, isOtherUser)) return undefined;
+    if (await this.build(of, of, change, isOtherUser)) return TESTED;
     const shared = await survey.tryVariant(of, { ...change, shares: this.sharesOf(of) });
-    if (own === null || shared === null) return "no request could be built for a second user";
+    if (own === null || shared === null) return notTested("no request could be built for a second user");
     if (!isAccepted)
-      return `a second user is rejected (${statusText(own)}), even after repeating the recorded steps`;
-    if (this.isUsedUp) return "no state was found in which both users change the row";
+      return notTested(
+        `a second user is rejected (${statusText(own)}), even after repeating the recorded steps`,
+      );
+    if (this.isUsedUp) return notTested("no state was found in which both users change the row");
     // The users have separate rows, so no race is possible unless some request could give the second user
     // access.
     const grant = survey.operations.find((each) => each !== of && mayGiveAccess(each, row, shared.reads));
-    return (
-      grant &&
-      `a second user does not reach the row, but ${this.options.labelOf(grant.request.f)} may give access to it`
+    if (grant === undefined) return notApplicable("the users have separate rows");
+    return notTested(
+      `a second user does not reach the row, but ${this.options.labelOf(grant.request.f)} may give access to it`,
     );
   }
 
@@ -191,26 +195,29 @@ class Rivals {
    * Finds a request to another route that competes for the row, such as shipping one order while another is
    * returned.
    */
-  async forOtherRoute(other: Surveyed): Promise<string | undefined> {
+  async forOtherRoute(other: Surveyed): Promise<CaseResult> {
     const { of, row } = this;
     const isBoth: IsRival = (a, b) =>
       [of, other].every(({ request: { f } }) => f === a.request.f || f === b.request.f);
     const [early, late] = of.before.length <= other.before.length ? [of, other] : [other, of];
-    if (this.isListed(isBoth)) return undefined;
+    if (this.isListed(isBoth)) return TESTED;
     if ((await this.build(early, late, {}, isBoth)) || (await this.build(late, early, {}, isBoth)))
-      return undefined;
+      return TESTED;
     const hasParent = this.parentOf(early) !== undefined;
-    if (hasParent && (await this.buildForOtherParent(late, early, isBoth))) return undefined;
+    if (hasParent && (await this.buildForOtherParent(late, early, isBoth))) return TESTED;
     const isStage = !hasParent || row.origins.some(({ id }) => referencesOf(early.request).includes(id));
-    if (isStage && of.source.ofTests === undefined && !showsStageEarly(early, row, late)) return undefined;
-    return `${this.options.labelOf(other.request.f)} writes the same row, but no state was found in which both do`;
+    if (isStage && of.source.ofTests === undefined && !showsStageEarly(early, row, late))
+      return notApplicable("the routes are successive stages of the row");
+    return notTested(
+      `${this.options.labelOf(other.request.f)} writes the same row, but no state was found in which both do`,
+    );
   }
 
   /**
    * A transfer changes two accounts. If the recording sent `other` for only one of them, this also sends it
    * for the second.
    */
-  async forOtherAccount(other: Surveyed): Promise<string | undefined> {
+  async forOtherAccount(other: Surveyed): Promise<CaseResult> {
     const { of, row, survey } = this;
     const changesOtherRow = ({ rows }: Surveyed): boolean =>
       [...rows.values()].some(
@@ -221,7 +228,9 @@ class Rivals {
     const isOwed = other === of ? changesOtherRow(of) : missesRow(other);
     const isRival: IsRival = (a, b) =>
       a.request.f === of.request.f && b.request.f === other.request.f && b.choice.sender !== undefined;
-    if (row.isNew || accountsOf(of).length < 2 || !isOwed || this.isListed(isRival)) return undefined;
+    if (row.isNew || accountsOf(of).length < 2 || !isOwed)
+      return notApplicable("no other account is involved");
+    if (this.isListed(isRival)) return TESTED;
     const earlier = survey.operations.filter(
       (each) => missesRow(each) && other.before.some(({ f }) => f === each.request.f),
     );
@@ -236,10 +245,12 @@ class Rivals {
         if (rival === null || first === null || !this.meet(first, rival, isRival)) continue;
         this.options.add(first, rival);
         this.isListed(isRival);
-        return undefined;
+        return TESTED;
       }
     }
-    return `${this.options.labelOf(other.request.f)} from the other account was not accepted, or touched another row`;
+    return notTested(
+      `${this.options.labelOf(other.request.f)} from the other account was not accepted, or touched another row`,
+    );
   }
 
   /**
@@ -383,18 +394,18 @@ export async function meetObligations(survey: Survey, options: RivalOptions): Pr
       const pairs = options.pairs.filter((pair) =>
         racersOf(pair).every(({ request }) => request === of.request),
       );
-      const reasons: (string | undefined)[] = [];
+      const results: CaseResult[] = [];
       for (const row of rows) {
         const rivals = new Rivals(survey, options, of, row);
-        if (of.source.ofTests !== undefined) reasons.push(await rivals.forOtherTest());
-        else reasons.push(await rivals.forOtherParent(), await rivals.forOtherUser());
+        if (of.source.ofTests !== undefined) results.push(await rivals.forOtherTest());
+        else results.push(await rivals.forOtherParent(), await rivals.forOtherUser());
         for (const other of writes)
           if (other.rows.has(row.name) && options.labelOf(other.request.f) !== options.labelOf(of.request.f))
-            reasons.push(await rivals.forOtherRoute(other));
-        for (const other of writes) reasons.push(await rivals.forOtherAccount(other));
+            results.push(await rivals.forOtherRoute(other));
+        for (const other of writes) results.push(await rivals.forOtherAccount(other));
         pairs.push(...rivals.pairs);
       }
-      obligations.push({ f: of.request.f, table, pairs, why: reasons.find(Boolean) });
+      obligations.push({ f: of.request.f, table, pairs, rivals: results });
     }
   }
   return obligations;

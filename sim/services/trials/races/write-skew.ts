@@ -3,6 +3,7 @@
  * different rows. For each such read, this file looks for a competing request (rival) that changes the read's
  * result when the two run in sequence.
  */
+import { notTested, TESTED } from "../../../engine/contract/account.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
 import { namesIn, patternOf, type Profile, profileOf, touches } from "../orders.ts";
 import type { Survey } from "../survey.ts";
@@ -146,13 +147,14 @@ export async function meetReadObligations(survey: Survey, options: RivalOptions)
         if (options.isIgnored(table) || readsOf(of, table).length === 0) continue;
         for (const find of other === of ? [forOtherRows, forOverlap] : [forSameName]) {
           const found = await find({ ...options, survey, of, table }, other);
-          if (typeof found === "string") obligations.push({ f: of.request.f, table, pairs: [], why: found });
+          if (typeof found === "string")
+            obligations.push({ f: of.request.f, table, pairs: [], rivals: [notTested(found)] });
           if (typeof found !== "object") continue;
           options.add(...found);
           const pairs = options.pairs.filter(({ pair }) =>
             found.every(({ request }) => pair.requests.includes(request.id)),
           );
-          obligations.push({ f: of.request.f, table, pairs, why: undefined });
+          obligations.push({ f: of.request.f, table, pairs, rivals: [TESTED] });
         }
       }
   return obligations;

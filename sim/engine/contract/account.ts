@@ -1,0 +1,31 @@
+/** The account that every search keeps of its cases. See docs/decisions/0120-one-account.md. */
+import { sumOf } from "../kernel/collections.ts";
+
+/** A case is tested only if a run showed that its precondition held. A reason completes "because ...". */
+export type CaseResult =
+  | { readonly status: "tested"; readonly reason?: undefined }
+  | { readonly status: "not applicable" | "not tested"; readonly reason: string };
+
+/** One case, or `count` cases with the same result. */
+export type Case = CaseResult & { readonly name?: string; readonly count?: number };
+
+export interface Account {
+  /** What the cases are, in the plural. */
+  readonly noun: string;
+  readonly cases: readonly Case[];
+}
+
+export const TESTED: CaseResult = { status: "tested" };
+export const notTested = (reason: string): CaseResult => ({ status: "not tested", reason });
+export const notApplicable = (reason: string): CaseResult => ({ status: "not applicable", reason });
+
+/** Counts the cases with this status, or else all cases. */
+export const countCases = (cases: readonly Case[], status?: Case["status"]): number =>
+  sumOf(cases, (each) => (status === undefined || each.status === status ? (each.count ?? 1) : 0));
+
+/** The result of a case with several attempts, of which one must succeed. */
+export const bestOf = <Each extends CaseResult>(attempts: readonly [Each, ...Each[]]): Each =>
+  attempts.find(({ status }) => status === "tested") ?? firstGap(attempts) ?? attempts[0];
+
+export const firstGap = <Each extends CaseResult>(results: readonly Each[]): Each | undefined =>
+  results.find(({ status }) => status === "not tested");

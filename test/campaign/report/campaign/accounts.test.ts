@@ -1,0 +1,60 @@
+import { expect, test } from "vitest";
+import { testedLines } from "../../../../sim/campaign/report/campaign/tested-lines.ts";
+import { casesLeftText } from "../../../../sim/campaign/report/campaign/verdict.ts";
+import type { DocumentRow } from "../../../../sim/campaign/search/document/document.ts";
+import { emptyTally, type JobTally } from "../../../../sim/campaign/search/tally.ts";
+
+const rowOf = (tally: Partial<JobTally>, reachable: readonly string[] = []) =>
+  ({ policy: "abd", reachable, tally: { ...emptyTally, ...tally } }) as DocumentRow;
+const showing = (...names: string[]) => ({
+  behaviour: { features: names.map((name) => [name, 1] as const), transitions: [] },
+});
+const ONE_PAIR = { pairs: 1, pairsInAll: 1, orders: 2, ordersExpected: 2, ordersInAll: 2, table: [] };
+
+test("the verdict counts the routes that no search reached", () => {
+  const writes = Array.from({ length: 31 }, (_, at) => `POST /${at}`);
+  const row = rowOf({ seedCount: 1, races: { ...ONE_PAIR, writes, searched: ["POST /0"] } });
+  expect(casesLeftText([row])).toBe("30 of 31 routes that change data not tested; ");
+});
+
+test("the verdict counts the fault injection points that did not run or had no verdict", () => {
+  const row = rowOf({ seedCount: 2, faults: { ...ONE_PAIR, pairsInAll: 5 } });
+  expect(casesLeftText([row])).toBe("4 of 5 fault injection points not tested; ");
+});
+
+test("the report names the routes whose pairs had no verdict", () => {
+  const table = [2, 0].map((untested, at) => ({
+    request: `PUT /${at}`,
+    held: 1,
+    warned: 0,
+    failed: 0,
+    untested,
+  }));
+  const lines = testedLines([rowOf({ seedCount: 3, races: { ...ONE_PAIR, pairsInAll: 3, table } })]);
+  expect(lines[1]).toMatch(/^Not tested: 2 of 3 pairs .* never overlapped.*: some with PUT \/0$/);
+});
+
+test("cases that do not apply are reported, but leave the verdict alone", () => {
+  const obligations = [{ request: "PUT /a", table: "t", pairs: 0, pairsInAll: 0 }];
+  const rows = [rowOf({ seedCount: 8, races: { ...ONE_PAIR, pairsInAll: 8, unchanged: 7, obligations } })];
+  expect(testedLines(rows).slice(1)).toEqual([
+    "Raced 0 of 1 read-then-write steps",
+    "Not applicable: 7 of 8 pairs of requests, because they passed earlier with the same code",
+    "Not applicable: 1 of 1 read-then-write steps, because no request can interleave with them: PUT /a on t",
+  ]);
+  expect(casesLeftText(rows)).toBe("");
+});
+
+test("the total of messages includes kinds that were only declared, or only sent in other scenarios", () => {
+  const aimed = rowOf(showing("with-fault//GET /a", "with-fault/lose/GET /a"), [
+    "fault/aimed",
+    "with-fault//snapshot",
+  ]);
+  const other = rowOf(showing("with-fault//vote"));
+  expect(testedLines([aimed, other])).toEqual([
+    "Faults hit 1 of 3 kinds of messages and calls",
+    "Not tested: 1 of 3 kinds of messages and calls, because no aimed fault hit them: vote",
+    "Not tested: 1 of 3 kinds of messages and calls, because no run sent them: snapshot",
+  ]);
+  expect(testedLines([other])).toEqual([]);
+});
