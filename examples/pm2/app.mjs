@@ -13,6 +13,10 @@ const cache = await joinCluster({
     console.error(message);
     if (code === "failed") process.exit(1);
   },
+}).catch((error) => {
+  // Exit explicitly, because PM2 keeps a worker running whose module has failed to load.
+  console.error(error.message);
+  process.exit(1);
 });
 
 // The workers share the application's port, as usual.
