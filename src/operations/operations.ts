@@ -34,8 +34,8 @@ export interface Operations {
   /** Like `within`, but the timeout does not keep the Node.js process alive. */
   readonly aside: <A>(timeoutMs: number, work: (context: RunContext) => Promise<A>) => Promise<A>;
   /**
-   * Like `aside`, but the timeout also runs while the event loop is blocked. Background work needs that, because
-   * its timeouts bound how long a copy can be stale.
+   * Like `aside`, but the timeout also runs while the event loop is blocked. Background work needs that,
+   * because its timeouts bound how long a copy can be stale.
    */
   readonly inRealTime: Operations["aside"];
   /** Sends a request to several replicas, and retries while the operation lasts. */
