@@ -2,6 +2,7 @@
  * Describes a fault by the call at which it begins. A failure prints a list of these, and the `faults` option
  * replays that list.
  */
+import { isRegExp } from "node:util/types";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { findingsOf } from "../../engine/plan/load/load-issues.ts";
 import { checkFault } from "../../engine/plan/load/load-plan-check.ts";
@@ -94,7 +95,9 @@ export function faultListText(faults: readonly PlacedFault[]): string {
   return ["[", ...faults.map((fault) => `  ${sourceText(fault)},`), "]"].join("\n");
 }
 
-function sourceText(value: unknown): string {
+/** Formats a value as JavaScript, for pasting into a test. */
+export function sourceText(value: unknown): string {
+  if (isRegExp(value)) return String(value);
   if (Array.isArray(value)) return `[${value.map(sourceText).join(", ")}]`;
   if (typeof value === "object" && value !== null) {
     const fields = Object.entries(value).filter(([, field]) => field !== undefined);
@@ -109,10 +112,16 @@ function sourceText(value: unknown): string {
 export function checkFaultList(faults: readonly PlacedFault[], plan: Plan): void {
   if (!Array.isArray(faults))
     throw new RangeError(`simulate: faults: expected a list, as a failure prints it, got ${shown(faults)}`);
+  const problem = faultListProblem(faults, plan);
+  if (problem !== undefined) throw new RangeError(`simulate: ${problem}`);
+}
+
+export function faultListProblem(faults: readonly PlacedFault[], plan: Plan): string | undefined {
   for (const [index, placed] of faults.entries()) {
     const problem = placeProblem(placed) ?? kindProblem(placed, plan);
-    if (problem !== undefined) throw new RangeError(`simulate: faults[${index}]: ${problem}`);
+    if (problem !== undefined) return `faults[${index}]: ${problem}`;
   }
+  return undefined;
 }
 
 function placeProblem(placed: PlacedFault): string | undefined {

@@ -4,7 +4,6 @@
  */
 import { missingEvidence, withRequested } from "../../engine/contract/run-evidence.ts";
 import { outputText } from "../../engine/files/output.ts";
-import { groupBy, without } from "../../engine/kernel/collections.ts";
 import { missingEvidenceText } from "../testing/verdict.ts";
 import {
   coverageOf,
@@ -13,7 +12,9 @@ import {
   type SimulationCoverage,
   type SweptCase,
 } from "./coverage.ts";
-import { checkFaultList, type PlacedFault } from "./placed-fault.ts";
+import { warnOnce } from "../testing/warn-once.ts";
+import { runListedFaults } from "./listed-faults.ts";
+import type { PlacedFault } from "./placed-fault.ts";
 import type { Script } from "./script-driver.ts";
 import { errorOfBrokenRun, errorOfFailedRun } from "./script-failure.ts";
 import { timerLateMsMaxOf } from "./script-options.ts";
@@ -22,8 +23,6 @@ import type { RunRequest, ScriptSetup } from "./script-target.ts";
 import { shrinkFaults } from "./shrink-faults.ts";
 import { SingleFaults } from "./single-faults.ts";
 import { Sweep } from "./sweep.ts";
-import { siteLines } from "./timeline.ts";
-import { anchorText, findCall, type TrackedCall } from "./tracked-call.ts";
 
 /**
  * @param unchecked receives a description of each thing that the runs could not check
@@ -47,7 +46,21 @@ export async function runScript<Api>(
     if (scenario.faults.length > 0 && !runner.hasMetFault)
       unchecked.add("the faults of the scenario, because none of them happened while the script ran");
     else for (const warning of warnings) unchecked.add(warning);
-  } else await runListedFaults(runner, options.faults);
+  } else {
+    const problem = await runListedFaults(setup, options.faults, (each) =>
+      passingRun(runner, each, each.faults),
+    );
+    const advice = "Update the fault, or remove the option faults to search again.";
+    // This fails even if `onUnchecked` is set, because the script then tests nothing.
+    if (problem !== null)
+      throw untestedError(setup, outputText(`The script is untested: ${problem}.\n${advice}`));
+  }
+  if (!runner.known.hasPassingRun)
+    throw untestedError(
+      setup,
+      "The script is untested: every run ended with a known failure. Fix that failure first.",
+    );
+  for (const warning of runner.known.warnings(options.faults === undefined)) warnOnce(warning);
 
   const missing = missingEvidence(withRequested(runner.evidence, { invariants: required, isShipped }));
   // Property tests without a `system` generate idle faults, and often fail on anything that their
@@ -80,57 +93,7 @@ async function sweep<Api>(runner: ScriptRunner<Api>): Promise<SweptCase[] | unde
 }
 
 /**
- * Runs the script with the faults that the user has listed. Fails if a listed fault is never injected, even
- * if `onUnchecked` is set, because the script then tests nothing.
- */
-async function runListedFaults<Api>(
-  runner: ScriptRunner<Api>,
-  faults: readonly PlacedFault[],
-): Promise<void> {
-  const { setup } = runner;
-  checkFaultList(faults, setup.planFor(setup.seeds.first));
-  let problem: string | null | undefined;
-  for (let seed = setup.seeds.first; seed <= setup.seeds.last; seed++) {
-    const { missed, calls } = await passingRun(runner, { seed, faults }, faults);
-    for (const moved of movedToOtherLines(faults, calls))
-      await passingRun(runner, { seed, faults: moved }, moved);
-    const [first] = missed;
-    if (first === undefined) problem = null;
-    if (first === undefined || problem !== undefined) continue;
-    const anchor = first.call === undefined ? undefined : { call: first.call, nth: first.nth };
-    problem =
-      anchor !== undefined && findCall(calls, anchor) === undefined
-        ? `the option faults has a fault at ${anchorText(anchor)}, but that call no longer happens`
-        : `the ${first.kind} fault${anchor === undefined ? "" : ` at ${anchorText(anchor)}`} of the option faults did not begin, because its moment never came or the fault budget forbade it`;
-  }
-  if (problem)
-    throw untestedError(
-      setup,
-      outputText(
-        `The script is untested: ${problem}.\nUpdate the fault, or remove the option faults to search again.`,
-      ),
-    );
-}
-
-/**
- * A fault without `nth` hits the first call with a given name, so editing the script could silently move it
- * to an earlier call. To guard against that, it is also tried on the first such call from every other line of
- * code.
- * @returns the list of faults for each extra run
- */
-function movedToOtherLines(faults: readonly PlacedFault[], calls: readonly TrackedCall[]): PlacedFault[][] {
-  return faults.flatMap((placed, index) => {
-    if (placed.nth !== undefined) return [];
-    const named = calls.filter(({ call }) => call === placed.call);
-    const [, ...others] = groupBy(named, ({ at }) => siteLines(at).join(" ")).values();
-    return others.map(([{ nth }]) =>
-      faults.with(index, { call: placed.call, nth, ...without(placed, "call", "nth") } as PlacedFault),
-    );
-  });
-}
-
-/**
- * Runs the script once, and returns the run if it passes.
+ * Runs the script once, and returns the run if it passes or its failure is known.
  * @param listed the run's faults, in the form to show in a failure message
  * @throws SimulationFailure if the run fails
  */
@@ -147,10 +110,16 @@ async function passingRun<Api>(
     setup.options.signal?.throwIfAborted();
     throw errorOfBrokenRun(setup, error, request.seed);
   }
+  runner.known.hasPassingRun ||= !run.hasFailed;
   if (!run.hasFailed) return run;
-  if (setup.options.faults !== undefined) throw await errorOfFailedRun(runner, run, listed);
+  if (setup.options.faults !== undefined) {
+    if (runner.known.accept(run)) return run;
+    throw await errorOfFailedRun(runner, run, listed);
+  }
   const placesFaults = setup.scenario.faults.length > 0 || run.happened.length > 0;
   const shrunk = placesFaults ? await shrinkFaults(runner, run, listed) : null;
+  // Judge the shrunk run, because random faults hit many calls that have no part in the failure.
+  if (runner.known.accept(shrunk?.run ?? run)) return run;
   throw await errorOfFailedRun(runner, shrunk?.run ?? run, shrunk?.faults);
 }
 

@@ -11,7 +11,8 @@ import { htmlPage } from "../report/html/index.ts";
 import { renderViolation } from "../report/run/certificate.ts";
 import { timelineLines } from "../report/run/script-timeline.ts";
 import { plainPage } from "../report/text/page.ts";
-import { faultListText, type PlacedFault } from "./placed-fault.ts";
+import { type KnownFailure, knownFailuresOf } from "./known-failures.ts";
+import { faultListText, type PlacedFault, sourceText } from "./placed-fault.ts";
 import { type FinishedRun, SCRIPT, type ScriptRunner } from "./script-runner.ts";
 import type { ScriptSetup } from "./script-target.ts";
 import { thisWriter } from "../report/run/trace-lines.ts";
@@ -21,6 +22,8 @@ export interface SimulationFailure extends Error {
   readonly seed: number;
   /** A short list of faults that causes the failure under this seed. Pass it as the option `faults`. */
   readonly faults?: readonly PlacedFault[] | undefined;
+  /** The entries of the option `knownFailures` that accept this failure. */
+  readonly knownFailures?: readonly KnownFailure[] | undefined;
   /** The path of the HTML report, if one was written. */
   readonly report?: string | undefined;
   /** The guarantees and invariants that the calls have violated. */
@@ -46,6 +49,13 @@ export async function errorOfFailedRun<Api>(
     .flatMap((each) => [...renderViolation(each, null, plainPage), ""]);
   lines.push(...timelineLines(notes.timeline?.rows() ?? []), ...(notes.failureLines?.() ?? []));
   if (faults !== undefined && faults !== options.faults) lines.push(regressionText(seed, faults), "");
+  const knownFailures = knownFailuresOf(run);
+  if (options.faults === undefined && faults !== undefined && faults.length > 0)
+    lines.push(
+      "To accept this failure and search for others, add:",
+      `knownFailures: ${sourceText(knownFailures)},`,
+      "",
+    );
   lines.push(rerunText(runner.setup, seed));
   let report: string | undefined;
   if (options.report !== false && notes.failure?.isTooLong !== true) {
@@ -56,7 +66,7 @@ export async function errorOfFailedRun<Api>(
       lines.push(`No report was written: ${(problem as Error).message}`);
     }
   }
-  return failureOf(error, lines, { seed, faults, report, violations });
+  return failureOf(error, lines, { seed, faults, knownFailures, report, violations });
 }
 
 /** The error for a run that could not be finished or judged. */
@@ -145,6 +155,7 @@ function failureOf(
     stack: `${error.name}: ${message}${framesAt < 0 ? "" : stack.slice(framesAt)}`,
     violations: fields.violations,
     faults: fields.faults,
+    knownFailures: fields.knownFailures,
   };
   for (const [name, value] of Object.entries(hidden))
     Object.defineProperty(error, name, { value, writable: true, configurable: true });

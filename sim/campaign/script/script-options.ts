@@ -7,6 +7,7 @@ import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import type { GivenInvariant } from "../../engine/registry/given-invariants.ts";
 import type { SeedRange } from "../../engine/registry/job.ts";
 import type { ScriptLimits } from "../../engine/run/script/script-loop.ts";
+import type { KnownFailure } from "./known-failures.ts";
 import type { PlacedFault } from "./placed-fault.ts";
 
 export interface ScriptOptions extends ScriptLimits {
@@ -25,6 +26,13 @@ export interface ScriptOptions extends ScriptLimits {
    * if one no longer happens.
    */
   readonly faults?: readonly PlacedFault[] | undefined;
+  /**
+   * If the script passes with `faults`, how many variations of them must pass too, with other seeds and
+   * timing. Default: 30 with `seed` or a scenario that has faults, and otherwise 0.
+   */
+  readonly variations?: number | undefined;
+  /** Failures that only cause a warning, so that the search goes on to others. A failure prints its entry. */
+  readonly knownFailures?: readonly KnownFailure[] | undefined;
   /**
    * How late the timers of code in the script may fire. Default: 2000 if the scenario has faults, and
    * otherwise 0.
@@ -67,6 +75,8 @@ const OPTIONS: Readonly<Record<keyof ScriptOptions, true>> = {
   scenario: true,
   sweepRunsMax: true,
   faults: true,
+  variations: true,
+  knownFailures: true,
   timerLateMsMax: true,
   seeds: true,
   seed: true,
@@ -88,7 +98,7 @@ export function checkedOptions<Options extends ScriptOptions>(
 ): Options {
   const known = { ...own, ...OPTIONS } as Record<keyof Options, true>;
   const options = optionsGiven("simulate", given, known) as Options;
-  for (const name of ["seed", "limitMs", "stepsMax", "sweepRunsMax", "timerLateMsMax"] as const)
+  for (const name of ["seed", "limitMs", "stepsMax", "sweepRunsMax", "variations", "timerLateMsMax"] as const)
     requireWholeNumber(name, options[name]);
   const { report = false } = options;
   if (report !== false && typeof report !== "string")

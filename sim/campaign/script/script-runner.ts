@@ -9,6 +9,7 @@ import type { Outcome } from "../../engine/run/outcome.ts";
 import { run } from "../../engine/run/run.ts";
 import { kindOfFault } from "../../engine/world/faults/index.ts";
 import { violationsOf } from "../../engine/shrink/failure.ts";
+import { KnownFailures } from "./known-failures.ts";
 import { MissedTriggers } from "./missed-triggers.ts";
 import { isTimedByUser } from "./movable-faults.ts";
 import { keepsItsTimes, LATE, placedAt, type PlacedFault, PROVIDER_TROUBLE } from "./placed-fault.ts";
@@ -45,6 +46,7 @@ export class ScriptRunner<Api = unknown> {
   /** Whether a fault of the scenario was active while the script ran, in any run. */
   hasMetFault = false;
   readonly triggers = new MissedTriggers();
+  readonly known: KnownFailures;
   private readonly script: Script<Api>;
   private readonly unchecked: Set<string>;
   /**
@@ -56,6 +58,7 @@ export class ScriptRunner<Api = unknown> {
   /** @param unchecked receives what the checks could not judge */
   constructor(setup: ScriptSetup<Api>, script: Script<Api>, unchecked: Set<string>) {
     this.setup = setup;
+    this.known = new KnownFailures(setup.options.knownFailures);
     this.script = script;
     this.unchecked = unchecked;
   }

@@ -4,6 +4,7 @@ export { program } from "../library/program-machine.ts";
 export type { SimulateOptions } from "../../cache/script/script-setup.ts";
 export type { SimulationFailure } from "../../campaign/script/script-failure.ts";
 export type { SimulationCoverage } from "../../campaign/script/coverage.ts";
+export type { KnownFailure } from "../../campaign/script/known-failures.ts";
 export type { PlacedFault } from "../../campaign/script/placed-fault.ts";
 export type { Sim } from "../../cache/script/sim.ts";
 export type {

@@ -1,0 +1,106 @@
+import assert from "node:assert/strict";
+import { runInNewContext } from "node:vm";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
+import {
+  type Sim,
+  simulate,
+  type SimulateOptions,
+  type SimulationFailure,
+} from "../../../sim/cli/entries/index.ts";
+import { defined } from "../../support/defined.ts";
+
+const OPTIONS = {
+  policy: "paxos",
+  nodes: 3,
+  scenario: "partition-heal",
+  seeds: 3,
+  report: false,
+  onUnchecked() {},
+} as const;
+
+const failureOf = (run: Promise<unknown>) =>
+  run.then(
+    () => assert.fail("the script passed"),
+    (error: SimulationFailure) => error,
+  );
+
+/** Reads options from a failure's message, as a user who pastes them would. */
+const pasted = ({ message }: Error, pattern: RegExp): SimulateOptions =>
+  runInNewContext(`({ ${defined(pattern.exec(message))[0]} })`);
+
+describe("the options that a failure prints", () => {
+  /** Two requests race for a seat. The bug is a retry that takes the seat without looking at it again. */
+  const booking = (isFixed: boolean, before?: (sim: Sim) => unknown) => async (sim: Sim) => {
+    await before?.(sim);
+    async function book(name: string): Promise<boolean> {
+      const claim = () => sim.node(name).update("seat", (owner) => owner ?? name);
+      const take = () => sim.node(name).update("seat", () => name);
+      return (await claim().catch(() => sim.eventually<unknown>(isFixed ? claim : take))) === name;
+    }
+    assert.equal((await Promise.all(["n1", "n2"].map(book))).filter(Boolean).length, 1);
+  };
+
+  test("fail after a delay, an extra message, an extra call or a renaming, and pass after the fix", async () => {
+    const found = await failureOf(simulate(OPTIONS, booking(false)));
+    const kept = { ...OPTIONS, ...pasted(found, /^seed: [^]*?^\],/m) };
+    const edited = [
+      booking(false, (sim) => sim.sleep(37)),
+      booking(false, (sim) => sim.node("n3").get("other")),
+      booking(false, (sim) => sim.eventually(() => sim.node("n1").update("seat", (owner) => owner))),
+      async function renamed(sim: Sim) {
+        await booking(false)(sim);
+      },
+    ];
+    for (const script of edited) await expect(simulate(kept, script)).rejects.toMatchObject({ actual: 2 });
+    await simulate(kept, booking(true));
+  });
+
+  test("fail in a variation if an added call has taken the number of the fault's call", async () => {
+    const counting = (earlierCount: number) => async (sim: Sim) => {
+      for (let at = 0; at < earlierCount; at++)
+        await sim.eventually(() => sim.node("n1").increment("visits", 0));
+      assert.equal(await sim.eventually(() => sim.node("n1").increment("visits")), 1);
+    };
+    const { seed, faults } = await failureOf(simulate(OPTIONS, counting(1)));
+    await simulate({ ...OPTIONS, seed, faults, variations: 0 }, counting(2));
+    await expect(simulate({ ...OPTIONS, seed, faults }, counting(2))).rejects.toMatchObject({
+      actual: 2,
+      faults: [{ nth: 3 }],
+    });
+  });
+});
+
+describe("the option knownFailures", () => {
+  /** Each retried increment is a bug, and all of them fail the same assertion with the same message. */
+  const counting =
+    (...buggy: string[]) =>
+    async (sim: Sim) => {
+      for (const key of ["visits", "orders"]) {
+        const node = sim.node("n1");
+        const count = () => (buggy.includes(key) ? node.increment(key) : node.update(key, () => 1));
+        assert.ok((await sim.eventually(count)) === 1, "counted twice");
+      }
+    };
+
+  test("accepts a pasted failure, finds a second bug with the same error, and notices the fix", async () => {
+    const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
+    const first = await failureOf(simulate(OPTIONS, counting("visits", "orders")));
+    const options = { ...OPTIONS, ...pasted(first, /^knownFailures: .*/m) };
+    expect(options.knownFailures).toEqual([{ error: "counted twice", calls: ['increment("visits")'] }]);
+
+    const second = await failureOf(simulate(options, counting("visits", "orders")));
+    expect(second.knownFailures).toEqual([{ error: "counted twice", calls: ['increment("orders")'] }]);
+    await simulate(options, counting("visits"));
+    expect(warn).toHaveBeenLastCalledWith(expect.stringContaining("accepted the known failure"));
+    await simulate(options, counting());
+    expect(warn).toHaveBeenLastCalledWith(expect.stringContaining("remove it from knownFailures"));
+  });
+
+  test("fails the script as untested if no run gets past a known failure", async () => {
+    const options = { ...OPTIONS, knownFailures: [{ error: "broken", calls: [] }] };
+    await expect(simulate(options, () => assert.fail("broken"))).rejects.toThrow(
+      "every run ended with a known failure",
+    );
+  });
+});
