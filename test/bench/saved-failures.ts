@@ -1,26 +1,26 @@
 /**
- * Whether a saved failure outlives an edit. Shrinks the default search's finding for each bug of
- * `protocols/`, and then asks the regression and `verify` about three harmless edits and about the real fix.
- * `--reuse` keeps the regressions that are in `reports/edits/`.
+ * Whether a saved failure outlives an edit. Saves each bug of `protocols/` and `script-bugs/` in every way,
+ * and then runs what was saved under three harmless edits and under the real fix. `--reuse` keeps the plans
+ * that are in `reports/edits/`.
  *
- *     npm run bench -- edits [--reuse] [BUG | EDIT | fixed]...
+ *     npm run bench -- edits [--reuse] [plans | scripts | BUG | EDIT | fixed]...
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { reasonOf } from "../../sim/engine/registry/expected-violations.ts";
 import { verify } from "../../sim/cli/commands/verify-task.ts";
 import { loadJob } from "../../sim/cli/load-replayable.ts";
-import { planText } from "../../sim/engine/plan/plan-text.ts";
 import { planOf } from "../../sim/engine/registry/registry.ts";
-import {
-  type RegressionPlan,
-  replayRegression,
-  toRegression,
-} from "../../sim/engine/regressions/regressions.ts";
+import { countEach, memoized } from "../../sim/engine/kernel/collections.ts";
+import { asRegression } from "../../sim/engine/regressions/regressions.ts";
+import { runKept } from "../../sim/engine/regressions/run-kept.ts";
+import { type FailingPlan, isUnexpected, withUnshrunkFailure } from "../../sim/engine/shrink/failure.ts";
 import { shrink } from "../../sim/engine/shrink/shrink.ts";
 import { cacheSim, EDITS, type PlantedBug, plantedBugs } from "./protocol-bugs.ts";
+import { savedScript, SCRIPT_EDITS } from "./script-bugs/edits.ts";
+import { BUGS } from "./script-bugs/index.ts";
 
 const FOLDER = "./reports/edits";
-const VERSIONS = [...EDITS, "fixed"];
+const VERSIONS = { plans: [...EDITS, "fixed"], scripts: [...Object.keys(SCRIPT_EDITS), "fixed"] };
 const SEARCH_CPU_MS = 60_000;
 
 /** @param version `original`, `fixed`, or the name of an edit */
@@ -36,8 +36,12 @@ function writePolicy({ protocol, name }: PlantedBug, version: string): string {
   return file;
 }
 
+type SavedPlans = Record<"unshrunk" | "shrunk", FailingPlan>;
+/** For each kind of saved failure, whether it `fails`, `passes` or is `untested`. */
+type Results = Record<string, string>;
+
 /** Shrinks the failure that the default search suggests shrinking. */
-async function findRegression(bug: PlantedBug): Promise<RegressionPlan> {
+async function findPlans(bug: PlantedBug): Promise<SavedPlans> {
   const policy = writePolicy(bug, "original");
   const flags = ["--time-budget", "1h", "--fail-fast", "--workers", "1", "--reports", FOLDER];
   const { text } = await cacheSim(["run", "--policy", policy, ...flags], SEARCH_CPU_MS);
@@ -52,15 +56,39 @@ async function findRegression(bug: PlantedBug): Promise<RegressionPlan> {
     preferred: (violation) => reasonOf(registry, plan, false)(violation) === null,
   });
   if (shrunk.kind !== "shrunk") throw new Error(`cannot shrink ${bug.name}: ${shrunk.kind}`);
-  return toRegression(shrunk, "passes", bug.name);
+  return {
+    unshrunk: withUnshrunkFailure(plan, { ...shrunk, kind: "violation" }),
+    shrunk: shrunk.plan as FailingPlan,
+  };
 }
 
-/** Returns the result, and the CPU time that this process needed for it. */
-async function timed<T>(work: () => Promise<T>): Promise<[T, string]> {
-  const start = process.cpuUsage();
-  const result = await work();
-  const { user, system } = process.cpuUsage(start);
-  return [result, `${((user + system) / 1e6).toFixed(1)} s`];
+async function planResults(
+  bug: PlantedBug,
+  { unshrunk, shrunk }: SavedPlans,
+  version: string,
+): Promise<Results> {
+  const { job, registry } = await loadJob(
+    `scenarios/${shrunk.scenario}.yaml`,
+    { policy: writePolicy(bug, version) },
+    process,
+  );
+  const { policy } = job;
+  const regression = asRegression({ ...shrunk, policy }, "passes");
+  const results: Results = {};
+  for (const [kind, plan] of Object.entries({
+    regression,
+    "shrunk plan": shrunk,
+    "unshrunk plan": unshrunk,
+  })) {
+    const { failures, gaps } = await runKept({ ...plan, policy }, registry);
+    results[kind] = failures.some(isUnexpected) ? "fails" : gaps.isUntested ? "untested" : "passes";
+  }
+  const task = { kind: "verify", plan: regression, others: [], runsMax: 40, original: job } as const;
+  const { verdict } = (await verify(task, registry)).verification;
+  return {
+    ...results,
+    verify: { "still-fails": "fails", "not-tested": "untested", repaired: "passes" }[verdict],
+  };
 }
 
 export async function savedFailureFigures(
@@ -68,43 +96,44 @@ export async function savedFailureFigures(
   words: readonly string[],
 ): Promise<void> {
   mkdirSync(FOLDER, { recursive: true });
-  const bugs = await plantedBugs(words.filter((word) => word !== "--reuse" && !VERSIONS.includes(word)));
-  const named = VERSIONS.filter((version) => words.includes(version));
-  const versions = named.length > 0 ? named : VERSIONS;
-  const counts = { repaired: 0, failing: 0, accepted: 0 };
-  for (const bug of bugs) {
-    const file = `${FOLDER}/${bug.name}.json`;
-    if (!words.includes("--reuse") || !existsSync(file)) {
-      const [found, time] = await timed(() => findRegression(bug));
-      writeFileSync(file, planText(found));
-      print(`${bug.name}: shrunk seed ${found.seed} of ${found.scenario} in ${time}`);
-    }
-    const saved = JSON.parse(readFileSync(file, "utf8")) as RegressionPlan;
-    print(`${bug.name}: ${saved.operations.length} operations, ${saved.faults.length} faults`);
-    for (const version of versions) {
-      const { job, registry } = await loadJob(
-        `scenarios/${saved.scenario}.yaml`,
-        { policy: writePolicy(bug, version) },
-        process,
+  const planBugs = await plantedBugs();
+  const names = ["plans", "scripts", ...[...planBugs, ...BUGS].map(({ name }) => name)];
+  const versions = Object.values(VERSIONS).flat();
+  const known = new Set(["--reuse", ...names, ...versions]);
+  if (!words.every((word) => known.has(word)))
+    throw new RangeError(`expected words among: ${[...known].join(", ")}`);
+  const isChosen = (among: readonly string[], ...own: string[]): boolean =>
+    own.some((word) => words.includes(word)) || !among.some((word) => words.includes(word));
+
+  const totals = new Map<string, string[]>();
+  function record(name: string, version: string, results: Results): void {
+    const entries = Object.entries(results);
+    print(`${name.padEnd(32)}${version.padEnd(13)}${entries.map((each) => each.join(": ")).join(", ")}`);
+    for (const [kind, result] of entries)
+      memoized(totals, `${version === "fixed" ? "real fixes" : "harmless edits"}, ${kind}`, () => []).push(
+        result,
       );
-      const plan = { ...saved, policy: job.policy };
-      const [regression, replayTime] = await timed(() => replayRegression(plan, registry));
-      const task = { kind: "verify", plan, others: [], runsMax: 40, original: job } as const;
-      const [{ verification }, verifyTime] = await timed(() => verify(task, registry));
-      const { verdict } = verification;
-      print(
-        `  ${version.padEnd(13)}verify: ${verdict}, ${verifyTime}; regression: ${regression.summary.split(":")[0]}, ${replayTime}`,
-      );
-      if (version === "fixed") counts.accepted += Number(verdict === "repaired" && regression.isAsExpected);
-      else {
-        counts.repaired += Number(verdict === "repaired");
-        counts.failing += Number(regression.violation !== null);
-      }
-    }
   }
-  const editCount = bugs.length * versions.filter((version) => version !== "fixed").length;
-  print(`harmless edits that verify calls repaired: ${counts.repaired} of ${editCount}`);
-  print(`harmless edits whose regression still fails: ${counts.failing} of ${editCount}`);
-  if (versions.includes("fixed"))
-    print(`real fixes that verify and the regression accept: ${counts.accepted} of ${bugs.length}`);
+  for (const bug of planBugs.filter(({ name }) => isChosen(names, "plans", name))) {
+    const file = `${FOLDER}/${bug.name}.plans.json`;
+    if (!words.includes("--reuse") || !existsSync(file))
+      writeFileSync(file, JSON.stringify(await findPlans(bug)));
+    const saved = JSON.parse(readFileSync(file, "utf8")) as SavedPlans;
+    for (const version of VERSIONS.plans.filter((each) => isChosen(versions, each)))
+      record(bug.name, version, await planResults(bug, saved, version));
+  }
+  for (const bug of BUGS.filter(({ name }) => isChosen(names, "scripts", name))) {
+    const run = await savedScript(bug);
+    for (const version of VERSIONS.scripts.filter((each) => isChosen(versions, each)))
+      record(bug.name, version, {
+        script: await run(version),
+        "script without variations": await run(version, 0),
+      });
+  }
+  for (const [label, results] of totals) {
+    const counts = [...countEach(results)].map(
+      ([result, count]) => `${result} in ${count} of ${results.length}`,
+    );
+    print(`${label}: ${counts.join(", ")}`);
+  }
 }

@@ -220,5 +220,8 @@ test.each([
   expect(stdout).toContain(BROKEN);
   expect(stdout).not.toMatch(/TypeError|RangeError/);
   // The saved plan opens on the command line, which does not have the object.
-  expect((await cli(["replay", "failing-plans/object-false/seed-1.plan.json"], { cwd })).code).toBe(0);
+  expect(await cli(["replay", "failing-plans/object-false/seed-1.plan.json"], { cwd })).toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining("NOT TESTED"),
+  });
 });

@@ -2,6 +2,7 @@ import { AbortedError, RunawayError } from "../../engine/kernel/kernel.ts";
 import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
+import type { KeptRun } from "../../engine/regressions/run-kept.ts";
 import type { Experiment } from "../explain/experiment.ts";
 import { runWatched, type WatchedRunOptions } from "./watched-runs.ts";
 import { type KeptTask, startWorkers, type WorkerPool } from "./worker-pool.ts";
@@ -42,11 +43,12 @@ export async function requireEndIn(
   thread: TrialThread,
   plan: Plan,
   options: RequireEndOptions,
-): Promise<void> {
+): Promise<KeptRun | undefined> {
   const [result] = await runWatched([{ kind: "kept", plan } as const], thread, options);
   if (options.signal.aborted) throw new AbortedError("the run was stopped");
   // Ignore other errors. They recur when the caller runs the plan, with more detail.
   if (result instanceof RunawayError) throw result;
+  return result instanceof Error ? undefined : (result as KeptRun | undefined);
 }
 
 /** Whether running the plan executes any user code. */

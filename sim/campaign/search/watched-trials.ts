@@ -12,6 +12,14 @@ import {
   type TrialThread,
   withTrialThread,
 } from "./require-end.ts";
+import type { Registry } from "../../engine/registry/registry.ts";
+import { type KeptRun, runKept } from "../../engine/regressions/run-kept.ts";
+import { savedFailureOf } from "../../engine/shrink/failure.ts";
+
+export interface FirstRunOptions extends RequireEndOptions {
+  /** Called if a saved plan passes but one of its variations fails. The variation then replaces the plan. */
+  readonly onSubstitution?: (variation: number) => void;
+}
 
 const LOOK_EVERY_MS = 100;
 
@@ -23,9 +31,9 @@ const LOOK_EVERY_MS = 100;
 export function shrinkWatched(
   plan: Plan,
   options: ShrinkOptions,
-  ending?: RequireEndOptions,
+  ending?: FirstRunOptions,
 ): Promise<Shrinking> {
-  return watched(plan, ending, (runner) => shrink(plan, options, runner));
+  return watched(plan, options.registry, ending, (failing, runner) => shrink(failing, options, runner));
 }
 
 /**
@@ -35,11 +43,11 @@ export function shrinkWatched(
 export async function explainWatched(
   plan: Plan,
   options: ExplainOptions,
-  ending?: RequireEndOptions,
+  ending?: FirstRunOptions,
 ): Promise<FailureExplanation | null> {
   // Imported lazily, because campaigns use this file only for shrinking.
   const { explain } = await import("../explain/explain.ts");
-  return watched(plan, ending, (runner) => explain(plan, options, runner));
+  return watched(plan, options.registry, ending, (failing, runner) => explain(failing, options, runner));
 }
 
 /**
@@ -48,14 +56,26 @@ export async function explainWatched(
  */
 async function watched<Result>(
   plan: Plan,
-  ending: RequireEndOptions | undefined,
-  work: (runner?: ExperimentRunner) => Promise<Result>,
+  registry: Registry,
+  ending: FirstRunOptions | undefined,
+  work: (failing: Plan, runner?: ExperimentRunner) => Promise<Result>,
 ): Promise<Result> {
-  if (!hasOwnCode(plan)) return work();
-  return withTrialThread(async (thread) => {
-    if (ending !== undefined) await requireEndIn(thread, plan, ending);
-    return work((trial, limits) => runIn(thread, trial, limits));
-  });
+  function failingPlan(kept: KeptRun | undefined): Plan {
+    if (kept?.substitute === undefined || kept.failures.length === 0) return plan;
+    ending?.onSubstitution?.(kept.variation ?? 0);
+    return kept.substitute;
+  }
+  if (hasOwnCode(plan))
+    return withTrialThread(async (thread) => {
+      const kept = ending && (await requireEndIn(thread, plan, ending));
+      return work(failingPlan(kept), (trial, limits) => runIn(thread, trial, limits));
+    });
+  if (ending === undefined || savedFailureOf(plan) === undefined) return work(plan);
+  // An error or an interruption recurs when `work` runs the plan.
+  const kept = await runKept(plan, registry, { isAborted: () => ending.signal.aborted }).catch(
+    () => undefined,
+  );
+  return work(failingPlan(kept));
 }
 
 async function runIn(

@@ -25,7 +25,13 @@ import { isBlocked, mergeTested, type Tested } from "../../engine/contract/teste
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { gapsIn, untestedText } from "../../engine/regressions/gaps.ts";
 import { decisiveRun } from "../../engine/regressions/run-kept.ts";
-import { isUnexpected, judgeRun } from "../../engine/shrink/failure.ts";
+import {
+  type Failure,
+  isUnexpected,
+  judgeRun,
+  savedFailureOf,
+  withUnshrunkFailure,
+} from "../../engine/shrink/failure.ts";
 import { alternatives } from "../../engine/text/suggest.ts";
 import {
   findSubject,
@@ -183,7 +189,11 @@ export async function checkScenario(
     Array.from({ length: last - first + 1 }, (_, at) => first + at);
   for await (const seed of seeds) {
     const plan = withInvariantNames(planOf(registry, job, seed), added.names);
-    const keep = () => store?.keep(`seed-${seed}.plan.json`, withoutInvariantObjects(plan, registry)) ?? null;
+    const keep = (found: Failure): string | null =>
+      store?.keep(
+        `seed-${seed}.plan.json`,
+        withUnshrunkFailure(withoutInvariantObjects(plan, registry), found),
+      ) ?? null;
     const failure = await test.runPlan(plan, keep);
     if (failure !== null) return failure;
   }
@@ -219,7 +229,11 @@ class ScenarioTest {
    * @param keep saves the plan if it fails, and returns its path, or null if plans are not saved
    * @param keptFile the plan's path, if it was saved by an earlier failure
    */
-  async runPlan(plan: Plan, keep: () => string | null, keptFile?: string): Promise<string | null> {
+  async runPlan(
+    plan: Plan,
+    keep: (failure: Failure) => string | null,
+    keptFile?: string,
+  ): Promise<string | null> {
     const { registry, job, isStrict, expectations } = this;
     const withOthers = await withReleases(registry, plan.releases);
     const required = isStrict ? plan.invariants : undefined;
@@ -227,7 +241,7 @@ class ScenarioTest {
     const decisive = await decisiveRun(plan, (each) => judgeRun(withOthers, each, options));
     const { plan: judged, outcome, failures } = decisive;
     if (outcome === null) {
-      const file = keep();
+      const file = keep(failures[0] as Failure);
       return errorText(plan, decisive.error, file === null ? null : replayLineOf(file));
     }
     this.warn(outcome);
@@ -236,14 +250,15 @@ class ScenarioTest {
     this.untested.push(untestedIn(outcome.record));
     this.evidence = mergeEvidence(this.evidence, outcome.evidence);
     this.tested = mergeTested(this.tested, outcome.record.tested);
-    // The scenario's bounds are judged over all its runs, in `judgeAllRuns`. Only a regression is judged by
+    // The scenario's bounds are judged over all its runs, in `judgeAllRuns`. Only a saved plan is judged by
     // its own bound.
-    const unexpected = failures
-      .filter((each) => isUnexpected(each) && (each.kind !== "bound" || plan.regression?.kind === "bound"))
-      .map(({ violation }) => violation);
+    const failing = failures.filter(
+      (each) => isUnexpected(each) && (each.kind !== "bound" || savedFailureOf(plan)?.kind === "bound"),
+    );
+    const unexpected = failing.map(({ violation }) => violation);
     if (keptFile !== undefined && gapsIn(outcome).isUntested) this.untestedFiles.add(keptFile);
     if (unexpected.length === 0) return keptFile === undefined ? null : gapFailure(outcome, keptFile);
-    const file = keep();
+    const file = keep(failing[0] as Failure);
     const isOfServices = findSubject(registry.systems, plan.policy)?.system.machines !== undefined;
     // Replay the run to record details for the report. Ignore a failure of the replay, because the run may be
     // too large to record.

@@ -7,6 +7,7 @@ import { planGiven } from "../../engine/registry/given-plan.ts";
 import { noteSubject, registryOf } from "../../engine/registry/outcome-registry.ts";
 import { addInvariants, withInvariantNames, withoutInvariantObjects } from "./added-invariants.ts";
 import { run } from "../../engine/run/run.ts";
+import { isUnexpected, violationsOf, withUnshrunkFailure } from "../../engine/shrink/failure.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
 import { readyPlan } from "../../engine/registry/ready-plan.ts";
 import { checkScenario } from "./check-scenario.ts";
@@ -94,7 +95,9 @@ export function createSimTesting(registry: Registry): SimTesting {
         );
       }
       const ranWith = registryOf(outcome, registry);
-      const plan = withoutInvariantObjects(outcome.plan, ranWith);
+      const ran = withoutInvariantObjects(outcome.plan, ranWith);
+      const failure = violationsOf(ranWith, outcome, isStrict).find(isUnexpected);
+      const plan = failure === undefined ? ran : withUnshrunkFailure(ran, failure);
       const unexpected = unexpectedIn(outcome, ranWith, isStrict);
       const missing = missingInOneRun(outcome);
       const pass = unexpected.length === 0 && missing.length === 0;

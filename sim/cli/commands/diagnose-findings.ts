@@ -208,7 +208,7 @@ class Diagnoser {
         ...result?.retest,
         ...(plan.trials && { routes: affectedRequests(failure.findings, plans) }),
       };
-      const kept = asRegression({ ...(result?.plan ?? plan), failure: details }, "passes", 0);
+      const kept = asRegression({ ...(result?.plan ?? plan), failure: details }, "passes");
       const path = this.store.keep(planNameOf(symptom), kept);
       const page = result?.page ?? null;
       const pagePath = keepPage(path, page);

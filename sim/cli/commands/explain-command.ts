@@ -25,6 +25,7 @@ import { UsageError } from "../usage-error.ts";
 import { withSystem } from "../user-subjects.ts";
 import { describerOf, writeExplainedPage } from "./explained-page.ts";
 import { onlyAWarning } from "./only-a-warning.ts";
+import { substitutionText } from "../../campaign/report/run/regressions-report.ts";
 import { beginWork } from "../interrupt.ts";
 
 /** The default time budgets. A run of Node.js programs takes far longer than one of the cache. */
@@ -46,7 +47,7 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
   const withoutSecrets = <Steps extends FailureSteps>(steps: Steps): Steps =>
     steps.callStory === undefined
       ? steps
-      : { ...steps, plan: { ...plan, operations: knownSecrets.hideIn(plan.operations) } };
+      : { ...steps, plan: { ...steps.plan, operations: knownSecrets.hideIn(steps.plan.operations) } };
   let why: string | null = null;
   const isBrief = !flags.json && !flags.full;
   let printed: FailureSteps | undefined;
@@ -75,7 +76,10 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
         onSteps: flags.json ? undefined : printSteps,
         onProgress: (runsDone) => work.show(explainProgressText(runsDone)),
       },
-      { signal: work.signal },
+      {
+        signal: work.signal,
+        onSubstitution: (variation) => printLines(stderr, [substitutionText(variation)]),
+      },
     );
   } catch (error) {
     work.clear();

@@ -17,7 +17,7 @@ import {
   type FailingPlan,
   otherFailure,
   savedFailureOf,
-  withFailure,
+  withUnshrunkFailure,
 } from "../../engine/shrink/failure.ts";
 import { printLines } from "../context.ts";
 import { knownNames } from "../known.ts";
@@ -54,10 +54,7 @@ export function withFinding(
     ...(hasSeeds && { seeds: { first, last: first + seedsRun - 1 } }),
     ...(name === "RunTooLong" && runLimitMs !== undefined && { runLimitMs }),
   };
-  // Leave out the counterexample's operations. In a plan that is not shrunk, any change of the code may make
-  // them fail by chance.
-  const shown = violation === null ? other.violation : { ...violation, operations: [] };
-  return withFailure(plan, { kind, fingerprint, violation: shown }, origin);
+  return withUnshrunkFailure(plan, { kind, fingerprint, violation: violation ?? other.violation }, origin);
 }
 
 /**
@@ -85,7 +82,7 @@ export function keepFindings(
       const plan = failingPlanOf(group.finding);
       if (plan === null) continue;
       setAside(store, group.id, plan);
-      keep(group.id, asRegression(plan, "passes", 0));
+      keep(group.id, asRegression(plan, "passes"));
       if (plan.trials === undefined && plan.failure.kind !== "bound")
         keepFailed(reports, group, failingPlanOf);
     }

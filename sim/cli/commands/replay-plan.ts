@@ -32,11 +32,15 @@ import type { Outcome } from "../../engine/run/outcome.ts";
 import { run } from "../../engine/run/run.ts";
 import { reasonOf } from "../../engine/registry/expected-violations.ts";
 import { gapsIn, untestedText } from "../../engine/regressions/gaps.ts";
-import { decisiveRun, hasOtherRuns } from "../../engine/regressions/run-kept.ts";
+import { decisiveRun } from "../../engine/regressions/run-kept.ts";
+import { variationCountOf } from "../../engine/regressions/variations.ts";
+import type { RunOptions } from "../../engine/run/run-options.ts";
+import { substitutionText } from "../../campaign/report/run/regressions-report.ts";
 import {
   type Failure,
   failuresOf,
   isUnexpected,
+  type JudgeOptions,
   judgeRun,
   MISMATCH,
   savedFailureOf,
@@ -93,10 +97,7 @@ export async function replayPlan(
       : null;
   const flags = await withSystem(given, context.process.cwd());
   const { process } = context;
-  if (flags.real) {
-    const { replayReal } = await import("./real-replay.ts");
-    return replayReal(context, flags, words);
-  }
+  if (flags.real) return (await import("./real-replay.ts")).replayReal(context, flags, words);
   requireReal(flags);
   const { source, other } = filesOf(words, flags);
   const output = new ReplayOutput(process, flags, source);
@@ -108,8 +109,8 @@ export async function replayPlan(
     written === null
       ? await loadReplayable(source, flags, process)
       : await recordedPlan(written.plan, source, flags, process.cwd());
-  const { plan: saved, registry, source: scenario } = replayable;
-  let plan = saved;
+  const { registry, source: scenario } = replayable;
+  let { plan } = replayable;
   requireMachine(flags, plan.cluster.machines);
   const interrupt = catchInterrupt(process, context.takeOver);
   const watch = watchReplay(plan, (line) => printLines(process.stderr, debugging === null ? [line] : []));
@@ -123,19 +124,20 @@ export async function replayPlan(
       if (watchdog === undefined)
         await requireEnd(plan, { limitMs: flags.runLimit, signal: interrupt.signal });
       else watchdog.begin(renderPlan(plan, page));
-      if (written === null && hasOtherRuns(saved)) {
-        const decisive = await decisiveRun(saved, (each) => judgeRun(registry, each, hooks));
-        plan = decisive.plan;
-        if (plan !== saved) output.printSubstitution(decisive.variation);
+      const record = async (): Promise<[Replay, Outcome]> => {
+        if (flags.twice || savedFailureOf(plan)?.invariant === MISMATCH) await rerun(plan, options, reruns);
+        const recorded = await replay(plan, { ...options, trace: { event() {}, step } });
+        return [recorded, await withBoundsMeasured(recorded.outcome, options, scenario)];
+      };
+      [replayed, measured] = await record();
+      if (written === null && isReproduced(replayed, reruns)) {
+        const decisive = await decisiveAfter(measured, replayable, { ...hooks, isStrict: flags.strict });
+        if (decisive.plan !== plan) {
+          plan = decisive.plan;
+          output.printSubstitution(decisive.variation);
+          [replayed, measured] = await record();
+        }
       }
-      if (flags.twice || savedFailureOf(plan)?.invariant === MISMATCH) {
-        // Record these two runs first, because some nondeterminism appears only in a process's first run.
-        reruns.twice = await recordTwice(plan, options);
-        // Also run without tracing, as a campaign does, to check that tracing does not change the result.
-        reruns.plainDigest = (await run(plan, options)).digest;
-      }
-      replayed = await replay(plan, { ...options, trace: { event() {}, step } });
-      measured = await withBoundsMeasured(replayed.outcome, options, scenario);
     } else {
       // Restore the default Ctrl-C behaviour, because a handler cannot run while the debugger has paused the
       // thread.
@@ -156,7 +158,7 @@ export async function replayPlan(
     interrupt.release();
   }
   const wanted = requireInvariant(flags.invariant, process.cwd(), { plan, registry });
-  replayed = openedOn(replayed, wanted ?? plan.regression?.invariant, plan.regression?.story);
+  replayed = openedOn(replayed, wanted ?? savedFailureOf(plan)?.invariant, plan.regression?.story);
   const whyExpected = reasonOf(registry, plan, flags.strict);
   const shown = withoutSecrets(replayed);
   const views = viewLines(shown, flags, page);
@@ -170,14 +172,14 @@ export async function replayPlan(
   const judged = measured === undefined ? without(plan, "expect") : plan;
   const failures = failuresOf(registry, judged, { outcome: measured ?? replayed.outcome }, flags.strict);
   output.printBounds(failures);
-  const gaps = plan.regression === undefined || failures.length > 0 ? null : gapsIn(shown.outcome);
+  const gaps = hasPassed(plan, failures) ? gapsIn(shown.outcome) : null;
   if (gaps !== null) output.printGaps(gaps);
   output.printComparisons(shown, reruns);
 
   const isWritten = await output.writeFiles(replayed, whyExpected, other);
   const problem = isReproduced(replayed, reruns) ? (gaps?.isUntested === true ? NOT_TESTED : null) : NOT_SAME;
   const isTested = gaps?.isUntested === false && written === null && debugging === null;
-  output.printVerdict(shown.outcome, failures, problem, isTested ? saved.regression : undefined);
+  output.printVerdict(shown.outcome, failures, problem, isTested);
   if (!isWritten) return EXIT.usage;
   return failures.some(isUnexpected) || problem !== null ? EXIT.violation : EXIT.ok;
 }
@@ -193,6 +195,27 @@ interface Reruns {
   plainDigest: string | null;
   /** The trace file that is being replayed. */
   readonly written: LoadedTrace | null;
+}
+
+/** Call this before any other run of the plan, because some nondeterminism appears only in the first. */
+async function rerun(plan: Plan, options: RunOptions, reruns: Reruns): Promise<void> {
+  reruns.twice = await recordTwice(plan, options);
+  // Also run without tracing, as a campaign does, to check that tracing does not change the result.
+  reruns.plainDigest = (await run(plan, options)).digest;
+}
+
+/** Finds the run that decides the verdict, given the outcome of the plan as it was saved. */
+function decisiveAfter(outcome: Outcome, { plan, registry }: Replayable, options: JudgeOptions) {
+  const first = { outcome, failures: failuresOf(registry, plan, { outcome }, options.isStrict) };
+  return decisiveRun(plan, async (each) => (each === plan ? first : judgeRun(registry, each, options)));
+}
+
+/** Whether the plan records a failure, and its run shows neither that failure nor an unexpected one. */
+function hasPassed(plan: Plan, failures: readonly Failure[]): boolean {
+  const own = savedFailureOf(plan)?.invariant;
+  return (
+    own !== undefined && !failures.some((each) => isUnexpected(each) || each.violation.invariant === own)
+  );
 }
 
 function isReproduced(
@@ -247,9 +270,7 @@ class ReplayOutput {
 
   /** Says that a variation of the saved plan is replayed instead of the plan itself. */
   printSubstitution(variation: number): void {
-    const which =
-      variation > 0 ? `its variation ${variation}` : "a run with time for its operations to finish";
-    this.print([`The plan as saved does not show its failure, so this is ${which}.`, ""]);
+    this.print([substitutionText(variation), ""]);
   }
 
   printUnfinished(plan: Plan, error: unknown, { twice }: Reruns): void {
@@ -268,19 +289,20 @@ class ReplayOutput {
   /**
    * Ends the output with the verdict and the next command.
    * @param problem a verdict that overrides the run's own
-   * @param regression the record of the saved plan, if this run tested it and passed
+   * @param isGone whether the plan records a failure, and its runs tested that failure and passed
    */
   printVerdict(
     outcome: Outcome,
     failures: readonly Failure[],
     problem: string | null,
-    regression: Plan["regression"],
+    isGone: boolean,
   ): void {
     const { page, source, flags } = this;
     const verify = commandLine(["npx", "cache-sim", "verify", source]);
-    // Say how little a passing regression proves, since an incomplete fix may pass it.
-    if (problem === null && regression?.expected === "passes") {
-      const others = regression.variations ? `, and so do its ${regression.variations} variations` : "";
+    // Say how little a passing plan proves, since an incomplete fix may pass it.
+    if (problem === null && isGone) {
+      const count = variationCountOf(outcome.plan);
+      const others = count > 0 ? `, and so do its ${count} variations` : "";
       const text = `The plan passes${others}. To check a fix on other plans too:`;
       return this.print(["", ...nextLines(text, verify, page)]);
     }
@@ -306,7 +328,7 @@ class ReplayOutput {
     this.print([...lines, ...nextLines(text, command, page)]);
   }
 
-  /** Says what a passing regression plan no longer exercises. */
+  /** Says what a saved plan that passes no longer exercises. */
   printGaps(gaps: ReturnType<typeof gapsIn>): void {
     const { source, page } = this;
     if (gaps.phrases.length === 0) return;

@@ -15,7 +15,7 @@ import type { Registry } from "../../engine/registry/registry.ts";
 import { planText } from "../../engine/plan/plan-text.ts";
 import { asRegression } from "../../engine/regressions/regressions.ts";
 import { withFailure } from "../../engine/shrink/failure.ts";
-import { explainWatched, shrinkWatched } from "../../campaign/search/watched-trials.ts";
+import { explainWatched, type FirstRunOptions, shrinkWatched } from "../../campaign/search/watched-trials.ts";
 import type { Shrinking, ShrinkOptions, Shrunk } from "../../engine/shrink/shrink.ts";
 import { type CliContext, printLines, screenFor, toAction, printText, withChecks } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
@@ -29,6 +29,7 @@ import { shrunkStory } from "./shrunk-story.ts";
 import { UsageError } from "../usage-error.ts";
 import { withSystem } from "../user-subjects.ts";
 import { tryWrite } from "../write-problem.ts";
+import { substitutionText } from "../../campaign/report/run/regressions-report.ts";
 import { beginWork } from "../interrupt.ts";
 
 async function shrinkPlan(context: CliContext, given: ShrinkFlags, word: string): Promise<ExitCode> {
@@ -50,6 +51,7 @@ async function shrinkPlan(context: CliContext, given: ShrinkFlags, word: string)
     candidatesMax: flags.candidates,
     timeMsMax: flags.timeBudget,
     signal: work.signal,
+    onSubstitution: (variation) => printLines(stderr, [substitutionText(variation)]),
     onProgress: (progress) => work.show(shrinkProgressText(progress, plan.faults.length)),
   }).finally(work.release);
 
@@ -145,10 +147,13 @@ async function writePage(
  */
 async function shrinkEnding(
   plan: Plan,
-  options: ShrinkOptions & { readonly signal: AbortSignal },
+  {
+    onSubstitution,
+    ...options
+  }: ShrinkOptions & Required<Pick<FirstRunOptions, "signal" | "onSubstitution">>,
 ): Promise<Shrinking> {
   try {
-    return await shrinkWatched(plan, options, { signal: options.signal });
+    return await shrinkWatched(plan, options, { signal: options.signal, onSubstitution });
   } catch (error) {
     if (error instanceof AbortedError) return { kind: "interrupted" };
     if (error instanceof RunawayError) return { kind: "unfinished", error };

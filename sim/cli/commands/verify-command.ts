@@ -57,7 +57,7 @@ async function verifyFindings(
   const regressionFile = flags.save === undefined ? null : newRegressionFile(flags.save, flags.force);
   const wanted: Saved[] = [];
   for (const file of files) {
-    const plan = planToVerify((await loadReplayable(file, {}, process)).plan, regressionFile !== null);
+    const plan = planToVerify((await loadReplayable(file, {}, process)).plan);
     wanted.push({ id: idOf(file), file, plan, original: await originalJob(plan, file, flags, process) });
   }
   if (regressionFile !== null && wanted[0]?.plan.regression === undefined)
@@ -115,15 +115,12 @@ function hasShown([name, other]: readonly [string, Plan], { id, plan }: Saved): 
   return isAlike || name.startsWith(`${id}.`);
 }
 
-/**
- * Turns a plan that records its failure into a regression, so that it is held to the conditions of one. A
- * plan that will be saved also gets the variations that `run` will try.
- */
-function planToVerify(plan: Plan, isToSave: boolean): Plan {
+/** Turns a saved failure into a regression, whose invariant counts even if it is no guarantee. */
+function planToVerify(plan: Plan): Plan {
   const failure = plan.regression ? without(plan.regression, "expected", "variations") : plan.failure;
   if (failure === undefined) return without(plan, "expect");
-  const variations = plan.regression?.variations ?? (isToSave ? undefined : 0);
-  return asRegression({ ...plan, failure }, plan.regression?.expected ?? "passes", variations);
+  const { expected = "passes", variations } = plan.regression ?? {};
+  return asRegression({ ...plan, failure }, expected, variations);
 }
 
 /** A plan that passes proves no repair unless it is known to have failed. */

@@ -21,6 +21,10 @@ violation, and prints the faults, the trace hash and the verdict. The same plan
 prints the same output on every computer. For Node.js programs, it prints the
 requests and queries involved in the violation, each with its source line.
 
+If a plan records a failure and now passes, variations of it run too, and the
+first that fails is shown. If no run reaches the situation of the failure, the
+verdict is NOT TESTED, and the exit code is 1.
+
 --full prints up to 20 violations, a summary of the plan, and the events around
 the first violation. --log violation and --log all imply it. A scenario that
 names only one policy needs no --policy.

@@ -6,6 +6,7 @@ import { untestedIn } from "../check/untested.ts";
 import type { Plan } from "../contract/plan.ts";
 import type { Outcome } from "../run/outcome.ts";
 import { runsPrograms } from "../contract/program-steps.ts";
+import { savedFailureOf } from "../shrink/failure.ts";
 import type { Fault } from "../world/faults/index.ts";
 import { stepOf } from "../world/faults/when.ts";
 import { SMALL, unfinishedOperations } from "./unfinished-operations.ts";
@@ -75,11 +76,15 @@ function needsAllFaults({ operations, faults, invariants, otherChoices }: Plan):
 }
 
 /** The invariant that a saved plan violated when it was saved, if that can be determined from the plan. */
-export function savedInvariantOf({ regression, invariants }: Plan): string | undefined {
-  return regression?.invariant ?? (invariants.length === 1 ? invariants[0] : undefined);
+export function savedInvariantOf(plan: Plan): string | undefined {
+  return savedFailureOf(plan)?.invariant ?? (plan.invariants.length === 1 ? plan.invariants[0] : undefined);
 }
 
 function waiverIn({ plan, evidence }: Outcome): string[] {
+  const { kind = "violation", invariant } = savedFailureOf(plan) ?? {};
+  // A test can pass an invariant as an object, which its saved plan cannot contain.
+  if (kind === "violation" && invariant !== undefined && !plan.invariants.includes(invariant))
+    return [`${invariant} is not among the invariants of the plan`];
   const own = evidence?.guarantees.find(({ name }) => name === savedInvariantOf(plan));
   if (own === undefined) return [];
   if (own.blindSpot !== undefined && (own.checked === 0 || own.isUndecided)) return [own.blindSpot];

@@ -2,7 +2,7 @@ import { readPlan } from "../plan/load/load-file.ts";
 import type { Loaded } from "../plan/load/load-problem.ts";
 import type { Violation } from "../contract/invariant.ts";
 import type { Plan, PlanRegression } from "../contract/plan.ts";
-import { runsPrograms } from "../contract/program-steps.ts";
+import { without } from "../kernel/collections.ts";
 import type { RunOptions } from "../run/run-options.ts";
 import type { Shrunk } from "../shrink/shrink.ts";
 import {
@@ -15,6 +15,7 @@ import {
 import { type Registry, namesOf } from "../registry/registry.ts";
 import { untestedText } from "./gaps.ts";
 import { type KeptRun, runKept } from "./run-kept.ts";
+import { variationCountOf } from "./variations.ts";
 
 export type RegressionPlan = Plan & { readonly regression: PlanRegression };
 
@@ -41,25 +42,22 @@ export function toRegression(
   return asRegression({ ...failing, failure: { ...failing.failure, story } }, expected);
 }
 
-const VARIATIONS = 100;
-
 /**
- * Turns a plan that records its failure into a regression. Variations (extra runs) tell a fixed bug from one
- * that was merely not triggered. Plans that run whole programs get none, because each run takes about a
- * second. Nor do plans of a crossed bound, because a variation may cross the bound by chance.
+ * Turns a plan that records its failure into a regression.
+ * @param given replaces the default number of variations
  */
 export function asRegression(
   plan: FailingPlan,
   expected: PlanRegression["expected"],
-  variations = VARIATIONS,
+  given?: number,
 ): RegressionPlan {
   const { failure, ...others } = plan;
   const { story, ...details } = failure;
-  const isVaried =
-    variations > 0 && plan.trials === undefined && !runsPrograms(plan) && failure.kind !== "bound";
+  const usual = variationCountOf(without(plan, "regression"));
+  const variations = given ?? usual;
   return {
     ...withOwnBound(others, failure),
-    regression: { story, expected, ...details, ...(isVaried && { variations }) },
+    regression: { story, expected, ...details, ...(usual > 0 && { variations }) },
   };
 }
 

@@ -3,7 +3,7 @@ import { type Operation, REFUSED } from "../contract/history.ts";
 import type { RunRecord } from "../contract/invariant.ts";
 import type { Plan, PlanOperation } from "../contract/plan.ts";
 import { groupBy } from "../kernel/collections.ts";
-import { plannedIdOf } from "../shrink/failure.ts";
+import { plannedIdOf, savedFailureOf } from "../shrink/failure.ts";
 
 /**
  * A plan within these bounds was shrunk or written by hand, so its failure is assumed to need every fault and
@@ -24,9 +24,11 @@ function lastOfEachKind(operations: readonly PlanOperation[]): PlanOperation[] {
  * The planned operations that succeeded in the counterexample. An older regression records only their kinds,
  * and a plain plan records nothing. In those cases the last operation of each kind is used.
  */
-export function decisiveOperations({ operations, regression }: Plan): readonly PlanOperation[] {
-  if (regression === undefined) return lastOfEachKind(operations);
-  const { operations: ids, shape } = regression;
+export function decisiveOperations(plan: Plan): readonly PlanOperation[] {
+  const { operations } = plan;
+  const saved = savedFailureOf(plan);
+  if (saved === undefined) return lastOfEachKind(operations);
+  const { operations: ids, shape } = saved;
   if (ids !== undefined) return operations.filter(({ id }) => ids.includes(id));
   return lastOfEachKind(operations).filter(({ f }) => {
     const results = shape.filter((part) => part.startsWith(`${f} `));
@@ -40,7 +42,8 @@ export function decisiveOperations({ operations, regression }: Plan): readonly P
  */
 export function unfinishedOperations(plan: Plan, record: RunRecord): string[] {
   const decisive = new Set(decisiveOperations(plan));
-  const isKnown = plan.regression?.operations !== undefined;
+  const saved = savedFailureOf(plan);
+  const isKnown = saved?.operations !== undefined;
   const isSmall = plan.operations.length <= SMALL.operationCount;
   const attemptsById = groupBy(record.history, plannedIdOf);
   return plan.operations.flatMap((operation) => {
@@ -51,11 +54,11 @@ export function unfinishedOperations(plan: Plan, record: RunRecord): string[] {
     if (last === undefined) return isKnown || isSmall ? `${name} was never sent` : [];
     if (last.returnUs === Infinity) return `${name} had not returned when the plan ended`;
     if (last.result === "ok" || !isDecisive) return [];
-    if (plan.regression === undefined && last.error === REFUSED) return [];
+    if (saved === undefined && last.error === REFUSED) return [];
     // A failure during a fault is excused, because a fixed system may reject what the buggy one served. An
     // operation that a crash interrupted is not excused, because the system never got to decide.
     const isInterrupted = last.error === "crashed" || last.machine === "none";
-    const hadSucceeded = isKnown || (isSmall && plan.regression !== undefined);
+    const hadSucceeded = isKnown || (isSmall && saved !== undefined);
     const isExcused = overlapsFault(last, plan, record) && !(hadSucceeded && isInterrupted);
     return isExcused ? [] : `${name} ended with ${JSON.stringify(last.error ?? last.result)}`;
   });

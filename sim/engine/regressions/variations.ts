@@ -4,13 +4,15 @@
  * operations and faults, but changes their timing and the random choices.
  */
 import type { Plan, PlanOperation } from "../contract/plan.ts";
+import { runsPrograms } from "../contract/program-steps.ts";
 import { without } from "../kernel/collections.ts";
 import { createDraw, type Draw } from "../kernel/draw.ts";
 import { momentsOf } from "../shrink/earlier-times.ts";
 import { isFair } from "../shrink/fair.ts";
-import type { Fault } from "../world/faults/index.ts";
+import { type Fault, kindOfFault } from "../world/faults/index.ts";
 import { MESSAGES_MAX, type TermFault } from "../world/faults/term.ts";
 import { wholeMicros } from "../world/quantities/quantity-text.ts";
+import { withMoreLoad } from "./more-load.ts";
 
 /** The relative amounts by which successive variations may change the pace of the plan. Most are small. */
 const SPREADS = [0, 0.2, 0.1, 0.5, 0.05, 0.2, 2];
@@ -20,12 +22,71 @@ const SPREADS = [0, 0.2, 0.1, 0.5, 0.05, 0.2, 2];
  */
 const PAUSE_MS = 60;
 
+/** The default number of variations. A costly plan takes about a second or more for each run. */
+const VARIATIONS = { usual: 100, costly: 10 };
+const COSTLY_OPERATION_COUNT = 1000;
+/**
+ * From this variation on, two of three give back some of the load or the length of faults that shrinking took
+ * away. The earlier variations give smaller counterexamples.
+ */
+const FIRST_ENLARGED = 30;
+
+/**
+ * How many variations must pass before a saved failure counts as gone. A regression states the number in its
+ * file. A crossed bound gets none, because a variation may cross the bound by chance.
+ */
+export function variationCountOf(plan: Plan): number {
+  const { regression, failure, trials, traffic, operations } = plan;
+  if (trials !== undefined) return 0;
+  if (regression !== undefined) return regression.variations ?? 0;
+  if (failure === undefined || failure.kind === "bound") return 0;
+  const isCostly = runsPrograms(plan) || traffic !== undefined || operations.length > COSTLY_OPERATION_COUNT;
+  return VARIATIONS[isCostly ? "costly" : "usual"];
+}
+
 /** @param number counts from 1. The same number always gives the same variation */
 export function variationOf(plan: Plan, number: number): Plan {
   const draw = createDraw(number);
+  if (number < FIRST_ENLARGED || number % 3 === 0) return rescheduled(plan, number, draw);
+  const enlarged =
+    number % 3 === 1 ? withMoreLoad(plan, draw.at("load")) : withLongerFaults(plan, draw.at("longer"));
+  return enlarged !== plan && number % 2 === 0 ? enlarged : rescheduled(enlarged, number, draw);
+}
+
+/**
+ * Shrinking cuts a network fault down to the moment at which one message is sent, so slower code sends that
+ * message after the fault. This makes such faults last longer, and may make them hit a later message. It also
+ * delays some clients, which separates operations that shrinking has put at the same time.
+ */
+function withLongerFaults(plan: Plan, draw: Draw): Plan {
+  const isExtended = (fault: Fault): boolean =>
+    kindOfFault(fault).impairsNetwork && fault.endMs - fault.startMs < plan.deadlineMs;
+  if (!canMove(plan) || !plan.faults.some(isExtended)) return plan;
+  const extraMs = Math.round(plan.deadlineMs * 2 ** draw.between("by", -7, 0));
+  const later = (ms: number): number => wholeMicros(ms + extraMs);
+  const { healMs, settleMs, endMs } = plan.phases;
+  const delayMsOf = (own: Draw): number =>
+    own.uniform("is delayed") < 0.5 ? own.between("by", 0, Math.min(extraMs, PAUSE_MS)) : 0;
+  const longer = {
+    ...plan,
+    operations: plan.operations.map((each) => ({
+      ...each,
+      atMs: wholeMicros(each.atMs + delayMsOf(draw.at(each.client))),
+    })),
+    faults: plan.faults.map((fault) => (isExtended(fault) ? { ...fault, endMs: later(fault.endMs) } : fault)),
+    phases: { healMs: later(healMs), settleMs: later(settleMs), endMs: later(endMs) },
+  };
+  if (!isFair(plan, longer)) return plan;
+  return plan.choices === undefined || draw.uniform("keeps choices") < 0.3
+    ? longer
+    : withChoicesMoved(longer, draw);
+}
+
+const canMove = ({ traffic, overBudget }: Plan): boolean => traffic === undefined && overBudget === undefined;
+
+function rescheduled(plan: Plan, number: number, draw: Draw): Plan {
   const spread = SPREADS[(number - 1) % SPREADS.length] as number;
-  const canMove = spread > 0 && plan.traffic === undefined && plan.overBudget === undefined;
-  const moved = canMove ? atOtherPace(plan, spread, draw) : plan;
+  const moved = spread > 0 && canMove(plan) ? atOtherPace(plan, spread, draw) : plan;
   const timed = isFair(plan, moved) ? moved : plan;
   const seed = (plan.seed + number) % 2 ** 30;
   const turn = number % 5;

@@ -16,7 +16,7 @@ import { withTimeToFinish } from "../shrink/time-to-finish.ts";
 import { gapsIn, savedInvariantOf } from "./gaps.ts";
 import { atSteps, longer, overlapping, probing, shifted, withoutProbe } from "./nearby-plans.ts";
 import { decisiveOperations, SMALL } from "./unfinished-operations.ts";
-import { variationOf } from "./variations.ts";
+import { variationCountOf, variationOf } from "./variations.ts";
 import type { Conclusion, VerificationRuns, VerifyOptions } from "./verification.ts";
 
 const KINDS = {
@@ -143,7 +143,7 @@ class NearbySearch {
     const variationEvery = runsPrograms(base) ? 4 : 2;
     // Run at least as many variations as the saved regression would, so that `verify` never accepts a fix
     // that the regression rejects.
-    const { variations = 0 } = base.regression ?? {};
+    const variations = variationCountOf(base);
     for (
       let count = 1;
       this.failure === null && (count <= options.runsMax || counts.schedules < variations);

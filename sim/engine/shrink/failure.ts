@@ -230,6 +230,18 @@ export function withFailure(
 }
 
 /**
+ * Records a failure in a plan that is not shrunk. It leaves out the counterexample's operations, because in
+ * such a plan any change of the code may make them fail by chance.
+ */
+export function withUnshrunkFailure(
+  plan: Plan,
+  failure: Omit<Failure, "whyExpected">,
+  origin?: FailureOrigin,
+): FailingPlan {
+  return withFailure(plan, { ...failure, violation: { ...failure.violation, operations: [] } }, origin);
+}
+
+/**
  * The planned operations that succeeded in a counterexample. With them, later runs tell a fixed bug from one
  * that was not triggered.
  */

@@ -12,10 +12,10 @@ import { SESSION_BUGS } from "./sessions.ts";
 
 type Scenario = NonNullable<SimulateOptions["scenario"]>;
 
-const BUGS = [...LOCK_BUGS, ...COUNTER_BUGS, ...SESSION_BUGS, ...INVALIDATION_BUGS];
+export const BUGS = [...LOCK_BUGS, ...COUNTER_BUGS, ...SESSION_BUGS, ...INVALIDATION_BUGS];
 
 /** The faults of `crash-restart`, `partition-heal` and `pause-primary` together. */
-const SCENARIO: Scenario = {
+export const SCENARIO: Scenario = {
   name: "common-faults",
   story: "Nodes crash, pause and lose contact.",
   network: { latency: { kind: "lognormal", median: "2ms", p99: "20ms" } },
@@ -25,6 +25,13 @@ const SCENARIO: Scenario = {
     { kind: "pause", count: "3..6", lasts: "100ms..1500ms" },
   ],
 };
+
+export const OPTIONS = {
+  policy: "paxos",
+  origin: { concurrency: 10, serviceTime: "10ms" },
+  report: false,
+  onUnchecked() {},
+} as const;
 
 /**
  * `--ranges 10` repeats the benchmark with ten ranges of seeds. `--only bugs` or `--only fixes` runs half of
@@ -73,15 +80,12 @@ async function measure(
     const { user, system } = process.cpuUsage(before);
     return `${runCount} runs, ${((user + system) / 1e6).toFixed(1)} s`;
   };
-  const origin = { concurrency: 10, serviceTime: "10ms" };
+
   try {
-    const { summary } = await simulate(
-      { ...options, policy: "paxos", origin, report: false, onUnchecked() {} },
-      (sim) => {
-        runCount++;
-        return bug.test(sim, isFixed);
-      },
-    );
+    const { summary } = await simulate({ ...options, ...OPTIONS }, (sim) => {
+      runCount++;
+      return bug.test(sim, isFixed);
+    });
     return { text: `passes ${summary} (${cost()})` };
   } catch (thrown) {
     const error = thrown as SimulationFailure;

@@ -3,6 +3,7 @@ import { type Violation, warningsOf } from "../../../engine/contract/invariant.t
 import type { Replay } from "../../../engine/trace/replay.ts";
 import { failuresFirst } from "../run/certificate.ts";
 import { gapsIn } from "../../../engine/regressions/gaps.ts";
+import { savedFailureOf } from "../../../engine/shrink/failure.ts";
 import { reporterOf } from "./call-reporter.ts";
 
 const text = z.string();
@@ -96,7 +97,7 @@ export function storyJson(
     summary,
     notes,
   }));
-  const notTested = outcome.plan.regression === undefined ? [] : gapsIn(outcome).phrases;
+  const notTested = savedFailureOf(outcome.plan) === undefined ? [] : gapsIn(outcome).phrases;
   return JSON.stringify(
     {
       format: "cache-sim/story",

@@ -43,3 +43,9 @@ export function renderRegressions(rows: readonly RegressionRow[], total: number,
     ),
   ];
 }
+
+/** Says that a command shows another run than that of the saved plan. */
+export function substitutionText(variation: number): string {
+  const which = variation > 0 ? `its variation ${variation}` : "a run with time for its operations to finish";
+  return `The plan as saved does not show its failure, so this is ${which}.`;
+}
