@@ -19,7 +19,7 @@ import {
 } from "../shrink/failure.ts";
 import type { Registry } from "../registry/registry.ts";
 import { type Gaps, gapsIn } from "./gaps.ts";
-import { variationCountOf, variationOf } from "./variations.ts";
+import { isEnlarged, variationCountOf, variationOf } from "./variations.ts";
 
 /** The failures found by running a saved plan. It is plain data, so that a worker thread can return it. */
 export interface KeptRun {
@@ -86,6 +86,8 @@ export async function decisiveRun(
     const judged = await runPlan(varied, variation);
     if (isExcused(judged, plan, saved)) continue;
     const rank = rankOf(judged, plan, saved);
+    // A longer fault would excuse operations that fail for another reason, so only its failures count.
+    if (rank === RANK.passed && isEnlarged(variation)) continue;
     if (rank > bestRank || (variation === 0 && rank === bestRank))
       [best, bestRank] = [{ ...judged, plan: varied, variation }, rank];
   }

@@ -31,6 +31,8 @@ const COSTLY_OPERATION_COUNT = 1000;
  */
 const FIRST_ENLARGED = 30;
 
+export const isEnlarged = (number: number): boolean => number >= FIRST_ENLARGED && number % 3 !== 0;
+
 /**
  * How many variations must pass before a saved failure counts as gone. A regression states the number in its
  * file. A crossed bound gets none, because a variation may cross the bound by chance.
@@ -47,7 +49,7 @@ export function variationCountOf(plan: Plan): number {
 /** @param number counts from 1. The same number always gives the same variation */
 export function variationOf(plan: Plan, number: number): Plan {
   const draw = createDraw(number);
-  if (number < FIRST_ENLARGED || number % 3 === 0) return rescheduled(plan, number, draw);
+  if (!isEnlarged(number)) return rescheduled(plan, number, draw);
   const enlarged =
     number % 3 === 1 ? withMoreLoad(plan, draw.at("load")) : withLongerFaults(plan, draw.at("longer"));
   return enlarged !== plan && number % 2 === 0 ? enlarged : rescheduled(enlarged, number, draw);
