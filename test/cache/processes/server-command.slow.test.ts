@@ -85,7 +85,8 @@ function refusal(
 
 describe("phyxius-cache", () => {
   test("keeps running when the reader of its log has gone", async () => {
-    const { child } = await startNode();
+    // Without a log to close, the process would exit before it notices the broken pipe.
+    const { child } = await startNode(`--journal=${folder()}`);
     child.stdout?.destroy();
     // The node logs that it is stopping, and must still get to the end of its shutdown.
     child.kill("SIGTERM");
