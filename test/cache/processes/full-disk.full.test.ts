@@ -10,7 +10,7 @@ const index = pathToFileURL(join(import.meta.dirname, "../../../dist/bundle/inde
 const PROGRAM = `
   import { openCache, createFileDisk } from ${JSON.stringify(index)};
   const disk = createFileDisk("/mnt/journal");
-  const cache = await openCache({ durability: "journal", disk });
+  const cache = await openCache({ durability: "journal", onProblem() {}, disk });
   if (process.argv[2] === "fill") {
     let count = 0;
     for (const length of [2000, 200, 20, 1]) {
