@@ -15,6 +15,7 @@ import { type KnownFailure, knownFailuresOf } from "./known-failures.ts";
 import { faultListText, type PlacedFault, sourceText } from "./placed-fault.ts";
 import { type FinishedRun, SCRIPT, type ScriptRunner } from "./script-runner.ts";
 import type { ScriptSetup } from "./script-target.ts";
+import { blameText } from "./fault-blame.ts";
 import { thisWriter } from "../report/run/trace-lines.ts";
 
 /** The error that `simulate()` rejects with. If the script has thrown an error, this is the same object. */
@@ -48,7 +49,8 @@ export async function errorOfFailedRun<Api>(
     .slice(0, VIOLATIONS_SHOWN)
     .flatMap((each) => [...renderViolation(each, null, plainPage), ""]);
   lines.push(...timelineLines(notes.timeline?.rows() ?? []), ...(notes.failureLines?.() ?? []));
-  if (faults !== undefined && faults !== options.faults) lines.push(regressionText(seed, faults), "");
+  if (faults !== undefined && faults !== options.faults)
+    lines.push(await regressionText(runner, run, faults), "");
   const knownFailures = knownFailuresOf(run);
   if (options.faults === undefined && faults !== undefined && faults.length > 0)
     lines.push(
@@ -85,10 +87,14 @@ function rerunText({ subject, options }: ScriptSetup, seed: number): string {
   );
 }
 
-function regressionText(seed: number, faults: readonly PlacedFault[]): string {
+async function regressionText<Api>(
+  runner: ScriptRunner<Api>,
+  run: FinishedRun,
+  faults: readonly PlacedFault[],
+): Promise<string> {
   if (faults.length === 0) return "The failure needs none of the faults that simulate() places.";
-  const subject = faults.length === 1 ? "One fault causes" : `${faults.length} faults cause`;
-  return `${subject} the failure. To replay it, or to keep it as a regression test, add these options:\nseed: ${seed}, faults: ${faultListText(faults)},`;
+  const { seed } = run.request;
+  return `${await blameText(runner, run, faults)} To replay it, or to keep it as a regression test, add these options:\nseed: ${seed}, faults: ${faultListText(faults)},`;
 }
 
 /**

@@ -75,7 +75,7 @@ function rounded(placed: PlacedFault): PlacedFault {
  * Returns a key that is equal for failures that violate the same invariants, and throw the same kind of error
  * at the same line.
  */
-function signatureOf({ notes, violations }: FinishedRun): string {
+export function signatureOf({ notes, violations }: FinishedRun): string {
   const invariants = [...new Set(violations.map(({ invariant }) => invariant))].sort();
   const error = notes.failure?.error;
   if (!(error instanceof Error)) return JSON.stringify([invariants, notes.failure !== null]);
