@@ -44,7 +44,7 @@ describeInBrowser("the page of a campaign, from a file", () => {
     const kept = page.locator("section", { hasText: "Kept plans" }).locator("article");
     expect(await kept.allTextContents()).toEqual([
       expect.stringMatching(
-        /^corpus\/old\.plan\.json, of the corpus[^]*npx cache-sim replay corpus\/old\.plan\.json$/,
+        /^corpus\/old\.plan\.json, of the corpus[^]*npx cache-sim replay reports\/failing-corpus\/old\.plan\.json$/,
       ),
     ]);
     const rows = page.locator("table").first().locator("tbody tr");

@@ -45,7 +45,9 @@ export const policy = { ...naive, name: "mine", promises: ["operations-end"], cr
 }
 
 async function explained(cwd: string): Promise<FailureExplanation> {
-  const { code, stdout, stderr } = await cli(["explain", "a.plan.json", "--json"], { cwd });
+  const { code, stdout, stderr } = await cli(["explain", "a.plan.json", "--json", "--time-budget", "1h"], {
+    cwd,
+  });
   expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
   return JSON.parse(stdout) as FailureExplanation;
 }

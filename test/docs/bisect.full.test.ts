@@ -21,7 +21,8 @@ const COMMITS = {
 };
 
 test("git bisect finds the commit with the bug, and skips those that cannot be judged", async () => {
-  const section = readFileSync(join(root, "docs/simulator/debugging.md"), "utf8").split("with git bisect\n")[1] ?? "";
+  const section =
+    readFileSync(join(root, "docs/simulator/debugging.md"), "utf8").split("with git bisect\n")[1] ?? "";
   const [script = "", commands = ""] = [...section.matchAll(/```bash\n([^]*?)```/g)].map(([, text]) => text);
   const cwd = join(emptyFolder(), "project");
   const shell = (text: string) => execute("sh", ["-ec", text], { cwd });
@@ -46,7 +47,8 @@ test("git bisect finds the commit with the bug, and skips those that cannot be j
 
   const guilty = (await shell("git rev-parse guilty")).stdout.trim();
   expect((await shell(commands)).stdout).toContain(`${guilty} is the first bad commit`);
-  const judge = (commit: string, text: string) => shell(`git checkout ${commit}; sh ../bisect.sh ../bug.plan.json '${text}'`);
+  const judge = (commit: string, text: string) =>
+    shell(`git checkout ${commit}; sh ../bisect.sh ../bug.plan.json '${text}'`);
   for (const commit of ["does-not-load", "does-not-boot"])
     expect((await judge(commit, '"invariant": "linearizable"')).code).toBe(125);
   expect((await judge("does-not-boot", "unfinished")).code).toBe(1);

@@ -1,17 +1,23 @@
 /**
- * Decides whether the shrunk faults of a script cause its failure. Shrinking cannot tell: under one seed, even
- * a fault that ended during the setup is needed if it shifts the timing of a later race.
+ * Decides whether the shrunk faults of a script cause its failure. Shrinking cannot tell: under one seed,
+ * even a fault that ended during the setup is needed if it shifts the timing of a later race.
  */
 import type { PlacedFault } from "./placed-fault.ts";
 import type { FinishedRun, ScriptRunner } from "./script-runner.ts";
 import { signatureOf } from "./shrink-faults.ts";
 
-/** If a fault made no difference, five failures with it before any without it would have a chance of 1 in 32. */
+/**
+ * If a fault made no difference, five failures with it before any without it would have a chance of 1 in 32.
+ */
 const FAILURES_NEEDED = 5;
 const RUNS_MAX = 40;
 
 /** Runs other seeds with the faults and without each of them, and returns a sentence about the result. */
-export async function blameText<Api>(runner: ScriptRunner<Api>, failed: FinishedRun, faults: readonly PlacedFault[]): Promise<string> {
+export async function blameText<Api>(
+  runner: ScriptRunner<Api>,
+  failed: FinishedRun,
+  faults: readonly PlacedFault[],
+): Promise<string> {
   const isOne = faults.length === 1;
   const occurs = `The failure occurs with ${isOne ? "one fault" : `${faults.length} faults`}`;
   const seedCount = Math.floor(RUNS_MAX / (faults.length + 1));
@@ -38,7 +44,8 @@ export async function blameText<Api>(runner: ScriptRunner<Api>, failed: Finished
       return `${occurs}, but seed ${seed} fails in the same way without ${needless}.`;
     }
     if (await fails(seed, faults)) failureCount++;
-    if (failureCount === FAILURES_NEEDED) return `${isOne ? "One fault causes" : `${faults.length} faults cause`} the failure.`;
+    if (failureCount === FAILURES_NEEDED)
+      return `${isOne ? "One fault causes" : `${faults.length} faults cause`} the failure.`;
   }
   return `${occurs}, but in only ${failureCount} of ${seedCount} other seeds, so ${isOne ? "the" : "a"} fault may just shift the timing.`;
 }

@@ -2,22 +2,42 @@ import assert from "node:assert/strict";
 import { expect, test } from "vitest";
 import { type Sim, simulate } from "../../../sim/cli/entries/index.ts";
 
-const OPTIONS = { policy: "paxos", nodes: 3, scenario: "partition-heal", report: false, onUnchecked() {} } as const;
+const OPTIONS = {
+  policy: "paxos",
+  nodes: 3,
+  scenario: "partition-heal",
+  report: false,
+  onUnchecked() {},
+} as const;
 
 test("a fault that makes a call fail is named as the cause", async () => {
-  await expect(simulate(OPTIONS, async (sim) => void (await sim.node("n1").set("k", 1)))).rejects.toThrow("One fault causes the failure.");
+  await expect(simulate(OPTIONS, async (sim) =>  (await sim.node("n1").set("k", 1)))).rejects.toThrow(
+    "One fault causes the failure.",
+  );
 });
 
 test("a fault that ended during the setup is not blamed for a later race", async () => {
   async function script(sim: Sim): Promise<void> {
     await sim.eventually(() => sim.node("n1").set("setup", 1));
     await sim.calm();
-    const first = await Promise.race(["n1", "n2", "n3"].map((name) => sim.node(name).set(name, 1).then(() => name)));
+    const first = await Promise.race(
+      ["n1", "n2", "n3"].map((name) =>
+        sim
+          .node(name)
+          .set(name, 1)
+          .then(() => name),
+      ),
+    );
     assert.notEqual(first, "n3");
   }
   const messages: string[] = [];
-  for (const seed of [1, 3]) await simulate({ ...OPTIONS, seed }, script).catch((error: Error) => messages.push(error.message));
+  for (const seed of [1, 3])
+    await simulate({ ...OPTIONS, seed }, script).catch((error: Error) => messages.push(error.message));
   expect(messages.join()).not.toMatch(/causes? the failure/);
-  const [, seed] = /seed (\d+) fails in the same way without any fault/.exec(messages.join()) ?? assert.fail(messages.join());
-  await expect(simulate({ ...OPTIONS, seed: Number(seed), faults: [] }, script)).rejects.toThrow(`Failed with seed ${seed} `);
+  const [, seed] =
+    /seed (\d+) fails in the same way without any fault/.exec(messages.join()) ??
+    assert.fail(messages.join());
+  await expect(simulate({ ...OPTIONS, seed: Number(seed), faults: [] }, script)).rejects.toThrow(
+    `Failed with seed ${seed} `,
+  );
 });
