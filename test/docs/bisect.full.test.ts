@@ -51,5 +51,9 @@ test("git bisect finds the commit with the bug, and skips those that cannot be j
     shell(`git checkout ${commit}; sh ../bisect.sh ../bug.plan.json '${text}'`);
   for (const commit of ["does-not-load", "does-not-boot"])
     expect((await judge(commit, '"invariant": "linearizable"')).code).toBe(125);
+
+  // For a plan that records the boot error, that commit is bad.
+  const shrinkError = "shrink calm --policy ./mine.mjs --seed 1 --out ../bug.plan.json";
+  expect(await cli(shrinkError.split(" "), { cwd })).toMatchObject({ code: 0 });
   expect((await judge("does-not-boot", "unfinished")).code).toBe(1);
 });
