@@ -1,4 +1,4 @@
-// Start with `pm2 start ecosystem.config.cjs`. Restart one worker at a time, by the ids that `pm2 list` shows:
+// Start with `pm2 start ecosystem.config.cjs`. Restart one worker at a time, by its id in `pm2 list`:
 //
 //   for id in 0 1 2; do
 //     npx phyxius-cache safe-to-stop --http-port $((7500 + id)) --wait 5m && pm2 restart $id || break

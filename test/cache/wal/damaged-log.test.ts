@@ -11,7 +11,7 @@ const SECTOR_BYTES = 512;
 /** A log in which a price was replaced and a session deleted, after a long value. */
 async function writeLog(policy: string, lastValue?: string): Promise<Buffer> {
   const disk = new FakeDisk();
-  const cache = await openCache({ durability: "journal", disk, policy });
+  const cache = await openCache({ durability: "journal", onProblem() {}, disk, policy });
   await cache.set("price", "old");
   await cache.set("session", "valid");
   await cache.set("other", "x".repeat(2 * SECTOR_BYTES));
@@ -23,7 +23,7 @@ async function writeLog(policy: string, lastValue?: string): Promise<Buffer> {
 }
 
 async function startOn(disk: Disk, policy = "abd") {
-  const cache = await openCache({ durability: "journal", disk, policy });
+  const cache = await openCache({ durability: "journal", onProblem() {}, disk, policy });
   const values = [await cache.get("price"), await cache.get("session")];
   const events = cache.getAuditLog({ type: "cache.data.discarded" });
   const { discards } = cache.getStats();
