@@ -6,9 +6,7 @@ import { DEFAULT_TIMING } from "../../../src/index.ts";
 import type { RunRecord } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { firstFaultUs } from "../../engine/run/first-fault.ts";
-import { kindOfFault } from "../../engine/world/faults/index.ts";
-
-type Fault = Plan["faults"][number];
+import { kindOfFault, type Fault } from "../../engine/world/faults/index.ts";
 
 /** For how many rounds of health checks a suspicion may outlast its cause. */
 const LINGERING_ROUNDS = 4;

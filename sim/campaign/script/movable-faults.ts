@@ -45,8 +45,7 @@ export function isTimedByUser(fault: Fault, scenario: Scenario): boolean {
  */
 export function isMovable(fault: Fault, plan: Plan, scenario: Scenario): boolean {
   const definition = kindOfFault(fault);
-  if (waitsForStep(fault) || definition.clockFault !== undefined || definition.needsDiscovery === true)
-    return false;
+  if (waitsForStep(fault) || definition.scope === "clock" || definition.needsDiscovery === true) return false;
   // Do not reschedule a fault that takes machines down if the plan has `aimed` faults, which time their
   // crashes to avoid the planned downtimes.
   if (downBy(fault, plan).length > 0 && plan.faults.some(({ kind }) => kind === "aimed")) return false;

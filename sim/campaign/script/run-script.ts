@@ -37,9 +37,23 @@ export async function runScript<Api>(
   const runner = new ScriptRunner(setup, script, unchecked);
   let coverage = NO_SWEEP;
   if (options.faults === undefined) {
-    const cases = await sweep(runner);
+    let cases = await sweep(runner);
+    for (let seed = seeds.first; seed <= seeds.last; seed++) {
+      const { calls } = await passingRun(runner, { seed });
+      const failed = new Set(
+        calls.filter(({ end }) => end && end.result !== "ok" && !end.isAbandoned).map(anchorText),
+      );
+      cases = cases?.map((each) =>
+        each.status === "not applicable" && each.outcome === "fails" && failed.has(each.call)
+          ? {
+              ...each,
+              status: "not tested",
+              reason: "the call fails only under faults that the sweep cannot place",
+            }
+          : each,
+      );
+    }
     if (cases !== undefined) coverage = coverageOf(cases);
-    for (let seed = seeds.first; seed <= seeds.last; seed++) await passingRun(runner, { seed });
     const warnings = coverageWarnings(cases ?? [], "not tested");
     // The user chose the scenario, so an outcome that it cannot cause must not fail a test.
     if (options.onUnchecked === undefined) warnings.push(...coverageWarnings(cases ?? [], "not applicable"));

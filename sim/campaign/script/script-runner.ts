@@ -168,7 +168,7 @@ export class ScriptRunner<Api = unknown> {
     ]);
     // If the seed's clock faults were removed, also remove the note that they exceed the budget, so that it
     // excuses no violation.
-    if (plan.overBudget === undefined || faults.some((fault) => kindOfFault(fault).clockFault !== undefined))
+    if (plan.overBudget === undefined || faults.some((fault) => kindOfFault(fault).scope === "clock"))
       return { ...plan, faults };
     return { ...plan, faults, overBudget: without(plan.overBudget, "clocksFromMs") };
   }

@@ -7,7 +7,7 @@ import { isSubjectFile } from "../contract/subject-file.ts";
 import { hasQuorums, type System } from "../contract/system.ts";
 import type { FaultSpec } from "../plan/scenario/scenario-faults.ts";
 import { type Scenario, SCENARIO_SETS } from "../plan/scenario/scenario.ts";
-import { faultKind } from "../world/faults/index.ts";
+import { kindOfFault } from "../world/faults/index.ts";
 
 /**
  * The weight of a scenario none of whose faults apply to the system. A scenario with applicable faults has
@@ -151,9 +151,10 @@ export function leftOutOf(scenario: Scenario, system: System): OmittedScenarioPa
 }
 
 function isPossible({ kind }: FaultSpec, { hooks, machines, processes = [] }: System): boolean {
-  if (faultKind(kind)?.needsPrograms === true) return machines !== undefined;
-  if (faultKind(kind)?.needsDiscovery === true) return false;
-  if (kind === "kill-process") return processes.length > 0;
+  const { needsPrograms, needsDiscovery, scope } = kindOfFault({ kind });
+  if (needsPrograms) return machines !== undefined;
+  if (needsDiscovery) return false;
+  if (scope === "process") return processes.length > 0;
   return kind !== "crash-point" || Object.keys(hooks?.crashpoints ?? {}).length > 0;
 }
 

@@ -48,7 +48,7 @@ function crashes(fault: FaultSpec): boolean {
 /** The reason why the policy need not survive this fault, or null. */
 function unsupportedIn(fault: FaultSpec, { cluster }: Scenario, policy: Declarations): string | null {
   const { diskLoss = true, clockFaults = true } = policy.supports ?? {};
-  if (!clockFaults && kindOfFault(fault).clockFault !== undefined) return "supports.clockFaults is false";
+  if (!clockFaults && kindOfFault(fault).scope === "clock") return "supports.clockFaults is false";
   // If the policy needs a journal, `withRequiredJournal` gives it one, and makes the crashes of an in-memory
   // scenario keep it.
   const losesMemory = crashes(fault) && policy.durability?.includes("memory") !== false;
@@ -108,7 +108,7 @@ function inMemory(scenario: Scenario): Scenario {
   return {
     ...scenario,
     cluster: { ...scenario.cluster, durability: "memory" },
-    faults: scenario.faults.filter((fault) => kindOfFault(fault).needsJournal?.(fault) !== true),
+    faults: scenario.faults.filter((fault) => !kindOfFault(fault).needsJournal(fault)),
   };
 }
 

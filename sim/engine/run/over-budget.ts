@@ -17,7 +17,7 @@ export function waivedFromUs({ plan, clockBounds }: RunRecord, invariant: Invari
   const { forgettingFromMs = Infinity } = plan.overBudget ?? {};
   const { holdsAfterDataLoss = false, dependsOnClocks = false } = invariant;
   const firstClockFaultMs = plan.faults.reduce(
-    (ms, fault) => (kindOfFault(fault).clockFault === undefined ? ms : Math.min(ms, fault.startMs)),
+    (ms, fault) => (kindOfFault(fault).scope !== "clock" ? ms : Math.min(ms, fault.startMs)),
     Infinity,
   );
   const areClocksOff =

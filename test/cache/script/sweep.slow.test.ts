@@ -89,6 +89,22 @@ describe("systematic fault injection into a test script's calls", () => {
     },
   );
 
+  test("does not excuse a failure that a fault with its own times causes in a random seed", async () => {
+    const scenario = scenarioWith({ kind: "crash", among: "n1", count: 1, between: "0s..6s", lasts: "2s" });
+    const gaps: string[] = [];
+    const onUnchecked = (gap: string) => void gaps.push(gap);
+    const { untried } = await simulate({ ...QUICK, scenario, seeds: 10, onUnchecked }, async (sim) => {
+      await sim.sleep(1500);
+      await sim
+        .node("n1")
+        .set("k", 1)
+        .catch(() => {});
+    });
+    const reason = "the call fails only under faults that the sweep cannot place";
+    expect(untried[0]).toMatchObject({ outcome: "fails", reason });
+    expect(gaps).toEqual([expect.stringContaining(reason)]);
+  });
+
   test("forces an origin query to succeed, fail, lose its response, and be late", async () => {
     const outcomes: string[] = [];
     const scenario = {

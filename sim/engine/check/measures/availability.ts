@@ -12,16 +12,8 @@ import {
   workloadOperations,
 } from "./workload-operations.ts";
 
-export function availability({ record }: Outcome): Figure {
-  return answeredOf(workloadOperations(record));
-}
-
-export function readAvailability({ record }: Outcome): Figure {
-  return answeredOf(workloadOperations(record).filter(isRead));
-}
-
-export function writeAvailability({ record }: Outcome): Figure {
-  return answeredOf(workloadOperations(record).filter(isWrite));
+export function availability(counts: (operation: Operation) => boolean): (outcome: Outcome) => Figure {
+  return ({ record }) => answeredOf(workloadOperations(record).filter(counts));
 }
 
 /** The availability of the operations that were due while a fault was active. */

@@ -3,10 +3,8 @@ import {
   faultAvailability,
   hitRatio,
   ofSuccesses,
-  readAvailability,
   readLatency,
   sideAvailability,
-  writeAvailability,
   writeLatency,
 } from "./availability.ts";
 import {
@@ -42,6 +40,8 @@ const QUANTILES = [
 const READS: readonly Need[] = ["operations", "reads"];
 const WRITES: readonly Need[] = ["operations", "writes"];
 
+const REQUESTS = { read: isRead, write: isWrite };
+
 const LATENCIES = [
   ["read", "reads", readLatency, READS],
   ["write", "operations other than reads", writeLatency, WRITES],
@@ -51,14 +51,17 @@ const LATENCIES = [
 type Definition = Omit<Measure, "better"> & Partial<Pick<Measure, "better">>;
 
 const AVAILABILITIES: readonly Definition[] = [
-  share("availability", "Share of operations that succeeded within the deadline.", availability, [
-    "operations",
-  ]),
+  share(
+    "availability",
+    "Share of operations that succeeded within the deadline.",
+    availability(() => true),
+    ["operations"],
+  ),
   ...LATENCIES.map(([name, what, , needs]) => ({
     ...share(
       `${name}-availability`,
       `Share of ${what} that succeeded within the deadline.`,
-      name === "read" ? readAvailability : writeAvailability,
+      availability(REQUESTS[name]),
       needs,
     ),
     requests: name,
@@ -216,7 +219,7 @@ const DEFINITIONS: readonly Definition[] = [
     name: `${name}-outage`,
     summary: `The longest period during or after a fault in which ${what} were attempted and failed.`,
     unit: "ms",
-    figure: (outcome) => longestOutage(outcome, name === "read" ? isRead : isWrite),
+    figure: (outcome) => longestOutage(outcome, REQUESTS[name]),
     requests: name,
     isOfRun: true,
     countsFailures: true,

@@ -74,7 +74,7 @@ export function withinLimits(
   if (budget.mayBeExceeded === true)
     return withinBudget(faults, { ...scenario, budget: { ...budget, forgetting: Infinity } }, onDropped);
   const isFree = (fault: Fault): boolean =>
-    isGuarded && fault.when !== undefined && kindOfFault(fault).clockFault === undefined;
+    isGuarded && fault.when !== undefined && kindOfFault(fault).scope !== "clock";
   const bound = faults.filter((fault) => !isFree(fault));
   const within = new Set(withinSkew(withinBudget(bound, scenario, onDropped), scenario, onDropped));
   return faults.filter((fault) => isFree(fault) || within.has(fault));
@@ -225,7 +225,7 @@ function withinSkew(faults: readonly Fault[], scenario: Scenario, onDropped: OnD
   const newTimeMs = excusedStepMsOf(scenario.cluster, clockSkewMs);
   const onClocks: Fault[] = [];
   return faults.filter((fault) => {
-    if (kindOfFault(fault).clockFault === undefined) return true;
+    if (kindOfFault(fault).scope !== "clock") return true;
     onClocks.push(fault);
     if (clockBandMs(onClocks, newTimeMs) <= clockSkewMs && clockDriftPpmMax(onClocks) <= clockDriftPpm)
       return true;

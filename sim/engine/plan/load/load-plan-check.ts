@@ -238,7 +238,7 @@ export function checkFault(plan: Plan, fault: Fault, index: number): ContentProb
   }
   // A user's system always counts as having a disk, because it decides for itself what to store there.
   const hasDisk = clusterOf(plan).durability === "journal" || isSubjectFile(plan.system);
-  if (kind.needsJournal?.(fault) === true && !hasDisk) {
+  if (kind.needsJournal(fault) && !hasDisk) {
     const message = `${fault.kind} needs machines with a journal: add cluster.durability "journal", or take it out`;
     found.push(at("kind", message));
   }

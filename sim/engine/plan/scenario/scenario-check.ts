@@ -350,7 +350,7 @@ function checkFault(scenario: Scenario, spec: FaultSpec, index: number): Content
     );
   } else if (kind.needsConnections === true && cluster.transport !== "connections") {
     at("kind", `${spec.kind} needs machines that talk over connections (cluster.transport: connections)`);
-  } else if (cluster.durability === "memory" && kind.needsJournal?.(spec) === true) {
+  } else if (cluster.durability === "memory" && kind.needsJournal(spec)) {
     const reason =
       forgetting > minorityOf(cluster.replication)
         ? "without one every machine loses its data, and no system could keep what it acknowledged"

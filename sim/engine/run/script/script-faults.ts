@@ -152,7 +152,7 @@ export function createScriptFaults(simulation: Simulation, loop: ScriptLoop): Sc
       triggers.push({ ...action, at });
       loop.outside(action.start);
     } else if (fault.kind === "aimed") aim(fault, at);
-    else if (kindOfFault(fault).impairsNetwork && fault.kind !== "kill-process")
+    else if (kindOfFault(fault).impairsNetwork && kindOfFault(fault).scope !== "process")
       triggers.push({ at, ...triggerOf(simulation, scriptFaults, fault) });
   }
 

@@ -35,7 +35,6 @@ export const clog = defineFault({
     machine: machineName.optional(),
     ...linksFields,
   },
-  machinesMin: 2,
   checkSpec(spec, { places }) {
     if (!hasLinks(spec)) return [];
     if (spec.among !== undefined) {
@@ -88,7 +87,6 @@ export const swizzleClog = defineFault({
       .min(1)
       .max(1000),
   },
-  machinesMin: 2,
   isTimed: true,
   checkSpec({ size }, { places }) {
     const machineCount = places.machines.length;

@@ -16,7 +16,6 @@ export const acceptOnly = machineFault({
   destroys: "nothing",
   real: true,
   specShape: amongShape,
-  machinesMin: 2,
   start(world, fault) {
     const { machine } = fault;
     world.sockets.impose(fault, { matches: (_from, to) => to === machine, isUnanswered: true });
@@ -85,7 +84,6 @@ export const slowReader = machineFault({
     /** How fast the machine reads from each connection. */
     bytesPerSecond: z.number().min(1).max(BYTES_MAX),
   },
-  machinesMin: 2,
   draw: (spec, { draw }) => ({ bytesPerSecond: drawRest(draw, "bandwidth", spec.bandwidth) }),
   start(world, fault) {
     const { machine, bytesPerSecond: readBytesPerSecond } = fault;

@@ -103,7 +103,7 @@ export const halfOpen = machineFault({
     "A machine loses power and restarts later. Its peers keep half-open connections until they send something and are refused. Causes: a broken power supply, a virtual machine that is destroyed, a host that panics.",
   ...crashTraits,
   specShape: { disk: keptOrLost, ...amongShape },
-  fields: { ...keepsDiskField },
+  fields: keepsDiskField,
   machinesMin: 2,
   needsConnections: true,
   draw: keepsDiskOf,

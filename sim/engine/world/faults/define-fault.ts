@@ -26,7 +26,15 @@ export interface MachineFault extends FaultWindow {
   readonly machine: string;
 }
 
-type Defaults = "machines" | "forgets" | "outages" | "impairsNetwork" | "machinesMin" | "start" | "stop";
+type Defaults =
+  | "machines"
+  | "forgets"
+  | "outages"
+  | "needsJournal"
+  | "impairsNetwork"
+  | "machinesMin"
+  | "start"
+  | "stop";
 
 type Definition<Spec, Fault extends FaultWindow, Own> = Omit<
   FaultKind<Spec, Fault>,
@@ -68,7 +76,7 @@ function completed(
         : [],
   } = definition;
   return {
-    machinesMin: 1,
+    machinesMin: scope === "network" || scope === "connections" ? 2 : 1,
     machines,
     outages,
     forgets: (fault: FaultWindow & { keepsDisk?: boolean }, cluster) =>
@@ -92,7 +100,7 @@ function completed(
   };
 }
 
-/** Defines a fault kind. By default it needs one machine, and names none. */
+/** Defines a fault kind. By default it names no machine. */
 export function defineFault<
   const Kind extends string,
   Shape extends z.ZodRawShape,
@@ -155,7 +163,7 @@ export function linkFault<
   const onLinks: Parameters<typeof completed>[0] = {
     ...definition,
     specShape: { ...definition.specShape, ...linksShape },
-    machinesMin: 2,
+
     destroys: "nothing",
     checkSpec(spec: ValuesOf<Shape> & LinksSpec & CommonSpec, setting) {
       const problems = definition.checkSpec?.(spec, setting) ?? [];

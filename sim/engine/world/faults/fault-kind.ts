@@ -159,7 +159,7 @@ export interface FaultKind<Spec, Fault extends FaultWindow> extends FaultTraits 
    */
   readonly isOneCrash?: boolean;
   /** Whether a fault with these fields requires machines with a write-ahead log. */
-  needsJournal?(fields: Spec | Fault): boolean;
+  needsJournal(fields: Spec | Fault): boolean;
   /** Whether the fault affects only TCP connections, and not machines that exchange plain messages. */
   readonly needsConnections?: boolean;
   /** Whether the fault needs machines that discover their cluster by themselves, as servers do. */

@@ -122,6 +122,7 @@ export const slow = machineFault({
     /** Every message to or from the machine takes this many times as long. */
     factor: delayFactor,
   },
+  machinesMin: 1,
   draw: (spec, { draw }) => ({
     factor: drawFactor(draw, spec.factor),
   }),
@@ -149,7 +150,6 @@ export const slowLink = defineFault({
     /** A fixed latency that is added after `factor` is applied. */
     addedMs: millis.optional(),
   },
-  machinesMin: 2,
   checkSpec: (spec, { places }) => checkLinks(spec, places),
   draw(spec, { machines, places, draw }) {
     const { from, to } = firstLink(draw.shuffle("link", machines), matchesLinks(places, spec));

@@ -229,7 +229,6 @@ export const partition = defineFault({
       .describe("Flapping: cut for half of each such period, healed for the other. Default: cut throughout."),
   },
   fields,
-  machinesMin: 2,
   checkSpec(spec, { machines, places }) {
     const { shape, among, period, when } = spec;
     const found = namedSidesProblems(spec, places);

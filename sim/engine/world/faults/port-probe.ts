@@ -40,7 +40,6 @@ export const portProbe = defineFault({
     /** The number of probes, which are evenly spaced. */
     calls: z.number().int().min(1).max(CALLS_MAX),
   },
-  machinesMin: 2,
   impairsNetwork: false,
   isTimed: true,
   draw: ({ calls }, { machines, targets, draw }) => {
