@@ -54,8 +54,8 @@ export interface FailureExplanation {
   /** How the violation's key and the policy's variables changed on each replica. */
   readonly replicaChanges?: readonly ReplicaChange[];
   /**
-   * The key that `replicaChanges` follows. If the violation names none, this is the key that all the
-   * necessary operations share.
+   * The key that `replicaChanges` follows. If the violation names none, this is the key of its first value,
+   * or else the key that all the necessary operations share.
    */
   readonly followedKey?: string | null;
   /** Maps incarnation numbers to short display names, such as `n4@2`. */
@@ -318,7 +318,8 @@ function storyOf(
   const necessaryIds = operations.map(({ id }) => id);
   const necessary = history.filter(({ id }) => necessaryIds.includes(id));
   const [firstKey = null, ...otherKeys] = new Set(necessary.map(({ key }) => key));
-  const key = violation.key ?? (otherKeys.length === 0 ? firstKey : null);
+  const withValue = violation.operations.find(({ value }) => value !== null);
+  const key = violation.key ?? withValue?.key ?? (otherKeys.length === 0 ? firstKey : null);
   const flow = dataFlow(events, states, { ...violation, key }, necessaryIds);
   const decisive = decisiveEvents({
     events,
