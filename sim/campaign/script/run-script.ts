@@ -23,6 +23,7 @@ import type { RunRequest, ScriptSetup } from "./script-target.ts";
 import { shrinkFaults } from "./shrink-faults.ts";
 import { SingleFaults } from "./single-faults.ts";
 import { Sweep } from "./sweep.ts";
+import { anchorText } from "./tracked-call.ts";
 
 /**
  * @param unchecked receives a description of each thing that the runs could not check
