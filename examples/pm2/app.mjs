@@ -28,6 +28,7 @@ const server = createServer((_request, response) => {
 }).listen(3000, "127.0.0.1");
 
 createServer(async (request, response) => {
+  if (!["/readyz", "/safe-to-stop"].includes(request.url)) return void response.writeHead(404).end();
   const reason = request.url === "/safe-to-stop" ? await cache.whyNotSafeToStop() : cache.whyNotReady();
   response.writeHead(reason === null ? 200 : 503).end(`${reason ?? "ok"}\n`);
 }).listen(7500 + worker, "127.0.0.1");

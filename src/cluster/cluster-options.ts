@@ -8,7 +8,7 @@ import { type CacheSetup, completeOptions, SETUP_OPTIONS } from "../node/setup.t
 import type { Secret } from "./authentication.ts";
 import { isLoopback, readEndpoint } from "./endpoints.ts";
 import { drawUnguessable, machineName } from "./machine.ts";
-import { warn } from "../base/observe/reports.ts";
+import { warn, withFallback } from "../base/observe/reports.ts";
 import type { MemberOptions } from "./member.ts";
 import { createNodeSockets, type TlsIdentity } from "./node-sockets.ts";
 import { withFirstName } from "../policies/index.ts";
@@ -156,7 +156,7 @@ export function readClusterOptions(options: ClusterOptions, ownDisk: Disk | null
   requireWhole("removeAfterMs", removeAfterMs, TIME_MS_MAX);
   requireFunction("onProblem", onProblem);
   requireFunction("onListening", onListening);
-  const report = onProblem ?? warn;
+  const report = withFallback(onProblem ?? warn);
   const secrets = readSecrets(secret, previousSecret);
   if (signal !== undefined && !(signal instanceof AbortSignal)) {
     throw invalid("signal", describe(signal), "an AbortSignal");

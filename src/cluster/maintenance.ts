@@ -185,6 +185,25 @@ export class Maintenance {
     return isTaken;
   }
 
+  /** After `leave` has resolved, returns why the data may still be unavailable or lost, or null. */
+  whyHandoffIsUnsafe(): string | null {
+    const { cache, neighbours, log } = this.options;
+    const { members } = cache.members();
+    if (members.length === 1) return null;
+    if (this.isStopped)
+      return "this node was stopped before it had handed off its data: await leave() before stop()";
+    if (!this.isMember()) return null;
+    const linked = neighbours.linked();
+    const staying = members.filter(({ id }) => {
+      const notice = linked.get(id)?.notice;
+      return notice?.stage === "running" && notice.hasCaughtUp;
+    }).length;
+    // A cluster of two has no better way to restart a node than to rely on the other one.
+    if (staying >= Math.min(majorityOf(members.length), members.length - 1)) return null;
+    const risk = log === null ? "lose its data" : "be unavailable until more return";
+    return `this node has left, and only ${staying} of ${members.length} members remain with their data, so the cluster may ${risk}: stop one node at a time, when it is safe to stop`;
+  }
+
   stop(): void {
     this.isStopped = true;
   }

@@ -87,7 +87,7 @@ export interface ClusterCache extends Cache {
   readonly endpoint: Endpoint;
   /**
    * Turns unready, finishes the calls that were already made, hands off this node's data to the other
-   * members, and then stops. No acknowledged write is lost.
+   * members, and then stops. No acknowledged write is lost, provided that the node is safe to stop.
    * @param options.limitMs the node stops after this time even if the handoff is incomplete. Pending calls
    * get up to half of it. By default they get 5 s, and the handoff gets 10 s plus 1 s for every 5,000
    * records, extended up to tenfold while the peers are still copying.
@@ -329,14 +329,17 @@ class ClusterMember {
     const leftMs = (): number | undefined =>
       limitMs === undefined ? undefined : Math.max(0, Math.ceil(startedMs + limitMs - clock.now().monoMs));
     await calls.drain(clock, limitMs === undefined ? DRAIN_MS : limitMs / 2);
-    await this.leave(running, leftMs());
+    const hasEnded = await this.leave(running, leftMs());
+    const risk = hasEnded ? running.maintenance.whyHandoffIsUnsafe() : null;
+    if (risk !== null) this.report({ code: "members", address: null, message: risk });
     await calls.drain(clock, leftMs() ?? DRAIN_MS);
     if (calls.count === 0) return;
     const message = `this node has stopped with unfinished calls (${calls.count}): stop making calls before leave(), or raise limitMs`;
     this.report({ code: "members", address: null, message });
   }
 
-  async leave({ maintenance, node }: Running, limitMs?: number): Promise<void> {
+  /** Resolves to false after reporting that the handoff timed out or found no peer. */
+  async leave({ maintenance, node }: Running, limitMs?: number): Promise<boolean> {
     const alone = "this node has stopped without having handed over what it held: no other member is there";
     const late = (afterMs: number): string =>
       `this node has stopped after ${afterMs} ms without having handed over all that it held`;
@@ -347,6 +350,7 @@ class ClusterMember {
         : this.clock.sleep(ms(limitMs)).then(() => late(limitMs)),
     ]);
     if (message !== null) this.report({ code: "members", address: null, message });
+    return message === null;
   }
 
   async end(): Promise<void> {

@@ -29,15 +29,28 @@ export async function requireSafeToStop(
 
 async function askNode(host: string, port: number): Promise<string | null> {
   try {
-    const signal = AbortSignal.timeout(RESPONSE_MS_MAX);
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      get({ host, port, path: "/safe-to-stop", signal }, resolve).on("error", reject);
-    });
-    const body = (await text(response)).trim();
-    if (response.statusCode === 200 && body === "ok") return null;
-    if (response.statusCode === 503) return body;
+    const { isOk, status, body } = await getPage(host, port, "/safe-to-stop");
+    if (isOk) {
+      // Many applications have a health port that responds with "ok" whatever the path is.
+      if (!(await getPage(host, port, "/no-such-page")).isOk) return null;
+      return `${host}:${port} also responds with "ok" to unknown paths, so it may not have run the check. Check --http-port, or make that server return 404 for them`;
+    }
+    if (status === 503) return body;
     return `${host}:${port} does not have this check. If it runs an earlier release, check /readyz of all members instead`;
   } catch (error) {
     return `cannot ask ${host}:${port}: ${messageOf(error)}. Check that the node runs, and check --host and --http-port`;
   }
+}
+
+async function getPage(
+  host: string,
+  port: number,
+  path: string,
+): Promise<{ isOk: boolean; status: number | undefined; body: string }> {
+  const signal = AbortSignal.timeout(RESPONSE_MS_MAX);
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    get({ host, port, path, signal }, resolve).on("error", reject);
+  });
+  const body = (await text(response)).trim();
+  return { isOk: response.statusCode === 200 && body === "ok", status: response.statusCode, body };
 }

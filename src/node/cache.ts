@@ -17,7 +17,7 @@ import {
   requireFilters,
 } from "../base/observe/audit-log.ts";
 import { Latencies, type LatencyReports } from "../base/observe/latencies.ts";
-import { warn } from "../base/observe/reports.ts";
+import { warn, withFallback } from "../base/observe/reports.ts";
 import type { StatisticsReport } from "../base/observe/statistics.ts";
 import type { EventFilters, EventListener } from "../base/observe/subscriptions.ts";
 import { type CacheState, reportStatistics } from "../base/state.ts";
@@ -201,7 +201,8 @@ export function createCache(options?: CacheSetup): Cache {
  */
 export function watched(cache: Cache, setup: CacheSetup | undefined): Cache {
   const onProblem = setup?.onProblem ?? (setup?.clock === undefined ? warn : null);
-  if (onProblem !== null) lifecycleOf(cache).watchEmbedded(cache, onProblem, folderOf(setup?.disk));
+  if (onProblem !== null)
+    lifecycleOf(cache).watchEmbedded(cache, withFallback(onProblem), folderOf(setup?.disk));
   return cache;
 }
 
