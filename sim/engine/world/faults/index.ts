@@ -81,7 +81,7 @@ export const faultSchema = z.discriminatedUnion(
 export type Fault = z.infer<typeof faultSchema>;
 export type { AnyFaultKind };
 
-const BY_NAME = new Map(faultKinds.map((each) => [each.kind, each]));
+const BY_NAME: ReadonlyMap<string, AnyFaultKind> = new Map(faultKinds.map((each) => [each.kind, each]));
 
 export function faultKind(kind: string): AnyFaultKind | undefined {
   return BY_NAME.get(kind);
