@@ -38,6 +38,7 @@ import { loadFuzzEntry, needsFuzzEntry } from "./workload/api/fuzz-entry.ts";
 import { cacheWorkload } from "./workload/index.ts";
 import { clockBoundsOf, isJoining } from "./adapter/incarnation.ts";
 import { withLeadership } from "./adapter/leadership.ts";
+import { isReserved } from "../../src/node/dispatch.ts";
 import { BACKGROUND, createMessageNamer, ownKindOf } from "./adapter/message-names.ts";
 import { reportsStatus } from "./adapter/cache-status.ts";
 import { hasFault } from "./adapter/uses.ts";
@@ -110,6 +111,7 @@ export function createCacheSystem(
     backgroundMessages: BACKGROUND,
     kindOf: messageTypeOf,
     ownKindOf,
+    isReserved,
     createMessageNamer,
     workOf: workOfFrame,
     exchangeOf,

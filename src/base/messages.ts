@@ -344,6 +344,6 @@ export function isReply(message: Message): message is ReplyMessage {
 /** The `kind` of a policy request that carries a question: see `src/operations/questions.ts`. */
 export const QUESTION = "question";
 
-export function isQuestion({ kind }: PolicyRequest): boolean {
+export function isQuestion({ kind }: { kind: string }): boolean {
   return kind === QUESTION;
 }

@@ -65,7 +65,7 @@ export function createAnswers(options: DispatcherOptions): RequestDispatcher {
 
   function isServedWhenRetired(request: RequestMessage): boolean {
     if (request.type !== "policy") return SERVED_WHEN_RETIRED.has(request.type);
-    return policy.retire !== undefined && !isBarrier(request) && !isQuestion(request) && !isLoadTurn(request);
+    return policy.retire !== undefined && !isReserved(request);
   }
 
   return (from, request) => {
@@ -113,3 +113,6 @@ export function createAnswers(options: DispatcherOptions): RequestDispatcher {
     }
   };
 }
+
+export const isReserved = (message: { kind: string }): boolean =>
+  isBarrier(message) || isQuestion(message) || isLoadTurn(message);

@@ -50,7 +50,7 @@ interface Turn {
   readonly waiting: Map<string, TurnRequest>;
 }
 
-export function isLoadTurn({ kind }: PolicyRequest): boolean {
+export function isLoadTurn({ kind }: { kind: string }): boolean {
   return kind === TAKE || kind === END;
 }
 

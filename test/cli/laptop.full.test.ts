@@ -85,7 +85,7 @@ test("on PGlite the verdict warns that it cannot find transaction races, and --c
   expect(recorded).toMatchObject({ code: 0, output: expect.stringContaining("it runs on PGlite") });
   expect(await search()).toMatchObject({
     code: 0,
-    stdout: expect.stringMatching(/^OK: .*unable to find .*races between transactions/m),
+    stdout: expect.stringMatching(/\bOK: .*unable to find .*races\sbetween\stransactions/s),
   });
   expect(await search("--container")).toMatchObject(FOUND_RACE);
   expect(dockerfile()).toContain("apt-get install --yes postgresql redis-server");

@@ -6,6 +6,7 @@ import type {
   TrialCounts,
   FaultCount,
   RaceCount,
+  SkippedRequest,
 } from "./count-schemas.ts";
 import { TRIAL_FAULTS } from "./trials.ts";
 import { sortedNames } from "../../engine/contract/tested.ts";
@@ -31,6 +32,9 @@ export const trialNames = (
   rows: readonly { tally: Counted }[],
   list: "writes" | "searched" | "uncaptured" | "untestedLimits",
 ): string[] => [...new Set(rows.flatMap(({ tally }) => trialCountsOf(tally)?.[list] ?? []))];
+
+export const skippedIn = (rows: readonly { tally: Counted }[]): SkippedRequest[] =>
+  rows.flatMap(({ tally }) => trialCountsOf(tally)?.skipped ?? []);
 
 /** The number of a tally's seeds that actually ran, excluding those that `--changed` skipped. */
 export const runCountOf = (tally: Counted): number =>

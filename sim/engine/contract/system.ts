@@ -55,6 +55,8 @@ interface Messaging {
    * `message-kinds`, the message has both this kind and the one from `kindOf`.
    */
   readonly ownKindOf?: (frame: Uint8Array) => string | null;
+  /** Whether such a kind belongs to the system, and not to the policy. */
+  readonly isReserved?: (message: { kind: string }) => boolean;
   /**
    * Returns a function that names each message of one run, so that `aimed` faults can target messages by
    * name. That function returns null for a message that such faults ignore.

@@ -207,7 +207,7 @@ export function collectStatistics(
   };
 }
 
-export function collectBehaviour({ world, observed: { behaviour } }: Simulation): Behaviour {
+export function collectBehaviour({ system, world, observed: { behaviour } }: Simulation): Behaviour {
   for (const [probe, count] of world.hooks.hits) behaviour.counted(`probe/${probe}`, count);
   for (const detour of world.hooks.taken) behaviour.happened(`detour/${detour}`);
   for (const point of world.hooks.sprung) behaviour.happened(`crash point/${point}`);
@@ -215,7 +215,7 @@ export function collectBehaviour({ world, observed: { behaviour } }: Simulation)
     if (kind !== null) behaviour.counted(`message/${kind}`, count);
   }
   for (const [kind, count] of world.network.ownKinds) {
-    behaviour.happened(sendFeature(kind));
+    if (!system.isReserved?.({ kind })) behaviour.happened(sendFeature(kind));
     behaviour.counted(`message/${kind}`, count + (world.network.kinds.get(kind) ?? 0));
   }
   return behaviour.result();

@@ -6,7 +6,7 @@ import type { FaultCount, RaceCount } from "../../campaign/trials/count-schemas.
 import { mergeRoutes, type Route } from "../../engine/contract/tested.ts";
 import type { TrialFault } from "../../campaign/trials/trials.ts";
 import type { CampaignRow } from "../../campaign/search/ledger.ts";
-import { trialCountsOf } from "../../campaign/trials/trial-tally.ts";
+import { skippedIn } from "../../campaign/trials/trial-tally.ts";
 import { faultTablesOf, severityOf } from "./fault-table.ts";
 
 export interface RouteRow {
@@ -34,7 +34,7 @@ export function routeTableOf(rows: readonly CampaignRow[]): RouteTable {
   const routes = mergeRoutes(tallies.flatMap((tally) => tally.routes ?? []));
   const races = tallies.flatMap((tally) => tally.races?.table ?? []);
   const sequences = tallies.flatMap((tally) => tally.scaleOut?.table ?? []);
-  const skips = tallies.flatMap((tally) => trialCountsOf(tally)?.skipped ?? []);
+  const skips = skippedIn(rows);
   const { faults, rows: ofFaults } = faultTablesOf(rows)[0] ?? { faults: [], rows: [] };
   const requests = new Set(
     [...routes, ...races, ...ofFaults, ...sequences, ...skips].map(({ request }) => request),

@@ -1,5 +1,6 @@
 /** Summarizes which operations of a service worked, and which kinds of bugs a campaign looked for. */
-import type { ListedTested, TrialCounts } from "../../campaign/trials/count-schemas.ts";
+import type { ListedTested } from "../../campaign/trials/count-schemas.ts";
+import { READ } from "../../campaign/report/campaign/accounts.ts";
 import { listLine } from "../../campaign/report/campaign/tested-lines.ts";
 import { shortList } from "../../engine/check/wording.ts";
 import { mergeRoutes, mergeTested } from "../../engine/contract/tested.ts";
@@ -9,10 +10,8 @@ import { BUG_KINDS } from "../machine-file/tested/bug-kinds.ts";
 import type { CampaignRow } from "../../campaign/search/ledger.ts";
 import type { Page } from "../../campaign/report/text/page.ts";
 import { count } from "../../campaign/report/text/units.ts";
-import { trialCountsOf, ordersInAllOf, trialNames } from "../../campaign/trials/trial-tally.ts";
+import { ordersInAllOf, skippedIn, trialNames } from "../../campaign/trials/trial-tally.ts";
 
-/** A list names the writes first, because any of them might be the one that a pull request added. */
-const READ = /^(?:GET|HEAD) /;
 /** Reported as untested if some runs skip the service's first startup by beginning from its saved state. */
 const FIRST_START = "bugs in the first start";
 const SCALE_OUT_BUGS = "scale-out bugs";
@@ -29,13 +28,9 @@ export function listedTested(rows: readonly CampaignRow[]): ListedTested[] {
     const others = mergeRoutes(own.flatMap(({ tally }) => tally.routes ?? [])).filter(
       (each) => !each.hasWorked,
     );
-    const neverAccepted = new Set(
-      own
-        .flatMap(({ tally }) => trialCountsOf(tally)?.skipped ?? [])
-        .flatMap(({ request, why }) => (why.startsWith("never accepted") ? request : [])),
-    );
+    const rejected = skippedIn(own).filter(({ why }) => why.startsWith("never accepted"));
     const neverWorked = others.flatMap(({ request, refusals }) =>
-      refusals.length > 0 || neverAccepted.has(request) ? request : [],
+      refusals.length > 0 || rejected.some((each) => each.request === request) ? request : [],
     );
     const neverSent = others.flatMap(({ request }) => (neverWorked.includes(request) ? [] : request));
     const kinds = [
@@ -61,21 +56,17 @@ export function listedTested(rows: readonly CampaignRow[]): ListedTested[] {
 function searchedIn(rows: readonly CampaignRow[]): Partial<ListedTested> {
   const [writes, searched] = [trialNames(rows, "writes"), trialNames(rows, "searched")];
   const notSearched = writes.filter((label) => !searched.includes(label));
-  const [races] = rows.flatMap(({ tally }) => tally.races ?? []);
-  const [faults] = rows.flatMap(({ tally }) => tally.faults ?? []);
-  const [scaleOut] = rows.flatMap(({ tally }) => tally.scaleOut ?? []);
+  const counts = (["races", "faults", "scaleOut"] as const).flatMap((field) => {
+    const own = rows.find(({ tally }) => tally[field])?.tally[field];
+    return own
+      ? [[field, { ...without(own, "ordersExpected"), ordersInAll: ordersInAllOf(own) }] as const]
+      : [];
+  });
   return {
     ...(writes.length > 0 && { searchedWriteCount: writes.length - notSearched.length, notSearched }),
-    ...(races !== undefined && { races: listedCounts(races) }),
-    ...(faults !== undefined && { faults: listedCounts(faults) }),
-    ...(scaleOut !== undefined && { scaleOut: listedCounts(scaleOut) }),
+    ...Object.fromEntries(counts),
   };
 }
-
-const listedCounts = <Counts extends TrialCounts>(counts: Counts) => ({
-  ...without(counts, "ordersExpected"),
-  ordersInAll: ordersInAllOf(counts),
-});
 
 /** Replaces the untested kinds of bugs that need random faults with one phrase. */
 function withRandomFaultKindsJoined(kinds: string[]): string[] {
@@ -126,6 +117,7 @@ export function scopeLines(rows: readonly CampaignRow[], page: Page): string[] {
     ...list("Accepted by the service, but no effect was seen", withoutEffect),
     ...list(
       "Never sent",
+      // Writes come first, because a pull request might have added any of them.
       tested.neverSent?.toSorted((a, b) => Number(READ.test(a)) - Number(READ.test(b))),
     ),
     ...list(

@@ -51,6 +51,7 @@ export class AfterEffects {
   private readonly untouched = new Map<PlanOperation, Observation>();
   /** The operations whose responses have contained cached or in-memory values. */
   private readonly cachedReads = new Set<string>();
+  private readonly shownFromMemory = new Set<string>();
 
   constructor(runner: TrialRunner, isIgnored: (table: string) => boolean) {
     this.runner = runner;
@@ -108,10 +109,14 @@ export class AfterEffects {
       this.variation.learn(atFirst, await this.observe([], reads, 1000));
     const again = await this.observe([request], isRead ? [] : reads, isRead ? 0 : LONGEST_MS);
     if (sentCallsIn(again).length !== 1) return false;
-    const isRemembered = !isRead && (await this.isKeptInMemory(again, reads, atFirst));
+    const isRemembered = !isRead && (await this.isKeptInMemory(request, again, reads, atFirst));
     await (isRead ? this.addRead(first, reads) : this.addWrite({ ...first, isRemembered }, again));
     return true;
   }
+
+  /** Whether a write changes state, but none that a trial can compare. */
+  readonly isUnseen = ({ isRemembered, writes, request }: Surveyed): boolean =>
+    isRemembered && writes.size === 0 && !this.shownFromMemory.has(request.f);
 
   private async addRead(first: Surveyed, reads: readonly PlanOperation[]): Promise<void> {
     const { request } = first;
@@ -131,6 +136,7 @@ export class AfterEffects {
    * state right after setup
    */
   private async isKeptInMemory(
+    { f }: PlanOperation,
     again: Observation,
     reads: readonly PlanOperation[],
     atFirst: Observation | undefined,
@@ -144,6 +150,7 @@ export class AfterEffects {
       if (this.showsUntouched(read, { ...only(again), effects: [] }, usual)) continue;
       if (this.showsUntouched(read, await this.observe([], [read]), usual)) continue;
       isRemembered = true;
+      this.shownFromMemory.add(f);
       this.cachedReads.add(read.f);
     }
     if (isRemembered) this.runner.requireEmptyMemory();

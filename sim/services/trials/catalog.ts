@@ -2,7 +2,13 @@
 import { firstGap } from "../../engine/contract/account.ts";
 import { isCauseText } from "../../campaign/trials/trial-cause.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
-import { PARTIAL_FAILURES, RACES, SCALE_OUT, type TrialScenario } from "../../campaign/trials/trials.ts";
+import {
+  PARTIAL_FAILURES,
+  RACES,
+  SCALE_OUT,
+  type TrialScenario,
+  UNFOLLOWED,
+} from "../../campaign/trials/trials.ts";
 import type { CatalogObligation, TrialCatalog } from "./trial-catalog.ts";
 import { noteOf } from "../workloads/generated-workload.ts";
 import { listPlaces } from "./faults/places.ts";
@@ -54,7 +60,8 @@ interface Listing extends CatalogOptions {
 interface Listed {
   readonly pairs: readonly ListedPair[];
   /** The operations that may lack test cases, because the time budget ended. */
-  readonly cut?: Listing["races"]["unfinished"];
+  readonly cut?: readonly string[];
+  readonly unfollowed?: readonly string[];
   readonly notes?: readonly string[];
 }
 
@@ -84,14 +91,19 @@ export async function findPairs(site: Site, options: CatalogOptions): Promise<Tr
   );
   survey.isStopped = options.isOutOfTime ?? survey.isStopped;
   const coldStarts = listColdStarts(site, survey);
-  const { places, notes } = await listPlaces(runner, survey, { labelOf, isIgnored, webhooks, critical });
+  const { places, notes, unfollowed } = await listPlaces(runner, survey, {
+    labelOf,
+    isIgnored,
+    webhooks,
+    critical,
+  });
   const jobs = await listJobs(runner, survey, schedule, isIgnored);
-  const cut = [...survey.unfinished].map((f) => ({ f, why: "cut short by --time-budget" }));
+  const cut = [...survey.unfinished];
   const { ignoredTables, bookkeeping } = leftOut[RACES];
   const ofRaces = { isIgnored: stateFilter(ignoredTables).isIgnored, userCount, labelOf, bookkeeping };
   const races = listsRaces
     ? await listRaces(survey, ofRaces, options)
-    : { pairs: [], firstCount: 0, isFirstStage: false, obligations: [], unfinished: [] };
+    : { pairs: [], firstCount: 0, isFirstStage: false, obligations: [] };
   const uncaptured = await runner.effects.uncaptured();
   const listing = { ...options, runner, system, leftOut, races, uncaptured };
 
@@ -102,11 +114,16 @@ export async function findPairs(site: Site, options: CatalogOptions): Promise<Tr
     ...(places.length > 0 ? coldStarts : []),
   ];
   const catalogs = [
-    catalogOf(listing, PARTIAL_FAILURES, { pairs: faults, cut, notes: [...notes, ...jobs.notes] }),
+    catalogOf(listing, PARTIAL_FAILURES, {
+      pairs: faults,
+      cut,
+      unfollowed,
+      notes: [...notes, ...jobs.notes],
+    }),
   ];
   if (listsRaces) {
     const pairs = [...races.pairs, ...jobs.overlaps, ...listSimultaneous(survey, races.pairs)];
-    catalogs.push(catalogOf(listing, RACES, { pairs, cut: races.unfinished, notes: jobs.notes }));
+    catalogs.push(catalogOf(listing, RACES, { pairs, cut: [...survey.unfinished], notes: jobs.notes }));
   }
   const sequences = [
     ...listSequences(survey, sources, runner.setup),
@@ -118,7 +135,7 @@ export async function findPairs(site: Site, options: CatalogOptions): Promise<Tr
 function catalogOf(
   listing: Listing,
   scenario: TrialScenario,
-  { pairs, cut = [], notes = [] }: Listed,
+  { pairs, cut = [], unfollowed = [], notes = [] }: Listed,
 ): TrialCatalog {
   const { runner, system, leftOut, readyMs, labelOf, settings, uncaptured } = listing;
   const { firstCount, isFirstStage, obligations } = listing.races;
@@ -142,6 +159,11 @@ function catalogOf(
   // Hand-written operations may depend on any setup request without referencing it, so they get the whole
   // setup.
   const needsWholeSetup = (settings.races?.setup ?? []).length > 0 || scenario === SCALE_OUT;
+  const gaps = [...unfollowed.map((request) => ({ request, why: UNFOLLOWED })), ...system.skipped(tried)];
+  const skipped = [
+    ...cut.map((f) => ({ request: labelOf(f), why: "cut short before all trials were listed" })),
+    ...gaps,
+  ];
   const isCut = cut.length > 0;
   // If the listing was cut short, keep only its first stage: a complete listing would number the later pairs
   // differently.
@@ -172,11 +194,10 @@ function catalogOf(
           : system.setupOf(each, isIgnored),
     })),
     requests,
-    skipped: [...cut.map(({ f, why }) => ({ request: labelOf(f), why })), ...system.skipped(tried)],
+    skipped,
     notes: [
-      ...noteOf(
-        "the time budget ended before all pairs of these requests were listed",
-        isFirstStage ? [] : [...new Set(cut.map(({ f }) => labelOf(f)))],
+      ...[...groupBy(isFirstStage ? gaps : skipped, ({ why }) => why)].flatMap(([why, same]) =>
+        noteOf(why, [...new Set(same.map(({ request }) => request))]),
       ),
       ...system.notes(scenario, tried),
       ...noteOf(

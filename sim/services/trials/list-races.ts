@@ -30,8 +30,6 @@ interface ListedRaces {
   readonly firstCount: number;
   readonly isFirstStage: boolean;
   readonly obligations: readonly Obligation[];
-  /** The operations that may lack pairs, because the listing was cut short. */
-  readonly unfinished: readonly { readonly f: string; readonly why: string }[];
 }
 
 export async function listRaces(
@@ -47,9 +45,7 @@ export async function listRaces(
   survey.isStopped = () => endsEarly || isOutOfTime();
   const { pairs, obligations } = await list.addRest();
 
-  const why = endsEarly
-    ? "the search ended before all competing requests were found"
-    : "time ran out before all competing requests were found";
+  const why = "the search ended before all competing requests were found";
   const unfinished = survey.operations.filter(({ request }) => survey.unfinished.has(request.f));
   // Whether a competing request may be missing, because listing was cut short for a route that writes to this
   // table.
@@ -65,6 +61,5 @@ export async function listRaces(
     obligations: obligations.map((each) =>
       mayLackRival(each) ? { ...each, rivals: [notTested(why)] } : each,
     ),
-    unfinished: [...survey.unfinished].map((f) => ({ f, why })),
   };
 }

@@ -1,8 +1,7 @@
 /** Sends a system's setup, probes its operations, and reports which of them the searches cannot use. */
 import type { SkippedRequest } from "../../campaign/trials/count-schemas.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
-import { groupBy } from "../../engine/kernel/collections.ts";
-import { RACES, type TrialScenario } from "../../campaign/trials/trials.ts";
+import { RACES, type TrialScenario, UNSEEN } from "../../campaign/trials/trials.ts";
 import type { SurveyedRequests } from "./trial-catalog.ts";
 import { noteOf } from "../workloads/generated-workload.ts";
 import { LOG_IN, type RequestSource } from "../workloads/request-source.ts";
@@ -156,30 +155,23 @@ export class SystemSurvey {
     const because = (why: string) => (f: string) => ({ request: labelOf(f), why });
     const untried = this.rejected.filter(([f]) => !this.isRepeat(f) && !tried.has(f));
     return [
-      ...untried.map(([f, answer]) => ({
-        request: labelOf(f),
-        why: withRejection("never accepted", answer),
-      })),
+      ...untried.map(([f, answer]) => because(withRejection("never accepted", answer))(f)),
+      ...this.labelsWhere((each) => isPlainWrite(each) && this.survey.afterEffects.isUnseen(each)).map(
+        (request) => ({ request, why: UNSEEN }),
+      ),
       ...this.survey.composite.map(because("not a single request")),
-      ...this.overLimit.operations.map(because(`beyond the limit of ${OPERATIONS_MAX} operations`)),
-      ...[...groupBy(this.overLimit.repeats, labelOf)].map(([request, { length }]) => ({
-        request,
-        why: `${length} beyond the limit of ${REPEATED_MAX} repeated requests`,
-      })),
+      ...this.overLimit.operations.map(
+        because(`beyond the limit of ${OPERATIONS_MAX} operations (see exclude)`),
+      ),
+      ...this.overLimit.repeats.map(because(`beyond the limit of ${REPEATED_MAX} repeated requests`)),
     ];
   }
 
-  /** Explains each operation that the search leaves out. @param tried the operations that the search sends */
+  /** Explains the limits that `skipped` does not list. @param tried the operations that the search sends */
   notes(scenario: TrialScenario, tried: ReadonlySet<string>): string[] {
-    const { labelOf } = this.inputs;
-    const { operations, repeats } = this.overLimit;
     const isRejected = (f: string): boolean =>
       !this.isRepeat(f) && this.rejected.some(([each]) => each === f);
     return [
-      ...noteOf(
-        "never accepted, so not tried",
-        this.rejectionsWhere((f) => isRejected(f) && !tried.has(f)),
-      ),
       ...noteOf(
         "never accepted, but tried, since the service stores something when it rejects them",
         this.rejectionsWhere((f) => isRejected(f) && tried.has(f)),
@@ -191,15 +183,6 @@ export class SystemSurvey {
         this.labelsWhere(
           ({ isOnlyForRaces, request: { f } }) => isOnlyForRaces && !tried.has(f) && !isRejected(f),
         ),
-      ),
-      ...noteOf(
-        "these operations are not searched, since they do not send exactly one request",
-        this.survey.composite.map(labelOf),
-      ),
-      ...noteOf(`beyond the limit of ${OPERATIONS_MAX} operations (see exclude)`, operations.map(labelOf)),
-      ...noteOf(
-        `not searched, beyond the limit of ${REPEATED_MAX} repeated requests (${repeats.length} in all)`,
-        [...new Set(repeats.map(labelOf))],
       ),
       ...noteOf(
         "these repeated requests were rejected in their recorded state",

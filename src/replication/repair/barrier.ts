@@ -53,7 +53,7 @@ const FENCED = "fenced";
 /** The number of unanswered requests per node whose responses are still accepted. */
 const ASKED_MAX = 3;
 
-export function isBarrier({ kind }: PolicyRequest): boolean {
+export function isBarrier({ kind }: { kind: string }): boolean {
   return kind === KIND;
 }
 

@@ -126,8 +126,8 @@ test("if time runs out while listing requests to race, those found so far are ke
   expect(cut.sentCount).toBeLessThan(whole.sentCount);
   expect(cut.isCut).toBe(true);
   expect(cut.pairs.slice(0, 3)).toEqual(whole.pairs.slice(0, 3));
-  const unfinished = { request: "POST /c", why: "time ran out before all competing requests were found" };
-  expect(cut.skipped).toContainEqual(unfinished);
+  const unfinished = { request: "POST /c", why: "the search ended before all competing requests were found" };
+  expect(cut.skipped).toContainEqual({ request: "POST /c", why: "cut short before all trials were listed" });
   expect(cut.obligations).toContainEqual(expect.objectContaining(unfinished));
   expect(defined(whole.obligations).map(({ why }) => why)).toEqual([undefined, undefined, undefined]);
 });
@@ -154,7 +154,10 @@ test("if time runs out while planning faults, each route keeps one race to test,
   const [faults, races] = [defined(catalogs[0]), defined(catalogs[1])];
   expect([faults.isCut, races.isCut]).toEqual([true, true]);
   expect([...new Set(faults.pairs.flatMap((pair) => pair.routes ?? []))]).toEqual(["POST /a"]);
-  expect(faults.skipped).toContainEqual({ request: "POST /c", why: "cut short by --time-budget" });
+  expect(faults.skipped).toContainEqual({
+    request: "POST /c",
+    why: "cut short before all trials were listed",
+  });
   expect(races.pairs.slice(0, 3).map((pair) => pair.routes)).toEqual(
     TABLES.map((table) => [`POST /${table}`, `POST /${table}`]),
   );

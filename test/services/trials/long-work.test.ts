@@ -46,9 +46,7 @@ test("faults are injected at each step of long-running background work", async (
 
 test("background work that exceeds the time limit gets no faults, and a note says so", async () => {
   const { notes } = await catalogOf("partial-failures", inSteps(HOUR));
-  expect(notes).toContainEqual(
-    expect.stringMatching(/^no faults are injected into the background work.*: POST \/a$/),
-  );
+  expect(notes).toContainEqual(expect.stringMatching(/^followed by background work.*: POST \/a$/));
 });
 
 test("background work started by the setup is not attributed to a request", async () => {

@@ -116,6 +116,9 @@ describe("probing each route before a search", () => {
     expect(
       survey.operations.filter(({ isRemembered }) => isRemembered).map(({ request }) => request.f),
     ).toEqual(["POST /shown", "POST /once"]);
+    expect(survey.operations.filter(survey.afterEffects.isUnseen)).toMatchObject([
+      { request: { f: "POST /once" } },
+    ]);
   });
 
   test("does not take a field that a read updates without waiting for state in memory", async () => {
@@ -321,7 +324,8 @@ describe("the list of requests that a search will test", () => {
     ]);
     expect(notes).toEqual(
       [
-        /^never accepted, so.*\/b.*\/c/,
+        /^never accepted.*403.*\/b/,
+        /^never accepted.*body.*\/c/,
         /^no faults are injected.*have no effect.*: POST \/d$/,
         /^these routes were not recognized as webhooks.*partialFailures.webhooks.*: POST \/a$/,
         /^accepted by.*: POST \/a$/,

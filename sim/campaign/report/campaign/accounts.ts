@@ -14,8 +14,8 @@ import { HIT_FEATURE } from "../../../engine/contract/program-steps.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import type { ListedCases } from "../../search/document/document.ts";
 import type { CampaignRow } from "../../search/ledger.ts";
-import { ordersInAllOf, trialCountsOf, trialNames } from "../../trials/trial-tally.ts";
-import { UNSURVEYED } from "../../trials/trials.ts";
+import { ordersInAllOf, skippedIn, trialCountsOf, trialNames } from "../../trials/trial-tally.ts";
+import { UNFOLLOWED, UNSEEN, UNSURVEYED } from "../../trials/trials.ts";
 import { count, span } from "../text/units.ts";
 import { namesOf } from "./warnings.ts";
 
@@ -26,6 +26,7 @@ interface SearchAccount extends Account {
   readonly headline: (share: string) => string;
 }
 
+export const READ = /^(?:GET|HEAD) /;
 const NOT_RUN = notTested("the campaign did not reach them");
 
 /** @param rows the rows of one policy or variant */
@@ -99,20 +100,17 @@ function aimedSteps(rows: Rows): SearchAccount {
 
 export function writeRoutes(rows: Rows): SearchAccount {
   const searched = trialNames(rows, "searched");
-  const skipped = rows.flatMap(({ tally }) => trialCountsOf(tally)?.skipped ?? []);
-  const unsurveyed = skipped.flatMap(({ request, why }) => (why === UNSURVEYED ? request : []));
-  const resultOf = (name: string): CaseResult =>
-    unsurveyed.includes(name)
-      ? notTested(`they were ${UNSURVEYED}`)
-      : searched.includes(name)
-        ? TESTED
-        : notTested("no trial of them reached a verdict");
+  const gaps = skippedIn(rows).filter(
+    ({ request, why }) =>
+      [UNSURVEYED, UNFOLLOWED, UNSEEN].includes(why) || !(searched.includes(request) || READ.test(request)),
+  );
+  const results = new Map<string, CaseResult>();
+  for (const name of trialNames(rows, "writes"))
+    results.set(name, searched.includes(name) ? TESTED : notTested("no trial of them reached a verdict"));
+  for (const { request, why } of gaps) results.set(request, notTested(`they were ${why}`));
   return {
     noun: "routes that change data",
-    cases: Array.from(new Set([...trialNames(rows, "writes"), ...unsurveyed]), (name) => ({
-      name,
-      ...resultOf(name),
-    })),
+    cases: Array.from(results, ([name, result]) => ({ name, ...result })),
     headline: (share) => `Writes searched: ${share}`,
   };
 }

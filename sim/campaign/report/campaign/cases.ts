@@ -1,4 +1,5 @@
 import { expectationOf } from "../../../engine/check/measures/expectations.ts";
+import { firstGap } from "../../../engine/contract/account.ts";
 import { isInvariantFile } from "../../../engine/contract/invariant-file.ts";
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
 import { type CampaignDocument, documentFindings, type DocumentRow } from "../../search/document/document.ts";
@@ -16,6 +17,7 @@ import { commandLine, releaseFlags, replayCommand, overrideFlags } from "../text
 import { type Diagnosis, type FindingStory, ownStoryOf } from "../../search/diagnosis.ts";
 import { counted } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
+import { listedAccounts } from "./accounts.ts";
 import { causeSentences } from "./cause-text.ts";
 import { groupNotes, groupSeeds } from "./group-text.ts";
 
@@ -80,7 +82,7 @@ export function casesOf(document: CampaignDocument, { news, known }: BaselineCom
   };
   // A single shard cannot judge a performance bound that applies to all of the campaign's runs together.
   const isPart = document.campaign.shard !== null;
-  return document.rows.flatMap((row) => {
+  const ofRows = document.rows.flatMap((row) => {
     const own = findingsIn(row, unexpected);
     const caseOf = (name: string, findings: readonly Finding[]): Case => ({
       scenario: row.scenario,
@@ -117,6 +119,12 @@ export function casesOf(document: CampaignDocument, { news, known }: BaselineCom
         .map(({ bound }) => caseOf(bound, broken("bound", bound))),
     ];
   });
+  const left = listedAccounts(document.rows).flatMap(({ policy, noun, cases }): Case | [] =>
+    firstGap(cases)
+      ? { scenario: "cases left", policy, name: `some ${noun}`, status: "untested", problems: [], file: "" }
+      : [],
+  );
+  return [...ofRows, ...left];
 }
 
 function statusOf(

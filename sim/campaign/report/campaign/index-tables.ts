@@ -37,13 +37,18 @@ export function keptPlansSection({ keptPlans: plans }: CampaignDocument): string
 ${items.join("\n")}</section>`;
 }
 
+const jobColumns = (rows: CampaignDocument["rows"]) =>
+  ["scenario", subjectTitle(rows.map((row) => row.policy))].map((title) => ({
+    title,
+    kind: "text" as const,
+  }));
+
 /** The results table, with one row per scenario and policy: the verdict, then how much was run. */
 export function rowsTable({ rows }: CampaignDocument, findings: readonly Finding[]): string {
   return htmlTable({
     label: "Scenarios and policies",
     columns: [
-      { title: "scenario", kind: "text" },
-      { title: subjectTitle(rows.map((row) => row.policy)), kind: "text" },
+      ...jobColumns(rows),
       { title: "verdict", kind: "fact" },
       { title: "broken (seeds)", kind: "text" },
       { title: "seeds", kind: "number" },
@@ -84,8 +89,7 @@ export function gatesSection({ rows, campaign }: CampaignDocument): string {
   const table = htmlTable({
     label: title,
     columns: [
-      { title: "scenario", kind: "text" },
-      { title: subjectTitle(rows.map((row) => row.policy)), kind: "text" },
+      ...jobColumns(rows),
       { title: "bound", kind: "fact" },
       { title: "verdict", kind: "fact" },
       { title: "measured", kind: "fact" },
@@ -112,8 +116,7 @@ export function recoveriesSection({ rows }: CampaignDocument): string {
   const table = htmlTable({
     label: "Recovery",
     columns: [
-      { title: "scenario", kind: "text" },
-      { title: subjectTitle(rows.map((row) => row.policy)), kind: "text" },
+      ...jobColumns(rows),
       { title: "fault", kind: "fact" },
       { title: "runs", kind: "number" },
       { title: "p50", kind: "number" },

@@ -35,7 +35,7 @@ export function junitXml(
     return text === "" ? [] : [`    <system-out>${content(text)}</system-out>`];
   };
   const lines = [...groupBy(cases, ({ scenario }) => scenario)].flatMap(([scenario, own]) => [
-    `  <testsuite name="${attribute(scenario)}" ${counts(own)} time="${secondsOf(document, scenario)}">`,
+    `  <testsuite name="${attribute(scenario)}" ${totals(own, 0)} skipped="${own.filter(({ status }) => status in SKIPPED).length}" time="${secondsOf(document, scenario)}">`,
     ...own.flatMap((each) => testcase(each)),
     ...outputOf(scenario),
     "  </testsuite>",
@@ -88,15 +88,6 @@ function keptPlanCase(plan: KeptPlan): string[] {
     `      <failure type="${plan.from}" message="${attribute(plan.summary)}">${content(text)}</failure>`,
     "    </testcase>",
   ];
-}
-
-/**
- * The count attributes of a `<testsuite>`. Unlike the root `<testsuites>` element, it has a `skipped`
- * attribute.
- */
-function counts(cases: readonly Case[]): string {
-  const skipped = cases.filter(({ status }) => status in SKIPPED).length;
-  return `${totals(cases, 0)} skipped="${skipped}"`;
 }
 
 function totals(cases: readonly Case[], keptCount: number): string {

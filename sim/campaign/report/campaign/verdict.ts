@@ -2,7 +2,7 @@ import { countCases } from "../../../engine/contract/account.ts";
 import { shareText } from "../text/account-text.ts";
 import { listedAccounts } from "./accounts.ts";
 import { listed, shortList } from "../../../engine/check/wording.ts";
-import { groupBy } from "../../../engine/kernel/collections.ts";
+import { groupBy, sumOf } from "../../../engine/kernel/collections.ts";
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
 import type { CampaignDocument } from "../../search/document/document.ts";
 import type { CampaignReport } from "../../search/ledger.ts";
@@ -61,8 +61,8 @@ export function verdictText(document: CampaignDocument, comparison: BaselineComp
   const { rows, keptPlans, stoppedBy } = document;
   const { news, known } = groupCompared(comparison);
   const problems = news.length + keptPlans.length;
-  const runs = rows.reduce((sum, { tally }) => sum + runCountOf(tally), 0);
-  const virtualUs = rows.reduce((sum, { tally }) => sum + tally.virtualUs, 0);
+  const runs = sumOf(rows, ({ tally }) => runCountOf(tally));
+  const virtualUs = sumOf(rows, ({ tally }) => tally.virtualUs);
   const old = known.length > 0 ? `, ${known.length} known` : "";
   const verdict =
     problems > 0

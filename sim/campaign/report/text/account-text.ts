@@ -13,7 +13,7 @@ export function reasonTexts(
   status: Case["status"],
   listText: (title: string, names: string[]) => string,
 ): string[] {
-  const own = account.cases.filter((each) => each.status === status && each.count !== 0);
+  const own = account.cases.filter((each) => each.status === status);
   return Array.from(
     groupBy(own, ({ reason }) => reason),
     ([reason, cases]) => {

@@ -6,7 +6,7 @@ import type { OpenTrial } from "./open-trial.ts";
 /** A polling worker is assumed to poll at least once in this time. */
 export const QUIET_MS = 35_000;
 /** The longest background work to wait for. Testing each fault takes several times this much virtual time. */
-export const WORK_MS_MAX = 16 * 60_000;
+const WORK_MS_MAX = 16 * 60_000;
 
 export interface Followed {
   readonly whole: Observation;

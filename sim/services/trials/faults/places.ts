@@ -4,7 +4,7 @@
  */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
-import type { TrialPair } from "../../../campaign/trials/trials.ts";
+import { type TrialPair, UNFOLLOWED } from "../../../campaign/trials/trials.ts";
 import { watchHeader } from "../../nodejs/http/header-reads.ts";
 import { runningInstance } from "../../nodejs/program-instance.ts";
 import { noteOf } from "../../workloads/generated-workload.ts";
@@ -16,7 +16,7 @@ import type { Observation } from "../observation.ts";
 import { isSamePair, lastingIn } from "../settings.ts";
 import type { Survey } from "../survey.ts";
 import { withClearAmount } from "./clear-amount.ts";
-import { type Followed, followWork, QUIET_MS, WORK_MS_MAX } from "./follow-work.ts";
+import { type Followed, followWork, QUIET_MS } from "./follow-work.ts";
 import { laterEvent } from "./later-event.ts";
 import { mayHideWrite, observeWrites } from "./observed-writes.ts";
 import { aimedAtLatest, OpenTrial } from "./open-trial.ts";
@@ -45,7 +45,6 @@ interface Ranked {
 }
 
 const UNTRIED = {
-  work: `no faults are injected into the background work of these requests, since it runs for over ${WORK_MS_MAX / 60_000} minutes or until the test's setup has expired`,
   repeats:
     "these routes were not recognized as webhooks, so duplicate delivery is not tested (see partialFailures.webhooks)",
   orders:
@@ -65,7 +64,7 @@ export async function listPlaces(
   runner: TrialRunner,
   survey: Survey,
   options: PlaceOptions,
-): Promise<{ places: ListedPair[]; notes: string[] }> {
+): Promise<{ places: ListedPair[]; notes: string[]; unfollowed: string[] }> {
   const list = new FaultPointList(runner, survey, options);
   const byRequest = await list.ofAllWrites();
   // Keep each request's fault injection points together, since they share the same baseline runs.
@@ -77,6 +76,7 @@ export async function listPlaces(
   }
   return {
     places,
+    unfollowed: list.untried.get(UNFOLLOWED) ?? [],
     notes: Object.values(UNTRIED).flatMap((gap) => noteOf(gap, [...new Set(list.untried.get(gap))])),
   };
 }
@@ -126,7 +126,7 @@ class FaultPointList {
     const seen = await this.follow(of, request);
     const { whole = seen, isCut = false } = seen;
     const label = options.labelOf(request.f);
-    if (isCut) pushTo(untried, UNTRIED.work, label);
+    if (isCut) pushTo(untried, UNFOLLOWED, label);
     if (this.countOf(seen) + this.countOf(whole) === 0 || seen.answers[0]?.isAccepted !== true) return null;
     if (seen.calls.some((call) => call.activity === seen.answers[0]?.operation && mayHideWrite(call))) {
       await runner.enter(of.before);
@@ -242,7 +242,7 @@ class FaultPointList {
       this.observe(of, [request], QUIET_MS, { follows: true, mayRestart: false }),
     );
     if (whole.answers[0]?.isAccepted !== true)
-      pushTo(this.untried, UNTRIED.work, this.options.labelOf(request.f));
+      pushTo(this.untried, UNFOLLOWED, this.options.labelOf(request.f));
     const work = this.workIn(whole);
     return work.lateMs > QUIET_MS ? work : null;
   }

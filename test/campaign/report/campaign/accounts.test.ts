@@ -3,6 +3,7 @@ import { testedLines } from "../../../../sim/campaign/report/campaign/tested-lin
 import { casesLeftText } from "../../../../sim/campaign/report/campaign/verdict.ts";
 import type { DocumentRow } from "../../../../sim/campaign/search/document/document.ts";
 import { emptyTally, type JobTally } from "../../../../sim/campaign/search/tally.ts";
+import { UNFOLLOWED, UNSEEN } from "../../../../sim/campaign/trials/trials.ts";
 
 const rowOf = (tally: Partial<JobTally>, reachable: readonly string[] = []) =>
   ({ policy: "abd", reachable, tally: { ...emptyTally, ...tally } }) as DocumentRow;
@@ -15,6 +16,16 @@ test("the verdict counts the routes that no search reached", () => {
   const writes = Array.from({ length: 31 }, (_, at) => `POST /${at}`);
   const row = rowOf({ seedCount: 1, races: { ...ONE_PAIR, writes, searched: ["POST /0"] } });
   expect(casesLeftText([row])).toBe("30 of 31 routes that change data not tested; ");
+});
+
+test.each([
+  ["PUT /b", "never accepted", "1 of 2"],
+  ["GET /b", "never accepted", ""],
+  ["PUT /a", UNFOLLOWED, "1 of 1"],
+  ["PUT /a", UNSEEN, "1 of 1"],
+])("the verdict counts skipped writes: %s, %s", (request, why, share) => {
+  const races = { ...ONE_PAIR, writes: ["PUT /a"], searched: ["PUT /a"], skipped: [{ request, why }] };
+  expect(casesLeftText([rowOf({ seedCount: 1, races })]).split(" routes")[0]).toBe(share);
 });
 
 test("the verdict counts the fault injection points that did not run or had no verdict", () => {

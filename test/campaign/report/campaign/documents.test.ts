@@ -272,6 +272,11 @@ describe("report output formats", () => {
     expect(JSON.parse(log).runs[0].results[0].message.text.split("\n")[0]).toBe(shown);
   });
 
+  test("JUnit shows the cases that are left as skipped", () => {
+    const rows = whole.rows.map((row) => ({ ...row, reachable: ["case/a"] }));
+    expect(junitXml({ ...whole, rows }, comparison)).toMatch(/some simple cases.*\s+<skipped/);
+  });
+
   test("TAP output parses, with new findings as failures and known findings as TODO", () => {
     const failed = casesOf(whole, comparison).filter(({ status }) => status === "failed");
     const fresh = readTap(tapText(whole, comparison));
