@@ -329,28 +329,24 @@ class ClusterMember {
     const leftMs = (): number | undefined =>
       limitMs === undefined ? undefined : Math.max(0, Math.ceil(startedMs + limitMs - clock.now().monoMs));
     await calls.drain(clock, limitMs === undefined ? DRAIN_MS : limitMs / 2);
-    const hasEnded = await this.leave(running, leftMs());
-    const risk = hasEnded ? running.maintenance.whyHandoffIsUnsafe() : null;
-    if (risk !== null) this.report({ code: "members", address: null, message: risk });
+    await this.leave(running, leftMs());
     await calls.drain(clock, leftMs() ?? DRAIN_MS);
     if (calls.count === 0) return;
     const message = `this node has stopped with unfinished calls (${calls.count}): stop making calls before leave(), or raise limitMs`;
     this.report({ code: "members", address: null, message });
   }
 
-  /** Resolves to false after reporting that the handoff timed out or found no peer. */
-  async leave({ maintenance, node }: Running, limitMs?: number): Promise<boolean> {
+  async leave({ maintenance, node }: Running, limitMs?: number): Promise<void> {
     const alone = "this node has stopped without having handed over what it held: no other member is there";
     const late = (afterMs: number): string =>
       `this node has stopped after ${afterMs} ms without having handed over all that it held`;
     const message = await Promise.race([
-      maintenance.leave().then((isTaken) => (isTaken ? null : alone)),
+      maintenance.leave().then((isTaken) => (isTaken ? maintenance.whyHandoffIsUnsafe() : alone)),
       limitMs === undefined
         ? handoverTimeout(this.clock, node).then(late)
         : this.clock.sleep(ms(limitMs)).then(() => late(limitMs)),
     ]);
     if (message !== null) this.report({ code: "members", address: null, message });
-    return message === null;
   }
 
   async end(): Promise<void> {
