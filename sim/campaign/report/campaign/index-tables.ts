@@ -13,10 +13,13 @@ import { COVERAGE_TITLES, coverageOf, kindText, noveltyText, type SubjectCoverag
 import { expectationRows, verdictWord } from "./expectations.ts";
 import { keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
 import type { PageLinks } from "./run-link.ts";
-import { isFailure, verdictText } from "./verdict.ts";
+import { casesLeftText, hiddenKindsText, isFailure, isOutOfTime, verdictText } from "./verdict.ts";
 
 export function verdictHtml(document: CampaignDocument, comparison: BaselineComparison): string {
-  const kind = isFailure(document, comparison) ? "bad" : "good";
+  const { rows, stoppedBy } = document;
+  const hasGaps =
+    stoppedBy === "signal" || isOutOfTime(document) || casesLeftText(rows) || hiddenKindsText(rows);
+  const kind = isFailure(document, comparison) ? "bad" : hasGaps ? "notable" : "good";
   return `<p id="verdict" class="verdict ${kind}">${textHtml(verdictText(document, comparison))}</p>\n`;
 }
 

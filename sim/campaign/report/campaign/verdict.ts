@@ -37,11 +37,15 @@ export function casesLeftText(rows: CampaignReport["rows"]): string {
  */
 export function hiddenKindsText(rows: CampaignReport["rows"]): string {
   const kinds = new Set(rows.flatMap(({ tally }) => tally.tested?.hiddenKinds ?? []));
-  const [data, routes] = [trialNames(rows, "uncaptured"), trialNames(rows, "untestedLimits")];
+  const about = (list: Parameters<typeof trialNames>[1], text: (names: string) => string): string[] => {
+    const names = trialNames(rows, list);
+    return names.length === 0 ? [] : [text(shortList(names, NAMES_MAX))];
+  };
   const limits = [
     ...(kinds.size === 0 ? [] : [`unable to find ${[...kinds].join(" or ")}`]),
-    ...(data.length === 0 ? [] : [`unable to see changes to ${shortList(data, NAMES_MAX)}`]),
-    ...(routes.length === 0 ? [] : [`no limit was reached or tested for ${shortList(routes, NAMES_MAX)}`]),
+    ...about("uncaptured", (data) => `unable to see changes to ${data}`),
+    ...about("untestedLimits", (routes) => `no limit was reached or tested for ${routes}`),
+    ...about("unreached", (lines) => `the writes at ${lines} never ran`),
   ];
   return limits.length === 0 ? "" : `, but ${visible(limits.join(", and "))}`;
 }

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { verdictHtml } from "../../../../sim/campaign/report/campaign/index-tables.ts";
 import { hiddenKindsText } from "../../../../sim/campaign/report/campaign/verdict.ts";
 import type { CampaignRow } from "../../../../sim/campaign/search/ledger.ts";
 import { pairCounts } from "../../../../sim/services/search/pair-counts.ts";
@@ -21,4 +22,18 @@ test("a passing verdict says which routes were never driven to their limit, such
   expect(hiddenKindsText([{ tally } as CampaignRow])).toBe(
     ", but no limit was reached or tested for POST /a",
   );
+});
+
+test("a passing verdict names the writes that no request reached, and its page is not green", () => {
+  const htmlOf = (unreached: string[], stoppedBy: string | null = null) => {
+    const counts = pairCounts({ ...EMPTY, scenario: "races", unreached }, null, {});
+    const rows = [{ tally: { ...counts, seedCount: 0, behaviour: { features: [] }, virtualUs: 0 } }];
+    return verdictHtml(
+      { rows, keptPlans: [], stoppedBy } as never,
+      { news: [], known: [], vanished: [], dropped: [] } as never,
+    );
+  };
+  expect(htmlOf([])).toContain('"verdict good"');
+  expect(htmlOf(["a.ts:3"])).toMatch(/"verdict notable".*but the writes at a\.ts:3 never ran/);
+  expect(htmlOf([], "signal")).toMatch(/"verdict notable".*INCOMPLETE/);
 });
