@@ -8,8 +8,9 @@ import { wholeMicros } from "../../engine/world/quantities/quantity-text.ts";
 import { LATE, type PlacedFault } from "./placed-fault.ts";
 import { timerLateMsMaxOf } from "./script-options.ts";
 import type { ScriptSetup } from "./script-target.ts";
+import { SingleFaults } from "./single-faults.ts";
 import { siteLines } from "./timeline.ts";
-import type { TrackedCall } from "./tracked-call.ts";
+import { type TrackedCall, withoutNode } from "./tracked-call.ts";
 
 export interface ListedRun {
   readonly seed: number;
@@ -88,6 +89,32 @@ export function movedToOtherLines(
     const named = calls.filter(({ call }) => call === placed.call);
     const [, ...others] = groupBy(named, ({ at }) => siteLines(at).join(" ")).values();
     return others.map(([{ nth }]) => faults.with(index, withNth(placed, nth)));
+  });
+}
+
+/**
+ * An edit may send a call to another node. So each fault is also tried at the first such call on every other
+ * node, if the scenario allows a fault of its kind there.
+ * @returns the list of faults for each extra run
+ */
+export function movedToOtherNodes(
+  faults: readonly PlacedFault[],
+  calls: readonly TrackedCall[],
+  setup: ScriptSetup,
+): PlacedFault[][] {
+  const allowed = new SingleFaults(setup.scenario, setup.planFor(setup.seeds.first), timerLateMsMaxOf(setup));
+  return faults.flatMap((placed, index) => {
+    const { call: name, kind, moment } = placed;
+    if (name === undefined || placed.nth === 1) return [];
+    return calls
+      .filter(({ call, nth }) => nth === 1 && call !== name && withoutNode(call) === withoutNode(name))
+      .flatMap((call) => {
+        const moved = (["fails", "loses its response", "is late"] as const)
+          .flatMap((outcome) => allowed.variantsFor(call, outcome).flat())
+          .map(({ place, lastsMs }) => place(lastsMs))
+          .find((each) => each?.kind === kind && each.moment === moment);
+        return moved === undefined ? [] : [faults.with(index, moved)];
+      });
   });
 }
 

@@ -1,7 +1,8 @@
 /**
  * Lets a search go on past failures that the user already knows. Two bugs often fail the same assertion, so
- * an entry names both the error and the calls that a fault must have hit.
+ * an entry names the error, its source line, the calls that a fault must have hit, and their result.
  */
+import { readFileSync } from "node:fs";
 import { stripVTControlCharacters } from "node:util";
 import { isNativeError, isRegExp } from "node:util/types";
 import type { Violation } from "../../engine/contract/invariant.ts";
@@ -9,7 +10,8 @@ import { outputText } from "../../engine/files/output.ts";
 import { optionsGiven } from "../../engine/plan/given.ts";
 import { shown } from "../../engine/plan/load/load-problem.ts";
 import { type PlacedFault, sourceText } from "./placed-fault.ts";
-import type { TrackedCall } from "./tracked-call.ts";
+import { userLines } from "./timeline.ts";
+import { findCall, type TrackedCall, withoutNode } from "./tracked-call.ts";
 
 /** One entry of the option `knownFailures`. Copy it from the message of a failure. */
 export interface KnownFailure {
@@ -20,6 +22,10 @@ export interface KnownFailure {
    * or as a pattern. An empty list accepts the error whatever has caused it.
    */
   readonly calls: readonly (string | RegExp)[];
+  /** How the first of `calls` must have ended. A `rejected` call is known to have had no effect. */
+  readonly result?: "ok" | "rejected" | "indeterminate" | undefined;
+  /** Whole words of the source line that throws the error, or a pattern for it. */
+  readonly line?: string | RegExp | undefined;
 }
 
 /** The parts of a failed run that identify its failure. */
@@ -45,8 +51,15 @@ export class KnownFailures {
   /** Whether the run's error and all of its violations are known. If so, the run is counted. */
   accept(run: FailedRun): boolean {
     const hit = hitCalls(run);
-    const caused = [...this.runCounts].filter(([{ calls }]) =>
-      calls.every((wanted) => hit.some((call) => matches(wanted, call))),
+    const caused = [...this.runCounts].filter(
+      ([{ calls, result, line }]) =>
+        (line === undefined || matches(line, failingLine(run))) &&
+        calls.every((wanted, at) =>
+          hit.some(
+            (each) =>
+              matches(wanted, each.call) && (at > 0 || result === undefined || result === each.result),
+          ),
+        ),
     );
     const used = symptomsOf(run).map((symptom) => caused.filter(([{ error }]) => matches(error, symptom)));
     if (used.some(({ length }) => length === 0)) return false;
@@ -66,10 +79,28 @@ export class KnownFailures {
 
 /** The entries that accept a run's failure. They leave out the node, because a bug rarely depends on it. */
 export function knownFailuresOf(run: FailedRun): KnownFailure[] {
+  const hit = hitCalls(run);
   const anchors = run.happened.flatMap(({ call }) => call ?? []);
-  const names = anchors.length > 0 ? anchors : hitCalls(run).slice(0, 1);
-  const calls = [...new Set(names.map((call) => oneLine(call).replace(/ on [\w.-]+$/, "")))];
-  return symptomsOf(run).map((symptom) => ({ error: patternOf(symptom), calls }));
+  const names = anchors.length > 0 ? anchors : hit.slice(0, 1).map(({ call }) => call);
+  const calls = [...new Set(names.map((call) => withoutNode(oneLine(call))))];
+  const line = failingLine(run);
+  return symptomsOf(run).map((symptom, at) => ({
+    error: patternOf(symptom),
+    calls,
+    ...(hit[0] && { result: hit[0].result }),
+    ...(at === 0 && line !== "" && { line: patternOf(line) }),
+  }));
+}
+
+/** The text of the user's line that threw, which survives edits to other lines. Empty if it is unknown. */
+function failingLine({ notes: { failure } }: FailedRun): string {
+  const [place = ""] = userLines(failure?.error as Error | undefined);
+  const [, file = "", number] = /^(.*):(\d+)$/.exec(place) ?? [];
+  try {
+    return oneLine(readFileSync(file, "utf8").split("\n")[Number(number) - 1] ?? "");
+  } catch {
+    return "";
+  }
 }
 
 /** Shortens a message, and lets its long numbers vary, because times and ids differ between runs. */
@@ -88,13 +119,21 @@ function symptomsOf({ notes: { failure }, violations }: FailedRun): string[] {
   return [oneLine(isError ? error.message.trim() || error.name : shown(error)), ...violated];
 }
 
-/** The names of the calls at which a fault began, which failed, or which were open when a fault ended. */
-function hitCalls({ happened, calls, outcome }: FailedRun): string[] {
+/** The calls at which a fault began, which failed, or which were open when a fault ended. */
+function hitCalls({
+  happened,
+  calls,
+  outcome,
+}: FailedRun): { call: string; result: KnownFailure["result"] }[] {
   const endsUs = outcome.record.plan.faults.map(({ endMs }) => 1000 * endMs);
   const disturbed = calls.filter(
     ({ startUs, end }) => end?.result !== "ok" || endsUs.some((us) => startUs < us && us <= end.atUs),
   );
-  return [...happened, ...disturbed].flatMap(({ call }) => (call === undefined ? [] : oneLine(call)));
+  return [...happened, ...disturbed].flatMap(({ call, nth }) =>
+    call === undefined
+      ? []
+      : { call: oneLine(call), result: findCall(calls, { call, nth })?.end?.result ?? "indeterminate" },
+  );
 }
 
 /** Gives a text the form in which a failure prints it: without secrets, colours and line breaks. */
@@ -121,10 +160,21 @@ function checkEntries(entries: readonly KnownFailure[]): void {
     );
   for (const [index, entry] of entries.entries()) {
     const place = `simulate: knownFailures[${index}]`;
-    const { error, calls } = optionsGiven<KnownFailure>(place, entry, { error: true, calls: true });
+    const { error, calls, result, line } = optionsGiven<KnownFailure>(place, entry, {
+      error: true,
+      calls: true,
+      result: true,
+      line: true,
+    });
     if (!isPattern(error))
       throw new RangeError(`${place}: error: expected words of the message or a RegExp, got ${shown(error)}`);
     if (!Array.isArray(calls) || !calls.every(isPattern))
       throw new RangeError(`${place}: calls: expected a list of names of calls, got ${shown(calls)}`);
+    if (![undefined, "ok", "rejected", "indeterminate"].includes(result))
+      throw new RangeError(`${place}: result: expected ok, rejected or indeterminate, got ${shown(result)}`);
+    if (line !== undefined && !isPattern(line))
+      throw new RangeError(
+        `${place}: line: expected words of the source line or a RegExp, got ${shown(line)}`,
+      );
   }
 }

@@ -2,9 +2,11 @@
  * Runs a script with the option `faults`. Like every saved failure, the list fails again, or passes after its
  * variations have passed too, or is untested.
  */
+import { shortList } from "../../engine/check/wording.ts";
 import {
   type ListedRun,
   movedToOtherLines,
+  movedToOtherNodes,
   scriptVariation,
   scriptVariationCount,
 } from "./fault-variations.ts";
@@ -15,6 +17,7 @@ import { anchorText, findCall } from "./tracked-call.ts";
 
 /** A variation counts only if its faults all happen. This bounds the runs that replace the others. */
 const ATTEMPTS_PER_VARIATION = 3;
+const CALLS_SHOWN_MAX = 20;
 
 /**
  * @param run runs the script, and throws if it fails
@@ -52,6 +55,9 @@ export async function runListedFaults(
     // A fault that moved to another call does not show that the listed call still happens.
     isTested ||= varied.faults === faults;
   }
+  if (count > 0)
+    for (const moved of movedToOtherNodes(faults, first.calls, setup))
+      await run({ seed: seeds.first, faults: moved });
   return isTested ? null : whyUntested(first);
 }
 
@@ -60,8 +66,10 @@ const hasTested = ({ missed, hasFailed }: FinishedRun): boolean => missed.length
 function whyUntested({ missed: [fault], calls }: FinishedRun): string {
   if (fault === undefined) return "every run with the listed faults ended with a known failure";
   const anchor = fault.call === undefined ? undefined : { call: fault.call, nth: fault.nth };
-  if (anchor !== undefined && findCall(calls, anchor) === undefined)
-    return `the option faults has a fault at ${anchorText(anchor)}, but that call no longer happens`;
+  if (anchor !== undefined && findCall(calls, anchor) === undefined) {
+    const names = shortList([...new Set(calls.map(({ call }) => call))], CALLS_SHOWN_MAX) || "none";
+    return `the option faults has a fault at ${anchorText(anchor)}, but that call no longer happens.\nThe calls that do happen: ${names}`;
+  }
   const place = anchor === undefined ? "" : ` at ${anchorText(anchor)}`;
   return `the ${fault.kind} fault${place} of the option faults did not begin, because its moment never came or the fault budget forbade it`;
 }

@@ -91,3 +91,5 @@ export function findCall(
 
 /** A call that took only one microsecond was served by its node alone, without any message. */
 export const isLocalCall = ({ startUs, end }: TrackedCall): boolean => (end?.atUs ?? 0) - startUs <= 1;
+
+export const withoutNode = (call: string): string => call.replace(/ on [\w.-]+$/, "");

@@ -87,10 +87,10 @@ describe("the option knownFailures", () => {
     onTestFinished(() => warn.mockRestore());
     const first = await failureOf(simulate(OPTIONS, counting("visits", "orders")));
     const options = { ...OPTIONS, ...pasted(first, /^knownFailures: .*/m) };
-    expect(options.knownFailures).toEqual([{ error: "counted twice", calls: ['increment("visits")'] }]);
+    expect(options.knownFailures).toMatchObject([{ error: "counted twice", calls: ['increment("visits")'] }]);
 
     const second = await failureOf(simulate(options, counting("visits", "orders")));
-    expect(second.knownFailures).toEqual([{ error: "counted twice", calls: ['increment("orders")'] }]);
+    expect(second.knownFailures).toMatchObject([{ error: "counted twice", calls: ['increment("orders")'] }]);
     await simulate(options, counting("visits"));
     expect(warn).toHaveBeenLastCalledWith(expect.stringContaining("accepted the known failure"));
     await simulate(options, counting());
@@ -102,5 +102,43 @@ describe("the option knownFailures", () => {
     await expect(simulate(options, () => assert.fail("broken"))).rejects.toThrow(
       "every run ended with a known failure",
     );
+  });
+});
+
+describe("a counter that retries after a crash", () => {
+  const options = { ...OPTIONS, scenario: "crash-restart" };
+  const counting = (node: string) => async (sim: Sim) => {
+    assert.equal(await sim.eventually(() => sim.node(node).increment("visits")), 1);
+  };
+
+  test("fails its saved faults on another node, although a harmless call has kept the name", async () => {
+    const { seed, faults } = await failureOf(simulate(options, counting("n1")));
+    const moved = simulate({ ...options, seed, faults }, async (sim) => {
+      await sim.eventually(() => sim.node("n1").increment("visits", 0));
+      await counting("n3")(sim);
+    });
+    await expect(moved).rejects.toMatchObject({ actual: 2, faults: [{ machine: "n3" }] });
+  });
+
+  test("lists the remaining calls if the call of its saved fault is gone", async () => {
+    const { seed, faults } = await failureOf(simulate(options, counting("n1")));
+    await expect(simulate({ ...options, seed, faults }, (sim) => sim.node("n1").get("a"))).rejects.toThrow(
+      'The calls that do happen: get("a") on n1',
+    );
+  });
+
+  test("does not hide a lost count behind a known double count at the same call and assertion", async () => {
+    const script = (losesCount: boolean) => async (sim: Sim) => {
+      const read = () => sim.eventually(() => sim.node("n2").get("visits"));
+      const count = () => sim.node("n1").increment("visits");
+      await count().catch(async () => {
+        await sim.calm();
+        if (!losesCount || (await read())) await sim.eventually(count);
+      });
+      assert.ok((await read()) === 1, "wrong count");
+    };
+    const { knownFailures } = await failureOf(simulate(options, script(false)));
+    await simulate({ ...options, knownFailures }, script(false));
+    await expect(simulate({ ...options, knownFailures }, script(true))).rejects.toThrow("wrong count");
   });
 });

@@ -57,3 +57,12 @@ test.each([
 ])("rejects the option %j", (given, message) => {
   expect(() => new KnownFailures(given as never)).toThrow(message);
 });
+
+test("a printed entry does not accept the same message from another line", () => {
+  const failing = (error: Error): FailedRun => ({ ...run, notes: { failure: { error } } });
+  const visits = failing(new Error("2 !== 1"));
+  const mails = failing(new Error("2 !== 1"));
+  const known = new KnownFailures(knownFailuresOf(visits));
+  expect([known.accept(visits), known.accept(mails)]).toEqual([true, false]);
+  expect(knownFailuresOf(visits)[0]?.line).toContain("const visits");
+});
