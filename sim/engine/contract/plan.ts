@@ -443,7 +443,10 @@ export const planSchema = z.strictObject({
       /** `fails` for a defect that the simulator must keep finding, `passes` for one that must not return. */
       expected: z.enum(["fails", "passes"]),
       ...failureSchema.shape,
-      /** If the plan itself does not violate the invariant, how many variations of it to try. Default: 0. */
+      /**
+       * If the plan itself does not violate the invariant, how many variations of it to try. Default: as for
+       * any saved failure, or 0 without `foundBy`.
+       */
       variations: z.int().min(0).max(10_000).optional(),
     })
     .optional(),

@@ -9,7 +9,7 @@ import { runsPrograms } from "../contract/program-steps.ts";
 import { savedFailureOf } from "../shrink/failure.ts";
 import type { Fault } from "../world/faults/index.ts";
 import { stepOf } from "../world/faults/when.ts";
-import { SMALL, unfinishedOperations } from "./unfinished-operations.ts";
+import { rejectedOperations, SMALL, unfinishedOperations } from "./unfinished-operations.ts";
 
 export interface Gaps {
   readonly phrases: readonly string[];
@@ -42,9 +42,10 @@ export function gapsIn(outcome: Outcome): Gaps {
   }
   const unchecked = [
     ...firstOf(unfinishedOperations(plan, record), "did not complete"),
+    ...firstOf(runsPrograms(plan) ? rejectedOperations(plan, record) : [], "were rejected"),
     ...waiverIn(outcome),
   ];
-  // Rejected requests are reported but do not make the plan untested, because rejecting a request may be the
+  // Other rejections are reported but do not make the plan untested, because rejecting a request may be the
   // fix for a crash.
   const refusal = runsPrograms(plan) ? untestedIn(record) : null;
   return {

@@ -1,4 +1,5 @@
 /** Finds the operations of a saved counterexample that a later run has not completed. */
+import { hasSucceeded, usualEnds } from "../check/untested.ts";
 import { type Operation, REFUSED } from "../contract/history.ts";
 import type { RunRecord } from "../contract/invariant.ts";
 import type { Plan, PlanOperation } from "../contract/plan.ts";
@@ -61,6 +62,23 @@ export function unfinishedOperations(plan: Plan, record: RunRecord): string[] {
     const hadSucceeded = isKnown || (isSmall && saved !== undefined);
     const isExcused = overlapsFault(last, plan, record) && !(hadSucceeded && isInterrupted);
     return isExcused ? [] : `${name} ended with ${JSON.stringify(last.error ?? last.result)}`;
+  });
+}
+
+/**
+ * Describes each kind of request that worked in the saved failure, and now gets only HTTP 4xx, as after its
+ * route has moved. In a small plan, a rejection may be the fix: of a bad input if the plan has no faults, or
+ * of a request that an earlier one has made invalid.
+ */
+export function rejectedOperations(plan: Plan, { history }: RunRecord): string[] {
+  const saved = savedFailureOf(plan);
+  const isSmall = plan.operations.length <= SMALL.operationCount;
+  if (saved === undefined || (isSmall && plan.faults.length === 0)) return [];
+  const responses = history.filter(({ result }) => result === "ok");
+  return [...groupBy(responses, ({ f = "" }) => f)].flatMap(([kind, own]) => {
+    const hadWorked = saved.worked?.includes(kind) ?? saved.shape.includes(`${kind} ok`);
+    const mayBeFix = isSmall && own[0] !== history[0];
+    return !hadWorked || mayBeFix || own.some(hasSucceeded) ? [] : `${usualEnds(own)} and never succeeded`;
   });
 }
 

@@ -34,13 +34,16 @@ const FIRST_ENLARGED = 30;
 export const isEnlarged = (number: number): boolean => number >= FIRST_ENLARGED && number % 3 !== 0;
 
 /**
- * How many variations must pass before a saved failure counts as gone. A regression states the number in its
- * file. A crossed bound gets none, because a variation may cross the bound by chance.
+ * How many variations must pass before a saved failure counts as gone. A regression may state the number in
+ * its file. A crossed bound gets none, because a variation may cross the bound by chance.
  */
 export function variationCountOf(plan: Plan): number {
-  const { regression, failure, trials, traffic, operations } = plan;
+  const { regression, trials, traffic, operations } = plan;
   if (trials !== undefined) return 0;
-  if (regression !== undefined) return regression.variations ?? 0;
+  if (regression?.variations !== undefined) return regression.variations;
+  // A regression without `foundBy` may be written by hand for one exact schedule.
+  if (regression !== undefined && regression.foundBy === undefined) return 0;
+  const failure = regression ?? plan.failure;
   if (failure === undefined || failure.kind === "bound") return 0;
   const isCostly = runsPrograms(plan) || traffic !== undefined || operations.length > COSTLY_OPERATION_COUNT;
   return VARIATIONS[isCostly ? "costly" : "usual"];
