@@ -1,8 +1,10 @@
 /** A shard's report records its command, so that `merge` can say how to repeat a shard that is missing. */
-import { dirname, join } from "node:path";
+import { spawnSync } from "node:child_process";
+import { basename, dirname, join } from "node:path";
 import { commandLine } from "../../campaign/report/text/command-line.ts";
 import type { Page } from "../../campaign/report/text/page.ts";
 import { nextLines } from "../../campaign/report/text/screen.ts";
+import type { CampaignDocument } from "../../campaign/search/document/document.ts";
 import type { Shards } from "../../campaign/search/document/shards.ts";
 
 /** The flags that describe one job's machine and files, rather than the campaign. Each takes a value. */
@@ -21,6 +23,13 @@ const COMMANDS_MAX = 8;
 export function sharedArguments(argv: readonly string[]): string[] {
   const words = argv.slice(2).flatMap((word) => word.split(/(?<=^--[\w-]+)=/));
   return words.filter((word, at) => !JOB_FLAGS.has(word) && !JOB_FLAGS.has(words[at - 1] ?? ""));
+}
+
+/** Identifies the code that a shard runs, so that `merge` can reject a report of other code. */
+export function shardCodeOf(invariantFiles: readonly string[]): CampaignDocument["shardCode"] {
+  const { status, stdout } = spawnSync("git", ["rev-parse", "HEAD"], { encoding: "utf8" });
+  const invariants = invariantFiles.map((file) => basename(file)).sort();
+  return { ...(status === 0 && { commit: stdout.trim() }), invariants };
 }
 
 /** The commands that repeat the missing and the interrupted shards. Empty if there are none. */

@@ -36,7 +36,7 @@ import type { RunFlags } from "../routes/run.ts";
 import { keepFindings } from "./keep-findings.ts";
 import { regressionsFor } from "./kept-plans.ts";
 import { addToCorpus, findingPlans, saveFindings } from "./save-findings.ts";
-import { sharedArguments } from "./repeat-shards.ts";
+import { shardCodeOf, sharedArguments } from "./repeat-shards.ts";
 import { searchInStages } from "./search-in-stages.ts";
 import type { TimeBudget } from "./time-budget.ts";
 import { createCheckpoints, detailsOf, writeOutputs } from "./write-outputs.ts";
@@ -248,7 +248,7 @@ function jobsOfShard(
 
 function campaignDocument(
   { report, wrong, corpus }: Omit<FinishedCampaign, "exitCode">,
-  { jobs, registry }: PreparedCampaign,
+  { jobs, registry, invariantFiles }: PreparedCampaign,
   flags: RunFlags,
   regressionCount: number,
   argv: readonly string[],
@@ -268,7 +268,7 @@ function campaignDocument(
   });
   return {
     ...document,
-    ...(flags.shard && { shardArguments: sharedArguments(argv) }),
+    ...(flags.shard && { shardArguments: sharedArguments(argv), shardCode: shardCodeOf(invariantFiles) }),
     ...(document.rows.some(isSurveyCut) && { reportsFolder: flags.reports }),
   };
 }

@@ -8,6 +8,7 @@ import {
   type DocumentRow,
 } from "../../../sim/campaign/search/document/document.ts";
 import { mergeDocuments } from "../../../sim/campaign/search/document/merge-documents.ts";
+import { shardsOf } from "../../../sim/campaign/search/document/shards.ts";
 import type { Operation } from "../../../sim/engine/contract/history.ts";
 import { emptyTally, type JobTally } from "../../../sim/campaign/search/tally.ts";
 
@@ -76,4 +77,23 @@ test("a report matches the schema even if a user-defined check lists 10,000 oper
   const violations = [{ name: "./own.ts", seedCount: 1, seed: 1, example }];
   const text = documentText(part(1, [row("a", { violations })]).document);
   expect(documentSchema.safeParse(JSON.parse(text)).error).toBeUndefined();
+});
+
+test.each([
+  [{ commit: "b", invariants: [] }, "3.json: ran commit b, but 2.json ran a"],
+  [{ commit: "a", invariants: ["mine.ts"] }, "3.json: ran with --invariant mine.ts, but 2.json with none"],
+])("rejects a shard that ran other code or checks: %j", (other, message) => {
+  const withCode = (index: number, shardCode: CampaignDocument["shardCode"]) => {
+    const { file, document } = part(index, both);
+    return { file, document: { ...document, shardCode } };
+  };
+  const parts = [part(1, both), withCode(2, { commit: "a", invariants: [] })];
+  expect(shardsOf(parts).missing).toEqual([]);
+  expect(() => shardsOf([...parts, withCode(3, other)])).toThrow(message);
+});
+
+test("a shard that ran twice keeps its failure, whichever report comes first", () => {
+  const errors = [{ name: "Error", shape: ["x"], seedCount: 1, seed: 2, example: "x" }];
+  const reports = [part(1, [row("a")]), part(1, [row("a", { errors })])];
+  for (const given of [reports, reports.toReversed()]) expect(shardsOf(given).parts).toEqual([reports[1]]);
 });

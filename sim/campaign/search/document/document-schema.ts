@@ -347,6 +347,10 @@ export const documentSchema = z
       .array(count)
       .optional()
       .describe("The shards whose reports are missing from a merged report."),
+    shardCode: z
+      .strictObject({ commit: text.optional(), invariants: z.array(text) })
+      .optional()
+      .describe("The Git commit and the names of the --invariant files that a shard ran."),
     shardArguments: z.array(text).optional().describe("The command-line arguments that all shards share."),
     reportsFolder: text.optional().describe("The folder whose saved plans the replay commands name."),
     regressions: z.strictObject({ replayed: count, wrong: z.array(name) }),

@@ -48,6 +48,10 @@ export interface CampaignDocument {
   readonly missingShards?: readonly number[] | undefined;
   /** In a shard's report: the command-line arguments that all shards share. */
   readonly shardArguments?: readonly string[] | undefined;
+  /** In a shard's report: the Git commit and the names of the `--invariant` files that it ran. */
+  readonly shardCode?:
+    | { readonly commit?: string | undefined; readonly invariants: readonly string[] }
+    | undefined;
   /** The `--reports` folder. Set only if findings must be replayed from their saved plans. */
   readonly reportsFolder?: string | undefined;
   readonly regressions: RegressionCounts;

@@ -27,7 +27,7 @@ export function mergeDocuments({ parts, missing }: Pick<Shards, "parts" | "missi
   };
   const reportsFolder = documents.find((document) => document.reportsFolder)?.reportsFolder;
   return {
-    ...without(first, "shardArguments"),
+    ...without(first, "shardArguments", "shardCode"),
     ...(reportsFolder !== undefined && { reportsFolder }),
     campaign: { ...first.campaign, seeds, shard: null },
     isComplete,

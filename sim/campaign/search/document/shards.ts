@@ -2,7 +2,7 @@
  * Works out which shards of a campaign the given reports cover, allowing for any order and for duplicates.
  */
 import { isDeepStrictEqual } from "node:util";
-import type { CampaignDocument } from "./document.ts";
+import { type CampaignDocument, documentFindings } from "./document.ts";
 import { differenceOf } from "./identity.ts";
 import { DocumentError } from "./load-document.ts";
 
@@ -38,7 +38,9 @@ export function shardsOf(given: readonly NamedDocument[]): Shards {
   for (const part of given) {
     const index = indexOf(part, first, given.length);
     const other = found.get(index);
-    const isBetter = other === undefined || seedCountOf(part) > seedCountOf(other);
+    const isBetter =
+      other === undefined ||
+      (seedCountOf(part) - seedCountOf(other) || failureCountOf(part) - failureCountOf(other)) > 0;
     if (isBetter) found.set(index, part);
     if (other === undefined) continue;
     const isContradiction =
@@ -48,12 +50,36 @@ export function shardsOf(given: readonly NamedDocument[]): Shards {
     const [used, unused] = isBetter ? [part, other] : [other, part];
     repeats.push({ index, used, unused, isContradiction });
   }
+  checkSameCode(given);
   const count = first.document.campaign.shard?.count ?? 0;
   return {
     parts: [...found].sort(([a], [b]) => a - b).map(([, part]) => part),
     missing: Array.from({ length: count }, (_, at) => at + 1).filter((index) => !found.has(index)),
     repeats,
   };
+}
+
+/** A seed that passed on other code, or under fewer checks, says nothing about this campaign. */
+function checkSameCode(given: readonly NamedDocument[]): void {
+  const known = given.flatMap(({ file, document: { shardCode } }) =>
+    shardCode ? { file, commit: shardCode.commit, checks: shardCode.invariants.join(", ") || "none" } : [],
+  );
+  const first = known.find(({ commit }) => commit !== undefined) ?? known[0];
+  if (first === undefined) return;
+  for (const { file, commit, checks } of known) {
+    if (commit !== undefined && commit !== first.commit)
+      throw new DocumentError(
+        `${file}: ran commit ${commit}, but ${first.file} ran ${first.commit}; run all shards on one commit`,
+      );
+    if (checks !== first.checks)
+      throw new DocumentError(
+        `${file}: ran with --invariant ${checks}, but ${first.file} with ${first.checks}; give all shards the same flags`,
+      );
+  }
+}
+
+function failureCountOf({ document }: NamedDocument): number {
+  return documentFindings(document).length + document.keptPlans.length;
 }
 
 function seedCountOf({ document }: NamedDocument): number {
