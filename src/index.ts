@@ -97,10 +97,12 @@ export type {
   PolicyPromise,
   RoundTrips,
 } from "./policies/policy.ts";
+export { defineParameters, type ParameterDeclaration } from "./base/define-parameters.ts";
+export type { PolicySession, PolicySessions } from "./replication/policy-sessions.ts";
 export type { PolicyCall, PolicyMessage, PolicyMessages } from "./replication/policy-messages.ts";
 export type { PolicyTimers } from "./replication/policy-timers.ts";
 export type { DurableLog } from "./storage/wal/durable-log.ts";
-export type { DurableState } from "./storage/wal/durable-state.ts";
+export type { DurableState, DurableValue } from "./storage/wal/durable-state.ts";
 export type { PolicyKit } from "./replication/policy-kit.ts";
 export { type CacheRecord, isForgotten, isLive, operationId } from "./base/record.ts";
 export type { Hit, Loaded, Lookup, Stale, Swap } from "./base/results.ts";

@@ -32,7 +32,14 @@ import { cachePrograms } from "./adapter/processes.ts";
 import { checkPolicyModule } from "./adapter/policy-shape.ts";
 import { machineNamed } from "../engine/world/machines/machine-names.ts";
 import { PRESENT } from "../engine/world/machines/release.ts";
-import { parametersOf, SMALL_WORLD, THRESHOLDS, TIMINGS, refuses } from "./adapter/cache-settings.ts";
+import {
+  parametersOf,
+  SMALL_WORLD,
+  THRESHOLDS,
+  TIMINGS,
+  refuses,
+  requireDrawnParameters,
+} from "./adapter/cache-settings.ts";
 import { STATES } from "./adapter/cache-states.ts";
 import { loadFuzzEntry, needsFuzzEntry } from "./workload/api/fuzz-entry.ts";
 import { cacheWorkload } from "./workload/index.ts";
@@ -86,6 +93,7 @@ export function createCacheSystem(
     processes: [...new Set(choice.flatMap(({ background }) => background))],
     programs: cachePrograms,
     async prepare(plan) {
+      if (plan.parameters !== undefined) requireDrawnParameters(plan, policyOf(plan, choice));
       if (needsFuzzEntry(plan)) await loadFuzzEntry();
       if (plan.protocol === "redis") await Promise.all([loadServer(), loadTransactionChecker()]);
     },

@@ -12,6 +12,8 @@ export interface PolicyParameter {
   /** Returns the parameter's maximum value for a replication factor. */
   readonly maxFor: (replication: number) => number;
   readonly usualFor: (replication: number) => number;
+  /** Whether the simulator's search tries other values than the default. Default: false. */
+  readonly isDrawn?: boolean | undefined;
 }
 
 /** A value for each parameter of a policy, by name. */

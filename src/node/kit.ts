@@ -1,9 +1,12 @@
+import type { Detour, Probe } from "../base/hooks.ts";
+import { didYouMean } from "../base/names.ts";
 import type { DataRequest } from "../base/messages.ts";
 import { countStampAhead } from "../base/observe/counting.ts";
 import type { CacheRecord } from "../base/record.ts";
 import { reportStatistics } from "../base/state.ts";
 import type { Operations } from "../operations/operations.ts";
 import { RpcMessages } from "../replication/policy-messages.ts";
+import { NodeSessions } from "../replication/policy-sessions.ts";
 import { NodeTimers } from "../replication/policy-timers.ts";
 import type { QuorumCallHost } from "../replication/quorum/quorum-call.ts";
 import type { BackgroundKit } from "../replication/repair/background.ts";
@@ -43,6 +46,7 @@ export function createKit(
   const { parameters, timing, health, clockSkewMs, random } = resolved;
   const hints = parts.createHints(resolved.limits.hintsMax);
   const timers = new NodeTimers(clock);
+  const messages = new RpcMessages(host);
   const underWay = parts.createInFlight(clock, hooks);
   underWay.include(() => operations.oldestMs());
   underWay.include(() => hints.oldestMs());
@@ -70,7 +74,8 @@ export function createKit(
     durable: storage.durable,
     log: storage.policyLog,
     timers,
-    messages: new RpcMessages(host),
+    messages,
+    sessions: new NodeSessions({ messages, timers, rpc, retryMs: timing.retryMs, random }),
     fence: knowledge.fence,
     placement: membership,
     membership,
@@ -84,6 +89,8 @@ export function createKit(
     random,
     emit: audit.emit,
     hooks,
+    detour: (name) => hooks.maybe(declared("detours", name, policy.detours) as Detour),
+    probe: (name) => hooks.sometimes(declared("probes", name, policy.probes) as Probe),
     failStop: host.failStop,
     gather: (operation, callOptions) => operations.gather(host, operation, callOptions),
     reply,
@@ -93,6 +100,14 @@ export function createKit(
     countStampAhead: () => void state.swap(countStampAhead),
     onStop: operations.onEnd,
   };
+}
+
+/** Rejects an undeclared name, because no simulation would take that detour or miss that probe. */
+function declared(field: string, name: string, known: Readonly<Record<string, string>> = {}): string {
+  if (Object.hasOwn(known, name)) return name;
+  throw new RangeError(
+    `"${name}" must be declared in the policy's ${field}${didYouMean(name, Object.keys(known))}`,
+  );
 }
 
 /** Sends a record to a replica without waiting for the response. Returns the request number. */

@@ -207,11 +207,12 @@ function openPolicyStorage(
   { log, clock, state, hooks }: NodeContext,
   recovered: RecoveredNode | null,
 ): PolicyStorage {
+  const policyLog = recovered?.policyLog ?? new PolicyLog(null);
   return {
     promises: createPromiseLog(log, recovered?.promised),
     votes: log && createVoteLog(log, clock, () => recordsOf(state), hooks),
-    durable: new LoggedState(log, recovered?.policyState),
-    policyLog: recovered?.policyLog ?? new PolicyLog(null),
+    durable: new LoggedState(log, recovered?.policyState, policyLog),
+    policyLog,
   };
 }
 

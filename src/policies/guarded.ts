@@ -1,4 +1,6 @@
 import type { Hooks } from "../base/hooks.ts";
+import type { PolicyRequest } from "../base/messages.ts";
+import { isOfSession, type NodeSessions } from "../replication/policy-sessions.ts";
 import type { Policy, PolicyNode } from "./policy.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
 import { notePolicyError } from "./policy-errors.ts";
@@ -29,11 +31,13 @@ export function createGuarded(policy: Policy, kit: PolicyKit): PolicyNode {
     },
   };
   const node = policy.create({ ...kit, hooks });
-  return {
+  const guarded: PolicyNode = {
     ...node,
     answer(from, request) {
       try {
-        return node.answer(from, request);
+        if (!isOfSession(request)) return node.answer(from, request);
+        (kit.sessions as NodeSessions).receive(from, request as PolicyRequest, guarded.answer);
+        return null;
       } catch (error) {
         if (error === death) throw error;
         notePolicyError(kit, from, error);
@@ -41,4 +45,5 @@ export function createGuarded(policy: Policy, kit: PolicyKit): PolicyNode {
       }
     },
   };
+  return guarded;
 }

@@ -138,7 +138,7 @@ export interface PolicyCard {
    * guarantee must report the probe.
    */
   readonly promisesUntil?: Readonly<Partial<Record<Probe, readonly PolicyPromise[]>>>;
-  /** The parameters of the policy, apart from the number of replicas. Default: none. */
+  /** The parameters of the policy, apart from the number of replicas: see `defineParameters`. */
   readonly parameters?: readonly PolicyParameter[];
   /** Returns the guarantees for the given parameters, if they depend on them. */
   readonly promisesOf?: (parameters: PolicyParameters, replication: number) => readonly PolicyPromise[];
@@ -159,6 +159,10 @@ export interface PolicyCard {
    * the kinds that no run has sent. Faults can also hit undeclared kinds.
    */
   readonly messageKinds?: readonly string[] | undefined;
+  /** The names that the policy passes to `kit.detour`, each with a sentence that explains it. */
+  readonly detours?: Readonly<Record<string, string>> | undefined;
+  /** The names that the policy passes to `kit.probe`, each with a sentence that explains it. */
+  readonly probes?: Readonly<Record<string, string>> | undefined;
   /**
    * Each feature defaults to true. The simulator skips the shipped scenarios that need an unsupported one.
    * Nodes do not read this.

@@ -2,6 +2,7 @@ import type { Fence } from "./membership/fence.ts";
 import type { DurableLog } from "../storage/wal/durable-log.ts";
 import type { DurableState } from "../storage/wal/durable-state.ts";
 import type { PolicyMessages } from "./policy-messages.ts";
+import type { PolicySessions } from "./policy-sessions.ts";
 import type { PolicyTimers } from "./policy-timers.ts";
 import type { CopyFrom } from "./repair/copy-from.ts";
 import type { InFlight } from "../base/in-flight.ts";
@@ -77,6 +78,8 @@ export interface PolicyKit {
   readonly log: DurableLog;
   /** Sends one-way messages, requests outside of operations, and delayed responses. */
   readonly messages: PolicyMessages;
+  /** Sends messages that arrive in order and once each. */
+  readonly sessions: PolicySessions;
   readonly timers: PolicyTimers;
   /** Makes a Paxos promise up to the given counter durable, and then calls back. */
   readonly keepPromise: KeepPromise;
@@ -96,7 +99,7 @@ export interface PolicyKit {
   readonly catchUp: CatchUpWatch;
   /**
    * Starts a {@link QuorumCall}, which sends a request to several replicas and retries lost ones until the
-   * operation ends.
+   * operation ends. It repeats the request to this node too, until this node has replied.
    */
   readonly gather: (operation: Operation, options: QuorumCallOptions) => QuorumCall;
   /** Sends a delayed response to a peer or to this node itself. */
@@ -119,6 +122,10 @@ export interface PolicyKit {
   /** Counts a record that was rejected because its timestamp was too far in the future. */
   readonly countStampAhead: () => void;
   readonly hooks: SimulationHooks;
+  /** Whether to take one of the policy's `detours`, a rare but legal path. Always false in production. */
+  readonly detour: (name: string) => boolean;
+  /** Reports that one of the policy's `probes` was reached. Does nothing in production. */
+  readonly probe: (name: string) => void;
   /** Stops the node if it reaches a state that must never occur. */
   readonly failStop: FailStop;
   /** Returns a uniform random number in [0, 1). */

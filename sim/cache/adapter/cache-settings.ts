@@ -11,7 +11,9 @@ import type {
   Policy,
   SIZES,
 } from "../../../src/index.ts";
-import type { PolicyParameters } from "../../../src/base/policy-parameters.ts";
+import { SubjectFileError } from "../../engine/contract/subject-file.ts";
+import { messageOf } from "../../../src/base/errors.ts";
+import { type PolicyParameters, resolveParameters } from "../../../src/base/policy-parameters.ts";
 import { majorityOf } from "../../../src/replication/membership/placement.ts";
 import { HEDGE } from "../../../src/replication/quorum/hedging.ts";
 import { membersAtFirst } from "../../engine/contract/members.ts";
@@ -401,7 +403,12 @@ type Thresholds = NonNullable<Plan["thresholds"]>;
 
 /** Returns the policy parameters that the plan sets. All others keep their defaults. */
 export function parametersOf(
-  { thresholds = {}, policy, cluster: { replication } }: Pick<Plan, "thresholds" | "policy" | "cluster">,
+  {
+    thresholds = {},
+    parameters: own,
+    policy,
+    cluster: { replication },
+  }: Pick<Plan, "thresholds" | "parameters" | "policy" | "cluster">,
   parameters: Policy["parameters"] = [],
 ): PolicyParameters {
   const named = parseSubject(policy, parameters)?.parameters ?? {};
@@ -413,6 +420,7 @@ export function parametersOf(
     read: readers,
     // Choose the write quorum so that it intersects every read quorum and every other write quorum.
     write: readers === undefined ? undefined : Math.max(replication - readers + 1, majorityOf(replication)),
+    ...own,
   };
   const known = parameters.flatMap(({ name }): [string, number][] => {
     const value = drawn[name];
@@ -421,9 +429,25 @@ export function parametersOf(
   return { ...Object.fromEntries(known), ...named };
 }
 
+/**
+ * Rejects a plan whose drawn parameters the policy has since renamed or narrowed, because the plan would no
+ * longer test what it did. A policy that has no drawn parameters may run the plan of another policy.
+ */
+export function requireDrawnParameters(plan: Plan, policy: Policy): void {
+  if (policy.parameters?.some(({ isDrawn }) => isDrawn) !== true) return;
+  try {
+    resolveParameters(policy, plan.cluster.replication, {
+      ...plan.parameters,
+      ...parametersOf(plan, policy.parameters),
+    });
+  } catch (error) {
+    throw new SubjectFileError(messageOf(error).replace("option policyOptions.", "the plan's parameters."));
+  }
+}
+
 /** Splits the thresholds of a plan or scenario into the groups that a node's options expect. */
 export function settingsOf(
-  plan: Pick<Plan, "thresholds" | "nodeOptions" | "policy" | "cluster">,
+  plan: Pick<Plan, "thresholds" | "parameters" | "nodeOptions" | "policy" | "cluster">,
   { parameters }: Pick<Policy, "parameters"> = {},
 ): {
   readonly health: Thresholds;

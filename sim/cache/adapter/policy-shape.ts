@@ -1,5 +1,5 @@
 import { z } from "zod";
-import type { Policy } from "../../../src/index.ts";
+import { DETOURS, type Policy, PROBES } from "../../../src/index.ts";
 import { aFunction, shapeProblem, smallName } from "../../engine/contract/module-shape.ts";
 import { NEEDS } from "../../engine/contract/system.ts";
 
@@ -7,6 +7,19 @@ import { NEEDS } from "../../engine/contract/system.ts";
 const names = z.array(z.string().min(1).max(64)).max(100);
 
 const roundTrips = z.number().int().min(0).max(100);
+
+const hookPoints = (builtIn: object): z.ZodType =>
+  z
+    .record(z.string().min(1).max(64), z.string().min(1).max(1000))
+    .superRefine((own, context) => {
+      for (const name of Object.keys(own).filter((each) => Object.hasOwn(builtIn, each)))
+        context.addIssue({
+          code: "custom",
+          path: [name],
+          message: "the cache uses this name, so choose another",
+        });
+    })
+    .optional();
 
 const policySchema = z.looseObject({
   name: smallName,
@@ -22,6 +35,7 @@ const policySchema = z.looseObject({
         min: z.number(),
         maxFor: aFunction,
         usualFor: aFunction,
+        isDrawn: z.boolean().optional(),
       }),
     )
     .max(20)
@@ -29,6 +43,8 @@ const policySchema = z.looseObject({
   promisesOf: aFunction.optional(),
   catchUpPeers: aFunction.optional(),
   messageKinds: names.optional(),
+  detours: hookPoints(DETOURS),
+  probes: hookPoints(PROBES),
   supports: z
     .strictObject({ membershipChanges: z.boolean(), diskLoss: z.boolean(), clockFaults: z.boolean() })
     .partial()

@@ -193,6 +193,7 @@ function scriptPlan(drawn: Plan, { clockSkewMs, cache }: SimulateOptions, invari
   const {
     progress: _progress,
     detours: _detours,
+    parameters: _parameters,
     application: _application,
     measurement: _measurement,
     measuredFromMs: _from,

@@ -34,6 +34,10 @@ export function reachableIn(
       ...scenario.faults.map(({ kind }) => `fault/${kind}`),
       ...named("detour", scenario.detours.share > 0 ? Object.keys(detours) : []),
       ...named("probe", Object.keys(probes)),
+      ...Object.keys(scenario.detours.share > 0 ? (guarantees.detours ?? {}) : {}).map(
+        (name) => `detour/${name}`,
+      ),
+      ...Object.keys(guarantees.probes ?? {}).map((name) => `probe/${name}`),
       ...named("message", system.messages ?? []),
       ...(guarantees.messageKinds ?? []).flatMap((kind) => [`message/${kind}`, sendFeature(kind)]),
       ...named("state", scenario.faults.length > 0 ? (system.stateChanges ?? []) : []),

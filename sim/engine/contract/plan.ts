@@ -391,6 +391,8 @@ export const planSchema = z.strictObject({
   timing: z.record(z.string().min(1).max(64), millis).optional(),
   /** Thresholds of the system, by its own names for them. Default: those of the system. */
   thresholds: z.record(z.string().min(1).max(64), thresholdCount).optional(),
+  /** The drawn parameters of the policy. Those that `policy` itself sets take precedence. */
+  parameters: z.record(z.string().min(1).max(64), z.int().min(0)).optional(),
   /**
    * Further options for every node, from a deployed configuration. The workload never reaches the `limits`
    * given here.

@@ -248,6 +248,8 @@ export interface SubjectParameter {
   readonly min: number;
   readonly maxFor: (replication: number) => number;
   readonly usualFor: (replication: number) => number;
+  /** Whether the simulator's search tries other values than the default. Default: false. */
+  readonly isDrawn?: boolean | undefined;
 }
 
 /** The parameter values of a policy or variant, by name. */
@@ -324,6 +326,10 @@ export interface SubjectGuarantees {
    * unknown.
    */
   readonly messageKinds?: readonly string[] | undefined;
+  /** The detours that the policy or variant has in addition to those of the system. */
+  readonly detours?: HookPoints | undefined;
+  /** The probes that the policy or variant has in addition to those of the system. */
+  readonly probes?: HookPoints | undefined;
   /** The optional features that the policy or variant supports. Each defaults to true. */
   readonly supports?: Readonly<Partial<Record<"membershipChanges" | "diskLoss" | "clockFaults", boolean>>>;
   /**

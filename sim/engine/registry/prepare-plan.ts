@@ -46,12 +46,12 @@ export function declarationsOf({ policies }: System, policy: string): Partial<Su
 }
 
 /**
- * Adds the policy's message kinds to the system. If the policy declares none, the kinds that the scenario
+ * Adds the policy's probes and message kinds to the system. If it declares no kinds, those that the scenario
  * names are used.
  */
 function withOwnKinds(
   system: System,
-  { messageKinds }: Partial<SubjectGuarantees>,
+  { messageKinds, probes }: Partial<SubjectGuarantees>,
   { faults, changes }: Scenario,
 ): System {
   const named = [...faults, ...changes].flatMap(({ when }) => [
@@ -59,7 +59,8 @@ function withOwnKinds(
     ...(when?.receives ?? []),
   ]);
   const own = messageKinds ?? named.filter((name) => name !== ANY_STEP);
-  return { ...system, messages: [...new Set([...(system.messages ?? []), ...own])] };
+  const hooks = system.hooks && { ...system.hooks, probes: { ...system.hooks.probes, ...probes } };
+  return { ...system, ...(hooks && { hooks }), messages: [...new Set([...(system.messages ?? []), ...own])] };
 }
 
 /**

@@ -194,7 +194,9 @@ export function namesFor(registry: Registry, subject: string): KnownNames {
   if (system !== undefined && !("configure" in system)) return { ...names, configure: undefined };
   if (!isOfPolicyFile({ policy: subject, system: system?.name })) return names;
   const own = guarantees?.messageKinds;
-  return withMessages(names, own && [...own, ...(system?.messages ?? [])]);
+  const { reaches } = stepNamesOf(registry.systems);
+  const steps = { reaches: [...reaches, ...Object.keys(guarantees?.probes ?? {})] };
+  return withMessages({ ...names, steps }, own && [...own, ...(system?.messages ?? [])]);
 }
 
 export function namesOf({ systems, invariants, loaders }: Registry): KnownNames {

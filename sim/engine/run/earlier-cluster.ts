@@ -88,7 +88,7 @@ async function runEarlierCluster(
  * a perfect network. Spare machines join that cluster too, so that they also leave disks behind.
  */
 function earlierPlan(plan: Plan, resizes: number): Plan {
-  const { format, version, scenario, system, policy, timing, thresholds, releases } = plan;
+  const { format, version, scenario, system, policy, timing, thresholds, parameters, releases } = plan;
   const { zones: _zones, ...cluster } = plan.cluster;
   const { spares: given = [] } = cluster;
   const spares = given.length > 0 ? given : [SPARE];
@@ -102,6 +102,7 @@ function earlierPlan(plan: Plan, resizes: number): Plan {
     policy,
     timing,
     thresholds,
+    parameters,
     releases,
     seed: createDraw(plan.seed).at("earlier-cluster").at(resizes).int("seed", 0, 1_000_000_000),
     cluster: { ...cluster, machines: [...membersAtFirst(plan), ...spares], spares },

@@ -95,10 +95,10 @@ function withoutInNetwork(
   return { ...plan, network: without(plan.network, ...fields) };
 }
 
-export const SETTINGS = ["timing", "thresholds"] as const;
+export const SETTINGS = ["timing", "thresholds", "parameters"] as const;
 
 /**
- * Resets the system's intervals, thresholds and sizes to their defaults, except those that the failure
+ * Resets intervals, thresholds and drawn parameters to their defaults, except those that the failure
  * depends on.
  */
 export async function usualSettings(attempts: Attempts): Promise<void> {

@@ -42,8 +42,8 @@ export interface DurableLog {
 type Done = (end: WriteEnd) => void;
 
 export class PolicyLog implements DurableLog {
-  private readonly writer: EntriesWriter | null;
-  private readonly entries: PolicyEntries;
+  readonly writer: EntriesWriter | null;
+  readonly entries: PolicyEntries;
   /** The lowest index that has changed since the last write, or `Infinity` if there is nothing to write. */
   private dirtyFrom = Infinity;
   private waiting: Done[] = [];

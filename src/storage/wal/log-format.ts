@@ -19,7 +19,7 @@ import { type FrameWriter, frameWriter } from "../../wire/frame-writer.ts";
 import { readConfiguration, readVotes, writeConfiguration, writeVotes } from "../../wire/membership-codec.ts";
 import type { KnownIncarnation } from "../../base/messages.ts";
 import { WireError } from "../../wire/wire-error.ts";
-import type { EntriesChange } from "./policy-entries.ts";
+import type { EntriesChange, ValueChange } from "./policy-entries.ts";
 import { keyText } from "../../base/key-names.ts";
 
 /** The newest log version. It is written only if the policy has saved state of its own. */
@@ -55,6 +55,8 @@ const LOG_VERSION_PATCH = 100;
  * damage.
  */
 const LOG_VERSION_ENTRIES = 101;
+/** Likewise for a named value of the policy. */
+const LOG_VERSION_VALUE = 102;
 
 /**
  * A `ClusterStamp` is written as the first known incarnation, under a node name that begins with this text.
@@ -121,6 +123,7 @@ export type LogEntry =
   | { readonly type: "state"; readonly state: IncarnationState }
   | { readonly type: "record"; readonly record: CacheRecord }
   | { readonly type: "entries"; readonly change: EntriesChange }
+  | { readonly type: "value"; readonly change: ValueChange }
   /**
    * A record whose value is stored as a patch against the value of the version `base`: see `patch-writer.ts`.
    */
@@ -133,6 +136,7 @@ export interface LogFormat {
   record(record: CacheRecord): Uint8Array;
   patch(record: CacheRecord, base: Version, patch: Patch): Uint8Array;
   entries(change: EntriesChange): Uint8Array;
+  value(change: ValueChange): Uint8Array;
   /** How many bytes the entry at `start` takes, its prefix included. */
   sizeAt(bytes: Uint8Array, start: number): EntrySize;
   /**
@@ -181,6 +185,14 @@ export function createLogFormat(): LogFormat {
       writer.varint(firstIndex);
       writer.varint(fromIndex);
       for (const text of texts) writer.text(text);
+      return prefixed(writer);
+    },
+    value({ name, text }) {
+      writer.begin();
+      writer.byte(INCARNATION);
+      writer.varint(LOG_VERSION_VALUE);
+      writer.text(name);
+      writer.text(text);
       return prefixed(writer);
     },
     sizeAt(bytes, start) {
@@ -265,6 +277,7 @@ function createDecoder(): (frame: Uint8Array) => LogEntry {
     const named = reader.varint();
     if (named === LOG_VERSION_PATCH) return readPatch(reader);
     if (named === LOG_VERSION_ENTRIES) return readEntries(reader);
+    if (named === LOG_VERSION_VALUE) return readValue(reader);
     version = named;
     if (version < LOG_VERSION_FIRST || version > LOG_VERSION) {
       throw new InvalidArgumentError(
@@ -367,6 +380,12 @@ function readEntries(reader: FrameReader): LogEntry {
   while (reader.remaining() > 0) texts.push(reader.text());
   reader.close();
   return { type: "entries", change: { firstIndex, fromIndex, texts } };
+}
+
+function readValue(reader: FrameReader): LogEntry {
+  const change = { name: reader.text(), text: reader.text() };
+  reader.close();
+  return { type: "value", change };
 }
 
 function readMembership(reader: FrameReader): MembershipState {

@@ -1,6 +1,6 @@
 /**
- * The contents of a policy's durable log. A running node and the reader of the write-ahead log apply the same
- * changes to it.
+ * The contents of a policy's durable log, and its named values. A running node and the reader of the
+ * write-ahead log apply the same changes to them.
  */
 
 /** Drops the entries before `firstIndex`, and replaces all entries from `fromIndex` on with `texts`. */
@@ -10,11 +10,18 @@ export interface EntriesChange {
   readonly texts: readonly string[];
 }
 
+/** Replaces a named value with a JSON text. The text `null` removes it. */
+export interface ValueChange {
+  readonly name: string;
+  readonly text: string;
+}
+
 export class PolicyEntries {
   firstIndex = 1;
-  /** The UTF-8 length of all entries. */
+  /** The UTF-8 length of all entries and named values. */
   bytes = 0;
   readonly texts: string[] = [];
+  values: Map<string, ValueChange> | undefined;
 
   get nextIndex(): number {
     return this.firstIndex + this.texts.length;
@@ -30,6 +37,16 @@ export class PolicyEntries {
     this.bytes += bytesOf(texts) - bytesOf(this.texts.splice(fromIndex - firstIndex));
     for (const text of texts) this.texts.push(text);
     return true;
+  }
+
+  setValue(change: ValueChange): void {
+    const { name, text } = change;
+    const values = (this.values ??= new Map<string, ValueChange>());
+    const before = values.get(name);
+    if (before !== undefined) this.bytes -= bytesOf([name, before.text]);
+    if (text === "null") return void values.delete(name);
+    values.set(name, change);
+    this.bytes += bytesOf([name, text]);
   }
 
   /** Returns the change that brings any copy up to date whose entries before `index` are still correct. */

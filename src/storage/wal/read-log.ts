@@ -174,6 +174,8 @@ class LogReplay {
         } else if (entry.type === "patch") {
           const record = this.patches.notePatch(entry);
           if (record !== null) this.replayed.add(record, this.nodeState?.promised !== undefined);
+        } else if (entry.type === "value") {
+          (this.policyEntries ??= new PolicyEntries()).setValue(entry.change);
         } else if (entry.type === "entries") {
           if (!(this.policyEntries ??= new PolicyEntries()).apply(entry.change))
             return this.result("damaged", bytes.length - position, "the policy's log has a gap");

@@ -23,7 +23,7 @@ import type { IncarnationState, LogFormat } from "./log-format.ts";
 import { after } from "../../base/timers.ts";
 import { type LiveSize, LogSpace } from "./log-space.ts";
 import { type PatchedWrite, PatchWriter } from "./patch-writer.ts";
-import type { EntriesChange, PolicyEntries } from "./policy-entries.ts";
+import type { EntriesChange, PolicyEntries, ValueChange } from "./policy-entries.ts";
 import { signOf, VOTES_MAX } from "./vote-log.ts";
 
 /** The node as the log sees it: the source of the data for rewrites, and the receiver of disk events. */
@@ -107,6 +107,8 @@ export interface RecordLog {
 export interface EntriesWriter {
   /** Appends a change that was already applied to `policyEntries`. Calls back like `RecordLog.write`. */
   writeEntries(change: EntriesChange, done: (end: WriteEnd) => void): void;
+  /** Likewise for a named value. */
+  writeValue(change: ValueChange, done: (end: WriteEnd) => void): void;
 }
 
 export interface RecordLogOptions {
@@ -377,6 +379,10 @@ class DiskLog implements RecordLog, EntriesWriter {
     this.submit(this.options.format.entries(change), null, finish, [], null, texts.length > 0);
   }
 
+  writeValue(change: ValueChange, done: (end: WriteEnd) => void): void {
+    this.submit(this.options.format.value(change), null, done, [], null, change.text !== "null");
+  }
+
   // Assertions. They compare only this node's own bookkeeping, so no peer, client or disk can make them fail.
 
   /**
@@ -532,7 +538,8 @@ class DiskLog implements RecordLog, EntriesWriter {
     const pendingRecords = included.flatMap((write) =>
       write.records.filter(({ key }) => mayHold(key, write.epoch)),
     );
-    const changes = this.options.policyEntries?.snapshot() ?? [];
+    const { policyEntries } = this.options;
+    const changes = [...(policyEntries?.values?.values() ?? []), ...(policyEntries?.snapshot() ?? [])];
     const { patchedWrites } = this;
     this.patches.moveOn(
       (key) => pendingRecords.findLast((record) => record.key === key) ?? this.owner.liveOf?.(key),
@@ -605,7 +612,10 @@ class DiskLog implements RecordLog, EntriesWriter {
     const live = this.owner.liveSize?.() ?? NO_SIZE;
     const { policyEntries } = this.options;
     if (policyEntries === undefined || policyEntries.bytes === 0) return live;
-    return { size: live.size + policyEntries.texts.length, bytes: live.bytes + policyEntries.bytes };
+    return {
+      size: live.size + policyEntries.texts.length + (policyEntries.values?.size ?? 0),
+      bytes: live.bytes + policyEntries.bytes,
+    };
   }
 
   private nowMs(): number {
@@ -796,10 +806,10 @@ function* encodeLog(
   records: Iterable<CacheRecord>,
   isVote: (record: CacheRecord) => boolean,
   pendingRecords: readonly CacheRecord[],
-  changes: readonly EntriesChange[],
+  changes: readonly (EntriesChange | ValueChange)[],
 ): Generator<Uint8Array> {
   yield format.nodeState(nodeState);
-  for (const change of changes) yield format.entries(change);
+  for (const change of changes) yield "name" in change ? format.value(change) : format.entries(change);
   let votes: number[] = [];
   let written = 0;
   for (const record of records) {

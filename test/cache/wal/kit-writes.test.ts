@@ -1,5 +1,5 @@
 import { createControlledClock } from "@phyxius/clock";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { FakeDisk } from "../../../sim/cache/fuzzers/harness/fake-disk.ts";
 import { type CacheRecord, createInMemoryNetwork, openCache, type PolicyKit } from "../../../src/index.ts";
 import { abd } from "../../../src/policies/abd.ts";
@@ -49,6 +49,11 @@ const WRITES: Record<string, Write> = {
   "durable.save": {
     write: (kit, done) => kit.durable.save(7, done),
     read: (kit) => kit.durable.value,
+    expected: 7,
+  },
+  "durable.named.save": {
+    write: (kit, done) => kit.durable.named("vote").save(7, done),
+    read: (kit) => kit.durable.named("vote").value,
     expected: 7,
   },
   keep: { write: (kit, done) => kit.keep(recordOf("v"), done), read: valueOf, expected: "v" },
@@ -150,4 +155,23 @@ test("the highest promised version counter survives a power loss, without raisin
   await new Promise((resolve) => kit.durable.save(1, resolve));
   const { store } = await afterPowerLoss(disk);
   expect([store.promisedUpTo(), store.forgotten()]).toEqual([500, 0]);
+});
+
+test("named values are written separately, and survive the rewrite of the log at each start", async () => {
+  const disk = new FakeDisk();
+  const { durable } = (await open(disk)).kit;
+  const snapshot = "s".repeat(5000);
+  await new Promise((resolve) => durable.named("snapshot").save(snapshot, resolve));
+  const append = vi.spyOn(disk, "append");
+  for (const value of [durable, durable.named("vote"), durable.named("removed")])
+    await new Promise((resolve) => value.save(2, resolve));
+  await new Promise((resolve) => durable.named("removed").save(null, resolve));
+  expect(append.mock.calls.map(([bytes]) => bytes.length < 100)).toEqual([true, true, true, true]);
+
+  const rewritten = disk.afterCrash(1);
+  await open(rewritten);
+  const found = (await afterPowerLoss(rewritten)).durable;
+  const named = ["snapshot", "vote", "removed"].map((name) => found.named(name).value);
+  expect([found.value, ...named]).toEqual([2, snapshot, 2, null]);
+  expect(() => found.named("")).toThrow("expected a name of 1 to 128");
 });

@@ -5,6 +5,7 @@ import type { RunRecord } from "../../../engine/contract/invariant.ts";
 import { changeOf, nameOf, membersAtFirst } from "../../../engine/contract/members.ts";
 import { CALLS, isQuiet, type Plan } from "../../../engine/contract/plan.ts";
 import { runsPrograms } from "../../../engine/contract/program-steps.ts";
+import { parseSubject } from "../../../engine/contract/subject-text.ts";
 import { runName } from "../../../engine/contract/subject.ts";
 import { type Fault, faultKind } from "../../../engine/world/faults/index.ts";
 import {
@@ -33,7 +34,7 @@ const MACHINES_SHOWN_MAX = 9;
  * The facts that the default output shows beside the faults. The one about clocks may say that guarantees are
  * waived.
  */
-const BRIEF_FACTS: ReadonlySet<string> = new Set(["cluster", "clocks"]);
+const BRIEF_FACTS: ReadonlySet<string> = new Set(["cluster", "clocks", "drawn"]);
 
 type PlanAndProgress = Pick<RunRecord, "plan" | "progress">;
 type Facts = readonly (readonly [name: string, phrases: readonly string[]])[];
@@ -86,6 +87,7 @@ export function renderPlan(plan: Plan, page: Page, ran?: PlanAndProgress): strin
         ],
     ...clockFacts(plan),
     ...settingFacts(plan),
+    ...parameterFacts(plan),
     ["checked", plan.invariants.join(", ").split(" ")],
     ...(choiceCount > 0 ? [["choices", [`${count(choiceCount)} set in the plan`]] as const] : []),
   ];
@@ -186,6 +188,13 @@ function settingFacts({ timing = {}, thresholds = {}, nodeOptions = {} }: Plan):
     ...Object.entries({ ...others, ...limits, ...thresholds }).map(([name, value]) => `${name} ${value}`),
   ];
   return words.length === 0 ? [] : [["settings", words.join(", ").split(" ")]];
+}
+
+/** The summary line about the policy's parameters that the seed has chosen. */
+function parameterFacts({ parameters = {}, policy }: Plan): Facts {
+  const given = parseSubject(policy)?.parameters ?? {};
+  const drawn = Object.entries(parameters).filter(([name]) => !Object.hasOwn(given, name));
+  return drawn.length === 0 ? [] : [["drawn", drawn.map((each) => each.join("="))]];
 }
 
 const FACT_WIDTH = 9;

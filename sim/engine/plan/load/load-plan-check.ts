@@ -36,9 +36,9 @@ import { namesFrom } from "../scenario/scenario-names.ts";
  * checks everything that a run relies on, and no other code does.
  */
 export function checkPlan(plan: Plan, given: KnownNames): ContentProblem[] {
-  // A user's policy has message kinds of its own, and its file is not loaded yet.
+  // A user's policy has message kinds, detours and probes of its own, and its file is not loaded yet.
   const hasOwnKinds = hasRule(plan, "message-kinds") && isSubjectFile(subjectBaseName(plan.policy));
-  const known = hasOwnKinds ? withMessages(given, undefined) : given;
+  const known = hasOwnKinds ? { ...withMessages(given, undefined), steps: {}, detours: [] } : given;
   return [
     ...checkSystem(plan, known),
     ...checkSubject(["policy"], plan.policy, known, plan.cluster.replication),
