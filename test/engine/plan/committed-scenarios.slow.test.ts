@@ -54,8 +54,8 @@ test("the core scenario files exist", () => {
  * Terms bring their own operations and take up the whole safety phase, so they have scenarios of their own.
  */
 const cacheKinds = faultKinds.filter(
-  ({ kind, needsPrograms, needsOrigin, needsDiscovery }) =>
-    kind !== "term" && needsDiscovery !== true && needsPrograms !== true && needsOrigin !== true,
+  ({ kind, needsPrograms, scope, needsDiscovery }) =>
+    kind !== "term" && needsDiscovery !== true && needsPrograms !== true && scope !== "origin",
 );
 
 test.each([

@@ -35,7 +35,7 @@ test("a seed always generates the same scenario, which loads when saved as YAML"
 });
 
 test("randomly generated scenarios cover every kind of fault, operation and protocol", () => {
-  const kinds = faultKinds.filter(({ needsOrigin }) => needsOrigin !== true);
+  const kinds = faultKinds.filter(({ scope }) => scope !== "origin");
   expect(missing(kinds.map(({ kind }) => `.faults.${kind}`))).toEqual([]);
   expect(missing(MIX_NAMES.map((name) => `.workload.mix.${name}`))).toEqual([]);
   expect(missing((knownNames.protocols ?? []).map((name) => `.workload.protocol=${name}`))).toEqual([]);

@@ -246,7 +246,7 @@ export function checkFault(plan: Plan, fault: Fault, index: number): ContentProb
     found.push(
       at("kind", `${fault.kind} needs machines that find each other: add cluster.discovery, or take it out`),
     );
-  if (kind.needsOrigin === true && plan.origin === undefined)
+  if (kind.scope === "origin" && plan.origin === undefined)
     found.push(at("kind", `${fault.kind} needs an origin: add "origin", or take it out`));
   if (kind.needsConnections === true && cluster.transport !== "connections") {
     const message = `${fault.kind} needs machines that talk over connections: add cluster.transport "connections", or take it out`;

@@ -15,7 +15,7 @@ export function checkOrigin({ origin, application, workload, faults, measure }: 
   if (origin === undefined) {
     if (application?.reads !== undefined) at(["application", "reads"], NO_ORIGIN);
     for (const [index, { kind }] of faults.entries())
-      if (faultKind(kind)?.needsOrigin === true) at(["faults", index, "kind"], `${kind} ${NO_ORIGIN}`);
+      if (faultKind(kind)?.scope === "origin") at(["faults", index, "kind"], `${kind} ${NO_ORIGIN}`);
     if (application === undefined) return found;
   }
   const { reads, timeout = 1, ttl, warm = false } = application ?? {};

@@ -85,7 +85,6 @@ function completed(
         : outages(fault, cluster).map(({ machine }) => machine),
     impairsNetwork: effect !== "stop" && scope !== "clock" && scope !== "origin",
     needsConnections: scope === "connections" || scope === "dns",
-    needsOrigin: scope === "origin",
     needsJournal: () => scope === "disk",
     start() {},
     stop: (world, fault: MachineFault) => definition.start && undo(definition, world, fault),

@@ -166,8 +166,6 @@ export interface FaultKind<Spec, Fault extends FaultWindow> extends FaultTraits 
   readonly needsDiscovery?: boolean;
   /** Whether the fault affects only Node.js programs. */
   readonly needsPrograms?: boolean;
-  /** Whether the fault affects only the database behind the system under test. */
-  readonly needsOrigin?: boolean;
   clockFault?(fault: Fault): ClockFault;
   /** True if the fault's effect depends on its exact times, so that it cannot wait for a protocol step. */
   readonly isTimed?: boolean;
