@@ -64,6 +64,7 @@ export const modules = {
   "smtp-server": "sim/services/backends/smtp/smtp-server.ts",
   "http-server": "sim/services/backends/http/http-server.ts",
   "postgres-server": "sim/services/databases/postgres/pglite/postgres-server.ts",
+  keyv: "src/keyv/index.ts",
   server: "src/server/index.ts",
   "phyxius-cache": "src/command/main.ts",
   vitest: "sim/cli/entries/vitest.ts",

@@ -3,6 +3,7 @@
  * methods, because one call may consist of many operations and of waits between them, as `getOrLoad` does.
  */
 import type { Clock } from "@phyxius/clock";
+import { withKeyvGuard } from "../base/keyv-guard.ts";
 import { after } from "../base/timers.ts";
 import type { Cache } from "../node/cache.ts";
 
@@ -26,7 +27,7 @@ export class ApplicationCalls {
   track(cache: Cache): Cache {
     const methods: Cache = {
       ...cache,
-      namespace: (name) => this.trackMethods(cache.namespace(name)),
+      namespace: (name) => withKeyvGuard(this.trackMethods(cache.namespace(name))),
       lock: async (...args) => {
         const lock = await cache.lock(...args);
         return lock && Object.assign(lock, this.trackMethods({ release: lock.release.bind(lock) }));

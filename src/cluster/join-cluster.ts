@@ -1,4 +1,5 @@
 import { createSystemClock } from "@phyxius/clock";
+import { withKeyvGuard } from "../base/keyv-guard.ts";
 import { logAsProblems } from "../base/observe/reports.ts";
 import { lifecycleOf } from "../node/lifecycle/lifecycle.ts";
 import { folderOf } from "../storage/wal/log-folder.ts";
@@ -78,7 +79,7 @@ export async function joinCluster(options: ClusterOptions): Promise<ClusterCache
   lifecycle.watchEmbedded(cache, member.onProblem, folderOf(member.cache.disk), otherProblem);
   lifecycle.startProbe();
   if (certificates !== undefined) lifecycle.every(CERTIFICATE_CHECK_MS, () => void certificates?.check());
-  return cache;
+  return withKeyvGuard(cache);
 }
 
 function adviseOnPort(error: unknown): never {

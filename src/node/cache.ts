@@ -7,6 +7,7 @@ import { requireDeadline, requireTag } from "../base/arguments.ts";
 import { type Configuration, type MemberChange, membersAfter } from "../base/configuration.ts";
 import { IndeterminateError, InvalidArgumentError } from "../base/errors.ts";
 import { tagKeyOf } from "../base/key-names.ts";
+import { withKeyvGuard } from "../base/keyv-guard.ts";
 import { Late } from "../base/late.ts";
 import type { Json } from "../base/messages.ts";
 import { requireOptions } from "../base/names.ts";
@@ -260,7 +261,7 @@ export function cacheOf(parts: NodeParts, node: CacheNode, resolved: ResolvedOpt
     ...internals,
   };
   lifecycle.cache = cache;
-  return cache;
+  return withKeyvGuard(cache);
 }
 
 function createKeyedParts(

@@ -1,4 +1,5 @@
 import { InvalidArgumentError } from "../base/errors.ts";
+import { withKeyvGuard } from "../base/keyv-guard.ts";
 import { hitRateOf } from "../base/observe/statistics.ts";
 import { type Clearable, createClearable } from "./clearable.ts";
 import type { CountEnd, KeyedParts } from "./key-calls.ts";
@@ -42,11 +43,11 @@ export function createNamespace(parts: KeyedParts, name: string): Namespace {
   }
   const counts = { hits: 0, misses: 0, getErrors: 0, writes: 0, writeErrors: 0 };
   const count: CountEnd = (what) => void counts[what]++;
-  return {
+  return withKeyvGuard({
     ...createClearable(parts, name, count),
     name,
     getStats() {
       return { ...counts, hitRate: hitRateOf(counts) };
     },
-  };
+  });
 }

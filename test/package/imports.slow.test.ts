@@ -30,7 +30,10 @@ const PRIMITIVES = [
   "packages/process",
   "packages/text",
 ];
-const CACHE = layers("src", "base wire storage replication policies operations node cluster server command");
+const CACHE = layers(
+  "src",
+  "base wire storage replication policies operations node cluster server command keyv",
+);
 /** The six parts of the simulator, each with its folders in order. */
 const ENGINE = layers(
   "sim/engine",

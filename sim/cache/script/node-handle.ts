@@ -1,4 +1,5 @@
 /** The `Cache` that `sim.node()` returns. It forwards to whichever incarnation of the node is running. */
+import { withKeyvGuard } from "../../../src/base/keyv-guard.ts";
 import type { Cache, Lock } from "../../../src/index.ts";
 import type { ChangeListener } from "../../../src/operations/follow-changes.ts";
 import type { Namespace } from "../../../src/operations/namespace.ts";
@@ -78,7 +79,7 @@ export function nodeHandle(machine: string, run: CacheRun): Cache {
       else
         Object.defineProperty(handle, method, { enumerable: true, get: () => last()[method as keyof Api] });
     }
-    return handle as Api;
+    return withKeyvGuard(handle as Api);
   }
 
   return Object.assign(
