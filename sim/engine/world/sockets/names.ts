@@ -135,13 +135,15 @@ export class Names {
     const { cause, chooser } = kernel;
     const ordinal = cause.nextOrdinal(LOOKUPS + asker.lane);
     const { delay, failure } = this.sitesOf(asker);
-    const share = isPlain(host) ? 0 : this.failingShare();
+    // A machine finds its own name in /etc/hosts, so no fault of DNS affects that name.
+    const isOwn = host.toLowerCase() === asker.id.toLowerCase();
+    const share = isPlain(host) || isOwn ? 0 : this.failingShare();
     const luck = share > 0 ? chooser.quantile(failure, cause, ordinal) : 0;
     const usualUs = LOOKUP_US.min + chooser.quantile(delay, cause, ordinal) * (LOOKUP_US.max - LOOKUP_US.min);
     const begunUs = kernel.nowUs;
 
     const answer = (isFailing: boolean): void => {
-      const addresses = isFailing ? [] : this.addressesOf(host);
+      const addresses = isFailing ? [] : this.addressesOf(host, isOwn);
       const problem = isFailing ? "EAI_AGAIN" : addresses.length === 0 ? "ENOTFOUND" : null;
       if (kernel.isTracing) kernel.trace("name.lookup", asker.id, { host, addresses, problem });
       callback(problem, addresses);
@@ -152,7 +154,7 @@ export class Names {
       if (isFailing && isOver) answer(true);
       else if (isFailing) kernel.schedule(kernel.nowUs + ASK_AGAIN_US, 0, asker.lane, cause, ask);
       else {
-        const takesUs = isPlain(host) ? 0 : Math.round(usualUs) + this.extraUs();
+        const takesUs = isPlain(host) ? 0 : Math.round(usualUs) + (isOwn ? 0 : this.extraUs());
         kernel.schedule(kernel.nowUs + takesUs, 0, asker.lane, cause, () => answer(false));
       }
     };
@@ -167,16 +169,18 @@ export class Names {
     return Math.max(0, ...[...this.impairments.values()].map(({ extraUs = 0 }) => extraUs));
   }
 
-  addressesOf(host: string): readonly string[] {
+  /** @param isFresh whether to ignore outdated records */
+  addressesOf(host: string, isFresh = false): readonly string[] {
     if (isLocal(host)) return [LOOPBACK];
     if (ADDRESS.test(host)) return [host];
     const name = host === EVERY_MACHINE && !this.places.knows(host) ? ANYWHERE : host;
     const outdated = new Set([...this.impairments.values()].map((each) => each.outdated));
     const machines = this.groups.get(name) ?? machinesAt(this.places, [name]);
     // Host names are case-insensitive.
-    if (machines.length === 0 && host !== host.toLowerCase()) return this.addressesOf(host.toLowerCase());
+    if (machines.length === 0 && host !== host.toLowerCase())
+      return this.addressesOf(host.toLowerCase(), isFresh);
     return machines.map((machine) => {
-      const former = outdated.has(machine) ? this.former.get(machine) : undefined;
+      const former = !isFresh && outdated.has(machine) ? this.former.get(machine) : undefined;
       return former ?? this.addressOf(machine);
     });
   }
