@@ -11,6 +11,9 @@ const REASONS: Readonly<Record<OriginFailure, string>> = {
   "origin-overloaded": "the origin's queue is full",
 };
 
+/** An error takes time to arrive, so that the shortest outage has ended before the script retries. */
+const ERROR_MS = 0.002;
+
 interface Work {
   readonly onStart?: () => void;
   readonly args?: readonly unknown[];
@@ -52,6 +55,11 @@ export function createScriptOrigin(run: ScriptRun): SimOrigin {
         progress.ended({ error }, isRejected);
         reject(error);
       }
+      function failSoon(code: OriginFailure, isRejected: boolean): void {
+        loop.schedule(ERROR_MS, () => {
+          if (!loop.isOver) fail(errorOf(code), isRejected);
+        });
+      }
       function respond(value: unknown): void {
         loop.end(step);
         progress.ended({ value });
@@ -65,13 +73,13 @@ export function createScriptOrigin(run: ScriptRun): SimOrigin {
         onEnd(failure) {
           signal?.removeEventListener("abort", abort);
           if (loop.isOver) return;
-          if (failure !== null) return fail(errorOf(failure), true);
+          if (failure !== null) return failSoon(failure, true);
           const value = commit();
           if (isAborted) return;
           if (!progress.beforeResponse()) return respond(value);
           loop.schedule(0, () => {
             if (loop.isOver) return;
-            if (isOriginDown(run)) fail(errorOf("origin-down"), false);
+            if (isOriginDown(run)) failSoon("origin-down", false);
             else respond(value);
           });
         },

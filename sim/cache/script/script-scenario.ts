@@ -3,8 +3,9 @@
  * the configuration, which overrides the scenario.
  */
 import { scenarioOf } from "../../campaign/testing/scenario-of.ts";
-import type { Scenario, ScenarioInput } from "../../engine/plan/scenario/scenario.ts";
+import { type Scenario, SCENARIO_SETS, type ScenarioInput } from "../../engine/plan/scenario/scenario.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
+import { kindOfFault } from "../../engine/world/faults/index.ts";
 import { settingsOf } from "../adapter/cache-settings.ts";
 import { mergeOptions, type NodeOptions, nodeOptionsIn } from "../configuration/deployed-options.ts";
 import type { Deployment } from "../configuration/deployment.ts";
@@ -50,6 +51,7 @@ export function scriptScenario(
     ...(base ?? own),
     name: own.name,
     cluster: own.cluster,
+    faults: base === undefined ? [] : fittingFaults(base, own.cluster.machines.length),
     network: options.network === undefined ? (base ?? own).network : own.network,
     origin: own.origin ?? base?.origin,
     budget: { ...budget, clockDriftPpm },
@@ -65,6 +67,14 @@ export function scriptScenario(
     // The guided strategy learns from earlier seeds of a campaign, so a script cannot use it.
     strategy: base === undefined || base.strategy === "guided" ? own.strategy : base.strategy,
   };
+}
+
+/**
+ * The scenarios for scripts serve any cluster, so they lose the faults that need more machines than it has.
+ */
+function fittingFaults({ faults, tags }: Scenario, machineCount: number): Scenario["faults"] {
+  if (!tags.includes(SCENARIO_SETS.scripts)) return faults;
+  return faults.filter((spec) => (kindOfFault(spec).machinesMin ?? 1) <= machineCount);
 }
 
 /** The fields that this scenario sets, and that a script cannot apply. */

@@ -4,7 +4,7 @@
  * too, with a second fault on top of the first.
  */
 import { type CaseResult, notApplicable, notTested, TESTED } from "../../engine/contract/account.ts";
-import { countEach, memoized } from "../../engine/kernel/collections.ts";
+import { countEach, groupBy, memoized } from "../../engine/kernel/collections.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
 import { namelessText } from "../../engine/shrink/signature.ts";
 import { wholeMicros } from "../../engine/world/quantities/quantity-text.ts";
@@ -207,6 +207,25 @@ export class Sweep {
     const isFirstOfItsPlace = queue === this.firstCalls || queue === this.recoveryCalls;
     if (result === TESTED && of.outcome === "is late" && isFirstOfItsPlace)
       this.addShorterDelays(of, candidate, call, run.calls);
+    else if (result === TESTED && isFirstOfItsPlace && this.hasBlockedLaterCall(call, run.calls))
+      this.addBriefFaults(of, candidates);
+  }
+
+  /** Whether some code failed in all the calls that it made after the one that a fault hit. */
+  private hasBlockedLaterCall(hit: TrackedCall, calls: readonly TrackedCall[]): boolean {
+    const bySite = groupBy(calls.slice(calls.indexOf(hit) + 1), (call) => this.siteOf(call));
+    return [...bySite.values()].some((same) => same.every(({ end }) => end && end.result !== "ok"));
+  }
+
+  /**
+   * A long fault also fails the retry or the cleanup, which hides what they do when they succeed. This adds a
+   * run with the shortest fault that the scenario allows.
+   */
+  private addBriefFaults(of: Case, candidates: readonly Candidate[]): void {
+    const brief = candidates
+      .filter(({ lasts, lastsMs, place }) => (place(lasts.min)?.lastsMs ?? 0) > 0 && lasts.min < lastsMs)
+      .map((each) => ({ ...each, lastsMs: each.lasts.min }));
+    if (brief.length > 0) this.recoveryCalls.push({ of, candidates: brief, queue: this.recoveryCalls });
   }
 
   /**

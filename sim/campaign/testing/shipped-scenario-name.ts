@@ -59,6 +59,7 @@ export type ShippedScenarioName =
   | "drifting-clocks"
   | "dup-storm"
   | "edges"
+  | "every-call"
   | "everyone-slept"
   | "everything"
   | "everything-connected"

@@ -367,7 +367,8 @@ function isDefaultForCache(
 ): boolean {
   if (isShipped !== true) return true;
   if (scenarios !== undefined) return scenarios.includes(name);
-  if (tags.includes(SCENARIO_SETS.leaders)) return tag.includes(SCENARIO_SETS.leaders);
+  const onRequest = [SCENARIO_SETS.leaders, SCENARIO_SETS.scripts].find((set) => tags.includes(set));
+  if (onRequest !== undefined) return tag.includes(onRequest);
   const { edge = 0, own = 0 } = workload.mix;
   const fuzzesComponents = edge + own > 0;
   return !fuzzesComponents || includesInternalChecks(monitors) || tag.includes(SCENARIO_SETS.fuzz);

@@ -56,6 +56,7 @@ export function adaptedScenario(scenario: Scenario, system: System): Scenario {
     // policies.
     measure: false,
     workload: { ...workload, clients: Math.min(workload.clients, clientsMax) },
+    origin: undefined,
     timing: undefined,
     thresholds: undefined,
     // Corruption becomes loss, because most systems rely on UDP and TCP checksums to drop damaged packets.
@@ -151,9 +152,9 @@ export function leftOutOf(scenario: Scenario, system: System): OmittedScenarioPa
 }
 
 function isPossible({ kind }: FaultSpec, { hooks, machines, processes = [] }: System): boolean {
-  const { needsPrograms, needsDiscovery, scope } = kindOfFault({ kind });
+  const { needsPrograms, needsDiscovery, needsOrigin, scope } = kindOfFault({ kind });
   if (needsPrograms) return machines !== undefined;
-  if (needsDiscovery) return false;
+  if (needsDiscovery || needsOrigin) return false;
   if (scope === "process") return processes.length > 0;
   return kind !== "crash-point" || Object.keys(hooks?.crashpoints ?? {}).length > 0;
 }

@@ -83,7 +83,7 @@ describe.each(files)("the scenario file %s", (file) => {
     expect(`${scenario.name}.yaml`).toBe(file);
     expect(text.split("\n")[0]).toBe("# yaml-language-server: $schema=./scenario.schema.json");
     const { tags } = scenario;
-    const subject = ["dense", "replicas", "leaders"].some((tag) => tags.includes(tag))
+    const subject = ["dense", "replicas", "leaders", "scripts"].some((tag) => tags.includes(tag))
       ? "service"
       : tags.includes("general")
         ? "system"
