@@ -1,7 +1,9 @@
-// Packs the package once, and runs trials on it: `node .ci/installs.js [TRIAL...]`. The default is `lint` and
-// the newest Node.js, and with FULL=1 all of them.
+// Packs both packages once, and runs trials on them: `node .ci/installs.js [TRIAL...]`. The default is
+// `lint`, `cache` and the newest Node.js, and with FULL=1 all of them.
 //
-//   lint     checks the manifest and the types of the tarball
+//   lint     checks the manifest and the types of the tarballs
+//   cache    installs phyxius-cache alone: its size, a program, three servers, the types; then beside cache-sim
+//   upgrade  replaces the servers of an earlier release by those of phyxius-cache, one at a time, on the same logs
 //   node-N   installs the tarball into an empty project on Node.js N, and uses it: commands, a program, a test, the types
 //   locked   installs the tarball into a project that has older versions of our dependencies, none of which may move
 //   git      installs the last commit from a git URL, which must give the same files
@@ -9,6 +11,7 @@ import { exec, execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import {
   copyFileSync,
+  cpSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -16,11 +19,14 @@ import {
   readFileSync,
   rmSync,
   statSync,
+  writeFileSync,
 } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { delimiter, dirname, join, resolve } from "node:path";
 import { lockedPackages, stop } from "../build/install.js";
+import { withRelease } from "./earlier-release.js";
 import { nodeBinary } from "./node-binary.js";
+import { tryServers, upgradeServers } from "./upgrade-servers.js";
 
 /**
  * Each with the newest Vitest and fast-check that run on it. Types depend only on these two, so each pair is
@@ -45,15 +51,20 @@ const OLDER = `zod@4.1.5 ws@8.18.0 yaml@2.6.0 graphql@16.8.1 immutable@5.0.3 pro
 /** An install may not grow beyond these. */
 const PACKAGES_MAX = 64;
 const MEGABYTES_MAX = 82;
+const CACHE_BYTES_MAX = 5_000_000;
+
+const LAST_RELEASE_WITH_ONE_PACKAGE = "4d51bfce";
 
 /** The longest comes first. */
 const TRIALS = new Map([
   ["git", () => tryGitUrl(newest)],
   ...VERSIONS.map((version) => [`node-${version.node}`, () => tryTarball(version)]),
+  ["upgrade", tryUpgrade],
+  ["cache", tryCachePackage],
   ["locked", tryLockedProject],
-  ["lint", lintTarball],
+  ["lint", lintTarballs],
 ]);
-const defaults = process.env.FULL === "1" ? [...TRIALS.keys()] : [`node-${newest.node}`, "lint"];
+const defaults = process.env.FULL === "1" ? [...TRIALS.keys()] : [`node-${newest.node}`, "cache", "lint"];
 const waiting = process.argv.length > 2 ? process.argv.slice(2) : defaults;
 for (const name of waiting)
   if (!TRIALS.has(name)) stop(`no trial is called "${name}": choose from ${[...TRIALS.keys()].join(", ")}`);
@@ -62,12 +73,16 @@ const trial = resolve(".ci/trial");
 const tool = (name) => `"${resolve("node_modules/.bin", name)}"`;
 const folder = mkdtempSync(join(tmpdir(), "installs-"));
 
-const [packed] = JSON.parse(
-  execFileSync("npm", ["pack", "--json", "--ignore-scripts", "--pack-destination", folder], {
+/** Runs an npm command that packs, and returns the path of the tarball. */
+function pack(...command) {
+  const output = execFileSync("npm", [...command, "--json", "--pack-destination", folder], {
     encoding: "utf8",
-  }),
-);
-const tarball = join(folder, packed.filename);
+  });
+  return join(folder, JSON.parse(output)[0].filename);
+}
+
+const cacheTarball = pack("run", "-s", "pack:cache", "--");
+const tarball = pack("pack", "--ignore-scripts");
 execFileSync("tar", ["-xzf", tarball, "-C", folder]);
 const published = hashesIn(join(folder, "package"));
 
@@ -92,9 +107,51 @@ function expectIn(text, part) {
   if (!text.includes(part)) throw new Error(`expected "${part}" in\n${text}`);
 }
 
-async function lintTarball() {
-  await execute(`${tool("publint")} run "${tarball}" --strict`);
-  await execute(`${tool("attw")} "${tarball}" --profile esm-only`);
+async function lintTarballs() {
+  for (const each of [cacheTarball, tarball]) {
+    await execute(`${tool("publint")} run "${each}" --strict`);
+    await execute(`${tool("attw")} "${each}" --profile esm-only`);
+  }
+}
+
+/** A project on the oldest Node.js that has only phyxius-cache. */
+async function createCacheProject(name) {
+  const { project, run } = createProject(VERSIONS[0].node, name);
+  await run("npm init -y");
+  await run(`npm install "${cacheTarball}"`);
+  return { project, run, installed: join(project, "node_modules/phyxius-cache") };
+}
+
+async function tryCachePackage() {
+  const { project, run, installed } = await createCacheProject("cache");
+  const bytes = 1024 * Number.parseInt(await run("du -sk node_modules"), 10);
+  if (bytes > CACHE_BYTES_MAX) throw new Error(`phyxius-cache has grown to ${bytes} bytes`);
+  cpSync(".ci/cache-trial", project, { recursive: true });
+  expectIn(await run("node program.mjs"), "the program ran");
+  await tryServers(installed);
+
+  const { version, exports } = JSON.parse(readFileSync(join(installed, "package.json"), "utf8"));
+  const entries = Object.keys(exports).filter((path) => exports[path].types !== undefined);
+  const lines = entries.map((path, at) => `export * as entry${at} from "phyxius-cache${path.slice(1)}";\n`);
+  for (const file of ["entries.mjs", "entries.mts"]) writeFileSync(join(project, file), lines.join(""));
+  await run("node entries.mjs");
+  await run("npm install --save-dev @types/node@20");
+  await checkTypes(run, "--types node entries.mts");
+
+  await run(`npm install --save-dev "${tarball}"`);
+  await run(`${tool("tsc")} --strict --target es2022 --module nodenext --types node both.mts`);
+  const output = await run("node both.mjs 2>&1");
+  if (output !== "the simulation ran\n") throw new Error(`the simulation printed\n${output}`);
+  // Both packages have this command, and an image is often built by removing the development dependencies.
+  await run("npm prune --omit=dev");
+  expectIn(await run("node_modules/.bin/phyxius-cache --version"), version);
+}
+
+async function tryUpgrade() {
+  const { installed } = await createCacheProject("upgrade");
+  await withRelease(LAST_RELEASE_WITH_ONE_PACKAGE, (old) =>
+    upgradeServers(old, "multi-paxos", true, installed),
+  );
 }
 
 async function tryTarball({ node, vitest, fastCheck, checksTypes }) {
@@ -120,18 +177,18 @@ async function tryTarball({ node, vitest, fastCheck, checksTypes }) {
   for (const file of readdirSync(trial)) copyFileSync(join(trial, file), join(project, file));
   expectIn(await run("node program.mjs"), "the program ran");
   expectIn(await run("npx vitest run"), "3 passed");
-  if (checksTypes) await checkTypes(run);
+  if (checksTypes) await checkTypes(run, "types.ts");
   // Nothing may be written there.
   expectPublished(project);
 }
 
-async function checkTypes(run) {
+async function checkTypes(run, input) {
   for (const [module, resolution] of [
     ["nodenext", "nodenext"],
     ["preserve", "bundler"],
   ]) {
     const flags = `--noEmit --strict --target es2022 --module ${module} --moduleResolution ${resolution}`;
-    await run(`${tool("tsc")} ${flags} --skipLibCheck false types.ts`);
+    await run(`${tool("tsc")} ${flags} --skipLibCheck false ${input}`);
   }
 }
 

@@ -23,27 +23,45 @@ const LIMIT_MS = 120_000;
  * @param {string} old a built checkout @param {string} policy
  * @param {boolean} hasIdentity whether that release has cluster identities; if not, leftover folders are
  * tried
+ * @param {string} present the checkout or installed package to upgrade to
  */
-export async function upgradeServers(old, policy, hasIdentity) {
+export async function upgradeServers(old, policy, hasIdentity, present = PRESENT) {
   const servers = await createServers(policy);
   try {
     if (!hasIdentity) await keepLeftoverFolders(servers, old);
     await Promise.all(MEMBERS.map((node) => servers.start(node, old)));
     const writer = startWriter(servers);
-    for (const release of [PRESENT, old, PRESENT]) {
+    for (const release of [present, old, present]) {
       for (const node of MEMBERS) {
         await servers.stop(node, node === 1 ? "SIGKILL" : "SIGTERM");
         await servers.start(node, release);
         await writer.check(node);
         assert.doesNotMatch(servers.outputOf(node), /discarded data|other-cluster/);
       }
-      if (release === PRESENT)
+      if (release === present)
         await retry(() => assert.equal(new Set(MEMBERS.map(servers.identityOf)).size, 1));
     }
     if (!hasIdentity) await startLeftovers(servers, old, writer.check);
     console.log(
       `${policy}: servers kept all ${writer.count()} acknowledged writes through upgrade and rollback`,
     );
+  } finally {
+    await servers.close();
+  }
+}
+
+/**
+ * Starts three servers of a package, and reads through one what a script wrote through another. @param
+ * {string} release
+ */
+export async function tryServers(release) {
+  const servers = await createServers("multi-paxos");
+  try {
+    await Promise.all(MEMBERS.map((node) => servers.start(node, release)));
+    await retry(() =>
+      servers.clientOf(0).eval("redis.call('SET', KEYS[1], string.format('%03d', 7))", 1, "key"),
+    );
+    assert.equal(await retry(() => servers.clientOf(2).get("key")), "007");
   } finally {
     await servers.close();
   }

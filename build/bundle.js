@@ -83,8 +83,8 @@ export const modules = {
 };
 
 /**
- * The only dependencies whose code is merged with ours. docs/decisions/0020-one-package.md has the reason for
- * each.
+ * The only dependencies whose code is merged with ours. docs/decisions/0020-two-packages.md has the reason
+ * for each.
  */
 const BUNDLED = new Set(["fengari", "immutable", "zod"]);
 
@@ -95,7 +95,7 @@ const installed = Object.keys({ ...dependencies, ...peerDependencies }).filter((
  * The server never opens Lua's libraries `os` and `debug`, which need packages for temporary files and
  * terminals.
  */
-const withoutUnusedLua = {
+export const withoutUnusedLua = {
   name: "without-unused-lua",
   load: { filter: { id: /fengari[\\/]src[\\/]l(?:os|db)lib\.js$/ }, handler: () => "module.exports = {};" },
 };
@@ -162,7 +162,8 @@ export async function bundle() {
   });
 
   const bundled = [...output, ...oxc.output].flatMap((file) => file.moduleIds ?? []);
-  writeFileSync("dist/THIRD-PARTY-NOTICES.txt", noticesOf(bundled));
+  const pgDumpLicence = readFileSync(new URL("pg-dump-licence.txt", import.meta.url), "utf8");
+  writeFileSync("dist/THIRD-PARTY-NOTICES.txt", noticesOf(bundled, [pgDumpLicence]));
   // Not published. Tests look up which source files a command has loaded.
   const sources = output.map(({ fileName, moduleIds = [] }) => [fileName, moduleIds]);
   writeFileSync("dist/bundle-sources.json", JSON.stringify(Object.fromEntries(sources)));

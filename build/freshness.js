@@ -46,6 +46,21 @@ function fingerprintOf(root) {
   return hash.digest("hex");
 }
 
+/**
+ * Identifies the sources of the cache. Both packages record it, because two commits can have the same version
+ * number.
+ */
+export function cacheSourceHash(root) {
+  const hash = createHash("sha256");
+  for (const [path] of [...inputFiles(root, "packages"), ...inputFiles(root, "src")])
+    if (/(?:^|\/)src\/.*\.ts$/.test(path))
+      hash.update(`${path}\0${readFileSync(join(root, path), "utf8").replaceAll("\r\n", "\n")}\0`);
+  return hash.digest("hex").slice(0, 8);
+}
+
+/** Every build empties this folder, so the file is never stale. */
+export const CACHE_SOURCE_HASH = "dist/bundle/cache-source-hash.txt";
+
 /** @param {keyof typeof STAMPS} output */
 export function isBuilt(root, output) {
   const stamp = join(root, STAMPS[output]);

@@ -4,8 +4,11 @@ import { join } from "node:path";
 
 const IN_PACKAGE = /^(.*\/node_modules\/((?:@[^/]+\/)?[^/]+))\//;
 
-/** @param {readonly string[]} files the modules of the bundle */
-export function noticesOf(files) {
+/**
+ * @param {readonly string[]} files the modules of the bundle
+ * @param {readonly string[]} others the notices of code that comes from no package
+ */
+export function noticesOf(files, others = []) {
   const folders = new Map();
   for (const file of files) {
     const [, folder, name] = IN_PACKAGE.exec(file.replaceAll("\\", "/")) ?? [];
@@ -14,7 +17,7 @@ export function noticesOf(files) {
   return [...folders]
     .sort(([one], [other]) => (one < other ? -1 : 1))
     .map(([name, folder]) => noticeOf(name, folder))
-    .concat(readFileSync(new URL("pg-dump-licence.txt", import.meta.url), "utf8"))
+    .concat(others)
     .join(`\n${"-".repeat(80)}\n\n`);
 }
 

@@ -1,7 +1,8 @@
 // npm runs this after it has installed into a checkout, and before it packs one. For a git URL it does both,
 // in a temporary clone.
+import { writeFileSync } from "node:fs";
 import process from "node:process";
-import { isBuilt, stamped } from "./freshness.js";
+import { CACHE_SOURCE_HASH, cacheSourceHash, isBuilt, stamped } from "./freshness.js";
 import { install, npm, root } from "./install.js";
 
 // Should npm stop setting these variables, the package is still complete, and only takes longer to make.
@@ -18,5 +19,6 @@ if (isPacking || !isDependency || !isBuilt(root, "package")) {
     if (isForPackage) await bundle();
     else npm("Building", "npm run -s build");
     writeDeclarations();
+    writeFileSync(CACHE_SOURCE_HASH, cacheSourceHash(root));
   });
 }

@@ -13,6 +13,16 @@ const OUT = "dist/types";
  */
 const SPECIFIER = /\/\*\*[\s\S]*?\*\/|(\b(?:from|import|declare module)\s*\(?\s*)"([^"]+)"/g;
 
+/**
+ * A class with private members is compatible only with itself. Without them, a `Cache` or a `Policy` of
+ * `phyxius-cache` is also one of `cache-sim`.
+ */
+const PRIVATE_MEMBER =
+  /^(?: +\/\*\*(?:(?!\*\/)[\s\S])*\*\/\r?\n)? +(?:private (?!constructor).*|#private);\r?\n/gm;
+
+/** Whether a declaration file describes code that both packages contain. */
+export const isOfCache = (file) => /^\.\/dist\/types\/(?:src|packages)\//.test(file);
+
 /** Has the compiler write declarations without checking types, and collects the public ones. */
 export function writeDeclarations() {
   const files = [...withCompiled(collectTypes)];
@@ -53,6 +63,7 @@ function collectTypes(compiled) {
   const copied = new Set(waiting);
   for (const target of copied) {
     let text = readFileSync(join(compiled, compiledFile(target)), "utf8");
+    if (isOfCache(target)) text = text.replaceAll(PRIVATE_MEMBER, "");
     // Every entry point must see the declarations that fill in `OpaqueTypes`.
     if (target.endsWith("/contract/opaque.d.ts")) text += 'import "../../cli/library/system-hooks.ts";\n';
     const rewritten = text.replace(SPECIFIER, (whole, before, specifier) => {
@@ -72,6 +83,25 @@ function collectTypes(compiled) {
     ),
   );
   texts.set(exports["./sim"].require.types, 'import sim = require("./index.js");\nexport = sim;\n');
+  return texts;
+}
+
+/**
+ * Returns the files of `dist/types` that these entries need, by path.
+ *
+ * @param {Record<string, string>} merged for each package that is not installed, the path of its declarations
+ */
+export function declarationsFor(entries, merged) {
+  const texts = new Map(entries.map((file) => [file, ""]));
+  for (const file of texts.keys()) {
+    const text = readFileSync(file, "utf8").replace(SPECIFIER, (whole, before, specifier) => {
+      if (Object.hasOwn(merged, specifier)) return `${before}"${relativeTo(file, merged[specifier])}"`;
+      const wanted = specifier && targetOf(specifier, file);
+      if (wanted !== undefined && !texts.has(wanted)) texts.set(wanted, "");
+      return whole;
+    });
+    texts.set(file, text);
+  }
   return texts;
 }
 

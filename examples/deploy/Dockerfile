@@ -1,11 +1,12 @@
-# The image for compose.yaml and kubernetes.yaml. Beside this file it needs the package, as npm packs it:
+# The image for compose.yaml and kubernetes.yaml. Beside this file it needs the package, which
+# `npm run pack:cache` makes in a checkout. In a project that has installed it:
 #
-#   npm pack --ignore-scripts ./node_modules/cache-sim
+#   npm pack ./node_modules/phyxius-cache
 #   docker build --tag phyxius-cache:1 .
 FROM node:24-slim
 
-COPY cache-sim-*.tgz /tmp/
-RUN npm install --global /tmp/cache-sim-*.tgz \
+COPY phyxius-cache-*.tgz /tmp/
+RUN npm install --global /tmp/phyxius-cache-*.tgz \
   && npm cache clean --force \
   && install --directory --owner=node --group=node /var/lib/phyxius-cache /var/backups/phyxius-cache
 

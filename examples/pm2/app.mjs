@@ -1,6 +1,6 @@
 // A visit counter whose three PM2 workers form one cluster. Each worker has its own peer port and folder.
 import { createServer } from "node:http";
-import { joinCluster } from "cache-sim";
+import { joinCluster } from "phyxius-cache";
 
 const worker = Number(process.env.NODE_APP_INSTANCE);
 const cache = await joinCluster({

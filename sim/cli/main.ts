@@ -1,5 +1,6 @@
 import { inspect } from "node:util";
 import { ExitCode as ParserExitCode, run } from "@stricli/core";
+import { otherVersionWarning } from "./library/installed-package.ts";
 import { ARGUMENTS_VARIABLE } from "../engine/files/container.ts";
 import { CACHE_VARIABLE } from "../engine/files/disk-cache-settings.ts";
 import { app } from "./app.ts";
@@ -31,6 +32,8 @@ export async function main(process: NodeJS.Process, takeOver: () => void): Promi
   if (wantsContainer && args.length > 0 && !args.includes("--help")) {
     await (await import("./container/run-in-container.ts")).default.call(context, args);
   } else {
+    const warning = otherVersionWarning();
+    if (warning !== null) process.stderr.write(`${warning}\n`);
     // Treat a bare `init` as `init service`. The parser's own default command would mistake a mistyped
     // subcommand for a file name.
     const isBareInit = args[0] === "init" && /^(?:--(?!help).*)?$/s.test(args[1] ?? "");

@@ -2,6 +2,7 @@
  * The errors of the cache. Each has a stable `code` for programs, and a message for people that says what
  * happened, where, and what to do next.
  */
+import { shareClasses } from "@phyxius/clock/shared-classes";
 import { keyText } from "./key-names.ts";
 
 export type CacheErrorCode =
@@ -213,6 +214,23 @@ export class ConflictingChangeError extends CacheError {
     super("conflicting-change", message);
   }
 }
+
+shareClasses("cache", {
+  CacheError,
+  InvalidArgumentError,
+  UnreadableValueError,
+  NotSupportedError,
+  PolicyError,
+  UnavailableError,
+  IndeterminateError,
+  StoreFullError,
+  LoadError,
+  LoadShedError,
+  AbortedError,
+  StoppedError,
+  ConnectionResetError,
+  ConflictingChangeError,
+});
 
 export function messageOf(error: unknown): string {
   try {

@@ -1,4 +1,4 @@
-import { createHmac, timingSafeEqual } from "node:crypto";
+import { nodeCrypto } from "../base/lazy-builtins.ts";
 
 /** The cluster's secret, or the two secrets that a node knows during a rotation. */
 export type Secret = string | { readonly current: string; readonly previous: string };
@@ -14,12 +14,13 @@ export function secretsOf(secret: Secret): readonly [string] | readonly [string,
  * replayed or reflected back.
  */
 export function prove(secret: string, role: "caller" | "called", transcript: readonly string[]): string {
-  return createHmac("sha256", secret)
+  return nodeCrypto()
+    .createHmac("sha256", secret)
     .update([role, ...transcript].join("\n"))
     .digest("hex");
 }
 
 export function isProof(given: string, expected: string): boolean {
   const [a, b] = [given, expected].map((text) => new TextEncoder().encode(text)) as [Uint8Array, Uint8Array];
-  return a.length === b.length && timingSafeEqual(a, b);
+  return a.length === b.length && nodeCrypto().timingSafeEqual(a, b);
 }

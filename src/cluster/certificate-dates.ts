@@ -2,8 +2,8 @@
  * Determines how long peers and clients will accept a certificate, which also depends on the certificates of
  * its issuers.
  */
-import { X509Certificate } from "node:crypto";
-import { rootCertificates } from "node:tls";
+import type { X509Certificate } from "node:crypto";
+import { nodeCrypto, nodeTls } from "../base/lazy-builtins.ts";
 
 interface Validity {
   readonly name: string;
@@ -32,7 +32,7 @@ function parse(pem: string, source: string): Candidate[] {
   return (pem.match(PEM_CERTIFICATE) ?? []).flatMap((text) => {
     let certificate: X509Certificate;
     try {
-      certificate = new X509Certificate(text);
+      certificate = new (nodeCrypto().X509Certificate)(text);
     } catch {
       // Skip a damaged certificate, as Node.js does when it loads a CA file.
       return [];
@@ -56,7 +56,7 @@ export function chainsOf(cert: string, ca: string | undefined, sources = FLAG_SO
   const [own, ...intermediates] = parse(cert, sources.cert);
   if (own === undefined) return [];
   const authorities =
-    ca === undefined ? parse(rootCertificates.join("\n"), "the public CAs") : parse(ca, sources.ca);
+    ca === undefined ? parse(nodeTls().rootCertificates.join("\n"), "the public CAs") : parse(ca, sources.ca);
   const candidates = [...intermediates, ...authorities];
 
   function extend(chain: readonly Candidate[]): Chain[] {

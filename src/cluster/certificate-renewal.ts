@@ -6,7 +6,7 @@
  * one.
  */
 import type { X509Certificate } from "node:crypto";
-import { isIP } from "node:net";
+import { nodeNet } from "../base/lazy-builtins.ts";
 import { type Chain, type Sources, trustedChainsOf } from "./certificate-dates.ts";
 import { isLoopback } from "./endpoints.ts";
 
@@ -67,5 +67,5 @@ function addressesOf({ subjectAltName = "" }: X509Certificate): string[] {
 }
 
 function hasName(certificate: X509Certificate, name: string): boolean {
-  return (isIP(name) === 0 ? certificate.checkHost(name) : certificate.checkIP(name)) !== undefined;
+  return (nodeNet().isIP(name) === 0 ? certificate.checkHost(name) : certificate.checkIP(name)) !== undefined;
 }

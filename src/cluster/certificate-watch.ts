@@ -1,6 +1,6 @@
 /** Watches the dates of the certificates that a node uses, and adopts renewed ones that peers will accept. */
-import { createSecureContext } from "node:tls";
 import { type Clock, ms } from "@phyxius/clock";
+import { nodeTls } from "../base/lazy-builtins.ts";
 import { InvalidArgumentError, messageOf } from "../base/errors.ts";
 import type { Log } from "../base/observe/reports.ts";
 import { type CertificateVerdict, chainsOf, dateOf, judge, type Sources } from "./certificate-dates.ts";
@@ -77,7 +77,7 @@ export class CertificateWatch {
       ca: identity.ca && textOf(identity.ca),
     };
     // This throws if the key does not belong to the certificate.
-    createSecureContext(pem);
+    nodeTls().createSecureContext(pem);
     const chains = chainsOf(pem.cert, pem.ca, sources);
     const own = chains[0]?.[0]?.certificate;
     if (own === undefined)

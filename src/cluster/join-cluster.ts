@@ -1,5 +1,6 @@
 import { createSystemClock } from "@phyxius/clock";
 import { withKeyvGuard } from "../base/keyv-guard.ts";
+import { shareClasses } from "@phyxius/clock/shared-classes";
 import { logAsProblems } from "../base/observe/reports.ts";
 import { lifecycleOf } from "../node/lifecycle/lifecycle.ts";
 import { folderOf } from "../storage/wal/log-folder.ts";
@@ -27,6 +28,8 @@ export class ClusterError extends CacheError {
     this.problem = problem;
   }
 }
+
+shareClasses("cache", { ClusterError });
 
 /**
  * Starts a cluster node, and resolves when it has caught up and is ready to serve requests. The first nodes

@@ -1,6 +1,6 @@
 /** The defaults that a node takes from its machine: randomness and the host name. */
-import { randomInt } from "node:crypto";
 import { hostname } from "node:os";
+import { nodeCrypto } from "../base/lazy-builtins.ts";
 
 const STEPS = 0x1_0000_0000_0000 - 1;
 
@@ -9,7 +9,7 @@ const STEPS = 0x1_0000_0000_0000 - 1;
  * unpredictable.
  */
 export function drawUnguessable(): number {
-  return randomInt(STEPS) / STEPS;
+  return nodeCrypto().randomInt(STEPS) / STEPS;
 }
 
 export function machineName(): string {

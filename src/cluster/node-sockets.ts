@@ -1,18 +1,7 @@
-import { lookup } from "node:dns/promises";
-import {
-  connect as connectPlain,
-  createServer as createPlainServer,
-  isIP,
-  type Server,
-  type Socket,
-} from "node:net";
-import {
-  checkServerIdentity,
-  connect as connectSecure,
-  createServer as createSecureServer,
-  type PeerCertificate,
-} from "node:tls";
+import type { Server, Socket } from "node:net";
+import type { PeerCertificate } from "node:tls";
 import { createSystemClock } from "@phyxius/clock";
+import { nodeDns, nodeNet, nodeTls } from "../base/lazy-builtins.ts";
 import { nameOfEndpoint } from "./endpoints.ts";
 import { createHandshakeReport, type HandshakeReport } from "./handshake-failures.ts";
 import { PendingSockets } from "./pending-sockets.ts";
@@ -104,9 +93,9 @@ export function createNodeSockets({
   };
   return {
     async resolve(host) {
-      if (isIP(host) !== 0 || proxy !== undefined) return [host];
+      if (nodeNet().isIP(host) !== 0 || proxy !== undefined) return [host];
       try {
-        const found = await lookup(host, { all: true });
+        const found = await nodeDns().lookup(host, { all: true });
         return found.map(({ address }) => address);
       } catch (error) {
         throw problemOf(error, `the name ${host} cannot be looked up`);
@@ -132,8 +121,8 @@ function connectTo(
   return new Promise((resolve, reject) => {
     const socket =
       tls === undefined
-        ? connectPlain({ host, port, ...HALF_OPEN })
-        : connectSecure({
+        ? nodeNet().connect({ host, port, ...HALF_OPEN })
+        : nodeTls().connect({
             host,
             port,
             socket: carrier,
@@ -163,14 +152,14 @@ function clientOptions(
   peerNames: readonly string[],
 ) {
   // An IP address is not allowed as a TLS server name (SNI), but the certificate is still checked against it.
-  const asked = serverName ?? (isIP(host) === 0 ? host : undefined);
-  const others = serverName === undefined ? peerNames.filter((name) => isIP(name) === 0) : [];
+  const asked = serverName ?? (nodeNet().isIP(host) === 0 ? host : undefined);
+  const others = serverName === undefined ? peerNames.filter((name) => nodeNet().isIP(name) === 0) : [];
   return {
     ...pem({ key, cert, ca }),
     ...(asked !== undefined && { servername: asked }),
     checkServerIdentity(called: string, shown: PeerCertificate) {
-      const isNamed = others.some((name) => checkServerIdentity(name, shown) === undefined);
-      return isNamed ? undefined : checkServerIdentity(called, shown);
+      const isNamed = others.some((name) => nodeTls().checkServerIdentity(name, shown) === undefined);
+      return isNamed ? undefined : nodeTls().checkServerIdentity(called, shown);
     },
   };
 }
@@ -196,7 +185,7 @@ function listenOn(
   };
   const server: Server =
     tls === undefined
-      ? createPlainServer({ ...HALF_OPEN, ...KEEP_ALIVE }, take)
+      ? nodeNet().createServer({ ...HALF_OPEN, ...KEEP_ALIVE }, take)
       : createTlsServer(tls, HANDSHAKE_FACTOR * connectMs, reportHandshake, take);
   if (pending !== null) server.prependListener("connection", (socket: Socket) => pending.add(socket));
   return new Promise<{ endpoint: Endpoint; close: () => Promise<void> }>((resolve, reject) => {
@@ -232,7 +221,7 @@ function createTlsServer(
   const options = { ...HALF_OPEN, ...KEEP_ALIVE, ...pem(identity), requestCert: identity.ca !== undefined };
   // Half-open sockets are allowed only after the handshake. Before that, no code would close one whose peer
   // has hung up.
-  const server = createSecureServer({ ...options, allowHalfOpen: false, handshakeTimeout }, take);
+  const server = nodeTls().createServer({ ...options, allowHalfOpen: false, handshakeTimeout }, take);
   server.prependListener("connection", (socket: Socket) => {
     // Read the remote address now so that Node.js caches it. It is unavailable after a failed handshake has
     // closed the socket.

@@ -2,6 +2,7 @@
  * The network interface of a node and its server: ordered byte streams, which may break at any byte.
  * Production code uses the operating system's sockets, and the simulator provides its own.
  */
+import { shareClasses } from "@phyxius/clock/shared-classes";
 
 export interface Sockets {
   /** Returns a host's addresses in any order. An IP address resolves to itself. @throws SocketError */
@@ -96,3 +97,5 @@ export class SocketError extends Error {
     this.code = code;
   }
 }
+
+shareClasses("cache", { SocketError });

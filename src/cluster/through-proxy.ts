@@ -1,5 +1,6 @@
 /** Connects through a SOCKS5 proxy (RFC 1928), which also resolves host names. */
-import { connect, isIPv4, type Socket } from "node:net";
+import type { Socket } from "node:net";
+import { nodeNet } from "../base/lazy-builtins.ts";
 import { nameOfEndpoint } from "./endpoints.ts";
 import { problemOf } from "./socket-problems.ts";
 import { type Endpoint, SocketError, type SocketErrorCode } from "./sockets.ts";
@@ -31,7 +32,7 @@ export async function connectThrough(
   options: object,
 ): Promise<Socket> {
   const what = `no connection to ${nameOfEndpoint(to)} through the proxy at ${nameOfEndpoint(proxy)}`;
-  const socket = connect({ ...options, host: proxy.host, port: proxy.port });
+  const socket = nodeNet().connect({ ...options, host: proxy.host, port: proxy.port });
   const endWaiting = limitWait(socket, limitMs);
   try {
     socket.write(Uint8Array.of(VERSION, 1, NO_PASSWORD));
@@ -67,7 +68,7 @@ export async function connectThrough(
 
 /** Encodes the target. An IPv6 address is sent as a host name, which most proxies can resolve. */
 function addressOf({ host, port }: Endpoint): Uint8Array {
-  const name = isIPv4(host)
+  const name = nodeNet().isIPv4(host)
     ? Uint8Array.of(KIND.address4, ...host.split(".").map(Number))
     : Buffer.concat([Uint8Array.of(KIND.name, Buffer.byteLength(host)), Buffer.from(host)]);
   return Buffer.concat([name, Uint8Array.of(port >> 8, port & 0xff)]);

@@ -7,7 +7,7 @@ import { majorityOf } from "../replication/membership/placement.ts";
 import type { CacheState } from "../base/state.ts";
 import { replicaOf } from "./replica.ts";
 
-export const WATCH_LINKS = Symbol("watch links");
+export const WATCH_LINKS = Symbol.for("cache-sim.watch-links");
 
 /**
  * A cache created by `joinCluster` also exposes the state of its connections, which shows a problem sooner

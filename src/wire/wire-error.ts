@@ -1,3 +1,4 @@
+import { shareClasses } from "@phyxius/clock/shared-classes";
 import type { WireErrorKind } from "../base/errors.ts";
 
 /** A frame that is not a message of this protocol. The only error that decoding ever throws. */
@@ -13,3 +14,5 @@ export class WireError extends Error {
     this.isCurable = isCurable;
   }
 }
+
+shareClasses("cache", { WireError });

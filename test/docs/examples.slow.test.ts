@@ -81,7 +81,8 @@ function newProject(): string {
   folders.push(folder);
   writeFileSync(join(folder, "package.json"), '{ "type": "commonjs" }');
   mkdirSync(join(folder, "node_modules"));
-  symlinkSync(root, join(folder, "node_modules", "cache-sim"));
+  // The exports of phyxius-cache are a subset of ours. `.ci/installs.js` tries the real package.
+  for (const name of ["cache-sim", "phyxius-cache"]) symlinkSync(root, join(folder, "node_modules", name));
   addPackages(folder, ["express", "ioredis", "redis", "@redis", "pg", "@electric-sql", "fast-check"]);
   // What a reader has recorded, with the columns that the scenario reference names.
   const rows = Array.from(

@@ -165,6 +165,19 @@ describe("the import structure", () => {
     expect(wrong).toEqual([]);
   });
 
+  test("the code of phyxius-cache imports only itself, Node.js and the packages that are merged into it", () => {
+    const isInside = (file: string): boolean => /^(?:src|packages)\//.test(file);
+    const own = files.filter(isInside);
+    expect(own.flatMap((file) => imports.get(file) ?? []).filter((file) => !isInside(file))).toEqual([]);
+    const packages = own
+      .flatMap(specifiersIn)
+      .filter((name) => !/^(?:\.|node:|@phyxius\/)/.test(name))
+      .map((name) => name.split("/", name.startsWith("@") ? 2 : 1).join("/"));
+    expect(new Set(packages)).toEqual(
+      new Set(["@stricli/core", "fengari", "immutable", "prom-client", "yaml"]),
+    );
+  });
+
   test("no file imports itself, directly or through others", () => {
     expect(shortestCycle(imports).join("\n  imports ")).toBe("");
   });

@@ -35,7 +35,6 @@ const KNOWN: Readonly<Record<string, string>> = {
   "sim/cache/invariants/with-eviction.ts evictedMissesOf": "weak, and by the record of one run",
   "sim/cache/invariants/with-specification.ts verdictsByRun": "weak, and by the record of one run",
   "sim/cache/specification/store-events.ts summaries": "weak, and by the events of one run",
-  "sim/cache/adapter/other-release.ts counterparts": "errors of a release are met only in runs that have it",
   "sim/engine/contract/invariant-file.ts objects":
     "weak, and by the invariant; it says where that was defined",
   "sim/cache/adapter/message-names.ts utf8": "a text decoder that never streams, so it keeps nothing",

@@ -1,3 +1,5 @@
+import { shareClasses } from "@phyxius/clock/shared-classes";
+
 /** What the atom was running when a nested update was attempted. */
 export type AtomBusyWith = "watcher" | "update";
 
@@ -19,3 +21,5 @@ export class AtomReentrancyError extends Error {
     this.inside = inside;
   }
 }
+
+shareClasses("atom", { AtomReentrancyError });

@@ -1,3 +1,4 @@
+import { shareClasses } from "./shared-classes.ts";
 import { describeValue } from "./describe-value.ts";
 
 /**
@@ -20,3 +21,5 @@ export class InvalidArgumentError extends RangeError {
     this.value = value;
   }
 }
+
+shareClasses("clock", { InvalidArgumentError });

@@ -1,3 +1,4 @@
+import { shareClasses } from "@phyxius/clock/shared-classes";
 import { type Err, type Result, defect, err, isDefect } from "./result.ts";
 
 /** The failure of `Effect.timeout`. */
@@ -42,6 +43,8 @@ export class EffectFailureError extends Error {
     this.failure = failure;
   }
 }
+
+shareClasses("effect", { EffectTimeoutError, EffectInterruptedError, EffectFailureError });
 
 /** Returns `{ _tag: "Timeout" }`, with `timeoutMs` as a non-enumerable property. */
 export function timeoutFailure(timeoutMs: number): Timeout {

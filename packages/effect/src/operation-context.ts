@@ -6,6 +6,7 @@
  */
 import type { Clock } from "@phyxius/clock";
 import { requireDuration, requireFunction } from "@phyxius/clock/argument-checks";
+import { shareClasses } from "@phyxius/clock/shared-classes";
 import { type CancelToken, createOwnedCancelToken } from "./cancel-token.ts";
 import type { Context } from "./context.ts";
 import type { Finalizer, FinalizerScope } from "./finalizer-scope.ts";
@@ -190,5 +191,7 @@ export class OperationContext implements RunContext {
     return derived;
   }
 }
+
+shareClasses("effect", { OperationContext });
 
 function ignore(): void {}

@@ -1,3 +1,4 @@
+import { shareClasses } from "@phyxius/clock/shared-classes";
 import { InvalidArgumentError } from "@phyxius/clock";
 
 /**
@@ -41,3 +42,5 @@ export class JournalSerializationError extends InvalidArgumentError {
     this.sequence = sequence;
   }
 }
+
+shareClasses("journal", { JournalReentrancyError, JournalOverflowError, JournalSerializationError });

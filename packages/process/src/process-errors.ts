@@ -1,3 +1,4 @@
+import { shareClasses } from "@phyxius/clock/shared-classes";
 import type { ProcessId } from "./process-id.ts";
 
 /** No reply to an `ask` arrived in time. */
@@ -18,3 +19,5 @@ export class ProcessError extends Error {
     this.processId = processId;
   }
 }
+
+shareClasses("process", { TimeoutError, ProcessError });

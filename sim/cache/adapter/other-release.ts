@@ -1,5 +1,5 @@
 /** Runs nodes of another release of the cache, using only the exports of its package. */
-import * as present from "../../../src/index.ts";
+import { shareClasses } from "@phyxius/clock/shared-classes";
 import { type Cache, CacheError, type CacheOptions, type Policy } from "../../../src/index.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import { isSameSubject } from "../../engine/contract/subject-text.ts";
@@ -76,25 +76,10 @@ export function startsOf({ path, module }: LoadedRelease, policy: Policy): Start
 
 type ErrorClass = abstract new (...args: never) => Error;
 
-/** Maps each error class of this release to its counterparts in other releases. */
-const counterparts = new Map<ErrorClass, Set<ErrorClass>>();
-
-/** Makes `instanceof` checks against this release's error classes also match the other release's errors. */
+/** Makes `instanceof` hold for the errors of a release that does not share its classes itself. */
 function recognizeErrors(module: object): void {
-  for (const [name, own] of Object.entries(present)) {
-    if (!isErrorClass(own)) continue;
-    const other = (module as Readonly<Record<string, unknown>>)[name];
-    const others = counterparts.get(own) ?? new Set();
-    if (isErrorClass(other)) others.add(other);
-    counterparts.set(own, others);
-    // Define this on every class, even one that the other release lacks. Otherwise it would inherit its base
-    // class's check.
-    Object.defineProperty(own, Symbol.hasInstance, {
-      configurable: true,
-      value: (error: unknown) =>
-        [own, ...others].some((each) => Function.prototype[Symbol.hasInstance].call(each, error)),
-    });
-  }
+  for (const [name, value] of Object.entries(module))
+    if (isErrorClass(value)) shareClasses("cache", { [name]: value });
 }
 
 function isErrorClass(value: unknown): value is ErrorClass {

@@ -16,7 +16,7 @@ export interface ProjectFiles {
 
 const MODULE = /(?<!\.d|\.test|\.spec)\.[cm]?[jt]s$/;
 const SIM = /\.sim\.[cm]?[jt]s$/;
-const PACKAGE = /^cache-sim(?:\/|$)/;
+const PACKAGE = /^(?:cache-sim|phyxius-cache)(?:\/|$)/;
 /** Folders that hold third-party code or build output. */
 const SKIPPED = /^(?:\..*|node_modules|dist|coverage)$/;
 /** The size of the largest file to inspect. Larger files are bundles or data. */
@@ -46,7 +46,7 @@ type Kind = "system" | "policy" | "helper" | null;
 
 function kindOf(file: string, text: string): Kind {
   const isSim = SIM.test(file);
-  if (!isSim && !text.includes("cache-sim")) return null;
+  if (!isSim && !/cache-sim|phyxius-cache/.test(text)) return null;
   const { module, errors } = oxc().parseSync(file, text);
   const entries = module.staticExports.flatMap((each) => each.entries);
   const names = new Set(entries.filter(({ isType }) => !isType).map(({ exportName }) => exportName.name));

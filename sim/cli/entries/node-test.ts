@@ -1,6 +1,7 @@
 /** Fault injection tests for the Node.js test runner (`cache-sim/node-test`). */
 import { test } from "node:test";
 import { compileFunction } from "node:vm";
+import { warnOfOtherVersion } from "../library/version-warning.ts";
 import { registry } from "../library/registry.ts";
 import type { ScenarioGiven } from "../../campaign/testing/scenario-of.ts";
 import { checkScenario } from "../../campaign/testing/check-scenario.ts";
@@ -18,6 +19,7 @@ export type { SimTestOptions } from "../../campaign/testing/test-options.ts";
  */
 export function simTest(name: string, scenario: ScenarioGiven, given?: SimTestOptions): void {
   const { timeoutMs, ...options } = readTestOptions(given);
+  warnOfOtherVersion();
   const errorOf = failureAtCallerOf(simTest);
   void testAtCaller()(name, { timeout: timeoutMs }, async (context) => {
     // `filePath` exists since Node 20.16, but our type declarations are for an earlier 20.x.

@@ -3,12 +3,15 @@
  * `toSatisfyInvariants`.
  */
 import { expect } from "vitest";
+import { warnOfOtherVersion } from "../library/version-warning.ts";
 import { registry, type Harness, registryGiven } from "../library/registry.ts";
 import {
   createSimTesting as testingOf,
   type SatisfyOptions,
   type SimTesting,
 } from "../../campaign/testing/sim-test.ts";
+
+warnOfOtherVersion();
 
 const { simTest, runPlan, toSatisfyInvariants } = testingOf(registry);
 expect.extend({ toSatisfyInvariants });

@@ -1,4 +1,5 @@
 /** The child process that runs one `simTest` for Jest. */
+import { warnOfOtherVersion } from "./version-warning.ts";
 import { checkScenario, type CheckScenarioOptions } from "../../campaign/testing/check-scenario.ts";
 import { keptFolder } from "../../campaign/search/plan-store.ts";
 import type { ScenarioGiven } from "../../campaign/testing/scenario-of.ts";
@@ -18,6 +19,7 @@ export interface JestResponse {
 const exit = process.exit.bind(process);
 process.once("disconnect", () => exit(1));
 process.once("message", ({ testFile, name, scenario, options }: JestRequest) => {
+  warnOfOtherVersion();
   void checkScenario(registry, keptFolder(testFile, name), scenario, options)
     .catch(String)
     .then((failure) => process.send?.({ failure } satisfies JestResponse, () => exit(0)));

@@ -1,3 +1,4 @@
+import { warnOfOtherVersion } from "./version-warning.ts";
 import { optionsGiven } from "../../engine/plan/given.ts";
 import type { Loaded } from "../../engine/plan/load/load-problem.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
@@ -94,6 +95,7 @@ async function argumentsOf(
   given: Plan | Loaded<Plan>,
   options: RunChoice | undefined,
 ): Promise<Parameters<typeof runPlanTwice>> {
+  warnOfOtherVersion();
   const { witness, ...choice } = optionsGiven(what, options, OPTIONS);
   const { plan, system, invariants, exposePlan } = await readyPlan(given, choice, registry);
   return [plan, { fingerprinter: witness, ...choice, system, invariants, exposePlan }];

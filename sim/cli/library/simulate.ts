@@ -1,4 +1,5 @@
 import { runInThisContext } from "node:vm";
+import { warnOfOtherVersion } from "./version-warning.ts";
 import type { SimulationCoverage } from "../../campaign/script/coverage.ts";
 import type { ScenarioGiven } from "../../campaign/testing/scenario-of.ts";
 import { runScript } from "../../campaign/script/run-script.ts";
@@ -101,6 +102,7 @@ async function runSeeds(
   setup: ScriptSetup,
   script: (sim: never) => unknown,
 ): Promise<SimulationCoverage | void> {
+  warnOfOtherVersion();
   for (const note of setup.notes) warnOnce(`simulate(): ${note}.`);
   const unchecked = new Set<string>();
   const coverage = await runScript(setup, script as (sim: unknown) => unknown, unchecked);

@@ -14,7 +14,7 @@ import { DiskWatch } from "./disk-watch.ts";
 import { logStorageEvents } from "./log-storage.ts";
 import { HEALTH_TOPIC, whyNotSafeToStop, whyUnreliable } from "./safe-to-stop.ts";
 
-export const LIFECYCLE = Symbol("lifecycle");
+export const LIFECYCLE = Symbol.for("cache-sim.lifecycle");
 
 /**
  * An unready node is reported at the second review in a row, so that a brief reconnection causes no report.

@@ -1,3 +1,5 @@
+import { shareClasses } from "@phyxius/clock/shared-classes";
+
 /**
  * A node's durable storage: a single append-only file that is occasionally replaced as a whole.
  *
@@ -109,6 +111,8 @@ export class DiskError extends Error {
  * be intact.
  */
 export class UnopenedError extends DiskError {}
+
+shareClasses("cache", { DiskError, UnopenedError });
 
 export function isDiskFull(error: unknown): boolean {
   return error instanceof Error && "code" in error && error.code === "disk-full";

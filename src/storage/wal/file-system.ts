@@ -2,8 +2,7 @@
  * The operating system calls that logs and snapshots need: files and Unix sockets. The simulator provides its
  * own implementation.
  */
-import { createHash, randomUUID } from "node:crypto";
-import { statSync } from "node:fs";
+import { nodeCrypto, nodeFs, nodeNet } from "../../base/lazy-builtins.ts";
 import {
   chmod,
   copyFile,
@@ -21,7 +20,6 @@ import {
   symlink,
   writeFile,
 } from "node:fs/promises";
-import { connect, createServer } from "node:net";
 
 /** An open file or folder, like Node's `FileHandle`. */
 export interface OpenFile {
@@ -136,7 +134,8 @@ const ABSTRACT_NAME_LENGTH = 108;
 async function lockNameOf(folder: string, id: string): Promise<string | null> {
   if (process.platform === "linux") return `\0phyxius-cache-${id}`.padEnd(ABSTRACT_NAME_LENGTH, "-");
   if (process.platform !== "win32") return null;
-  const digest = createHash("sha256")
+  const digest = nodeCrypto()
+    .createHash("sha256")
     .update(await realpath(folder))
     .digest("hex");
   return `\\\\.\\pipe\\phyxius-cache-${digest}`;
@@ -149,7 +148,7 @@ export const COMPUTER: Computer = {
   isShared: true,
   open: openTracked,
   stat,
-  statSync,
+  statSync: (path) => nodeFs().statSync(path),
   lstat,
   realpath,
   readdir,
@@ -167,7 +166,7 @@ export const COMPUTER: Computer = {
   duplicate: (from, to) => link(from, to).catch(() => copyFile(from, to)),
   listen: (path) =>
     new Promise((resolve, reject) => {
-      const server = createServer((socket) => socket.destroy());
+      const server = nodeNet().createServer((socket) => socket.destroy());
       server.once("error", reject);
       // Without `exclusive`, a worker of node:cluster would ask the primary process to listen for it.
       server.listen({ path, exclusive: true }, () => {
@@ -180,14 +179,14 @@ export const COMPUTER: Computer = {
     }),
   call: (path) =>
     new Promise((resolve, reject) => {
-      const socket = connect(path);
+      const socket = nodeNet().connect(path);
       socket.once("connect", () => {
         socket.destroy();
         resolve();
       });
       socket.once("error", reject);
     }),
-  drawDigits: () => randomUUID().slice(0, 8),
+  drawDigits: () => nodeCrypto().randomUUID().slice(0, 8),
   lockNameOf,
   get holders() {
     return ((globalThis as { [HOLDERS]?: Computer["holders"] })[HOLDERS] ??= new Map());

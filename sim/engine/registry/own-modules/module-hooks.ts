@@ -3,7 +3,7 @@
  * JavaScript, in a project of any kind, on every supported Node version. Node alone would behave differently
  * in two ways:
  *
- * - `cache-sim` and the primitives are always the running ones, however the command was installed.
+ * - `cache-sim`, `phyxius-cache` and the primitives are always the running ones, however they were installed.
  * - Every Node version reads TypeScript. It also reads `export` and `import` in a project that `npm init -y`
  *   created, whose `package.json` says that its files are CommonJS.
  *
@@ -82,11 +82,11 @@ function isInstalled(url: string): boolean {
 }
 
 /**
- * Resolves an import of `cache-sim` or `@phyxius/*` to a file of this package. Node's resolver cannot be
- * used, because it calls these hooks.
+ * Resolves an import of `cache-sim`, `phyxius-cache` or `@phyxius/*` to a file of this package. Node's
+ * resolver cannot be used, because it calls these hooks.
  */
 function ownPackage(specifier: string): string | undefined {
-  const found = /^(?:cache-sim|@phyxius(?=\/))(\/.+)?$/.exec(specifier);
+  const found = /^(?:cache-sim|phyxius-cache|@phyxius(?=\/))(\/.+)?$/.exec(specifier);
   const target = found === null ? undefined : exported[`.${found[1] ?? ""}`]?.default;
   return target === undefined ? undefined : packageFile(target).href;
 }

@@ -1,0 +1,116 @@
+// Builds the package `phyxius-cache`: the cache and the primitives, without the simulator. It has the layout
+// of `cache-sim`, and no dependencies. docs/decisions/0020-two-packages.md has the reasons.
+import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join, relative, resolve, sep } from "node:path";
+import { decode, encode } from "@jridgewell/sourcemap-codec";
+import { bundleSources, form, modules, withoutUnusedLua } from "./bundle.js";
+import { CACHE_SOURCE_HASH, cacheSourceHash } from "./freshness.js";
+import { noticesOf } from "./notices.js";
+import { declarationsFor, isOfCache } from "./types.js";
+
+const NAME = "phyxius-cache";
+const COPIED = ["LICENSE", "bin/phyxius-cache.js", "bin/server-flags.js", "bin/start.js"];
+
+const { version, license, type, engines, bin, exports } = JSON.parse(readFileSync("package.json", "utf8"));
+const entries = Object.entries(exports).filter(([, { types = "" }]) => isOfCache(types));
+
+const manifest = {
+  name: NAME,
+  version,
+  description: "A replicated cache for Node.js, as a library and as a server for Redis clients.",
+  license,
+  type,
+  engines,
+  bin: { [NAME]: bin[NAME] },
+  exports: { ...Object.fromEntries(entries), "./package.json": "./package.json" },
+};
+
+/** Each file costs an import about a millisecond, so the library is in two. */
+const CHUNKS = [
+  {
+    name: "primitives",
+    test: (id) => pathOf(id).startsWith("packages/") && !pathOf(id).startsWith("packages/text/"),
+  },
+  { name: "cache", test: (id) => pathOf(id) === modules.index },
+];
+
+const pathOf = (id) => relative(".", id).replaceAll(sep, "/");
+
+const RUNTIME_REQUIRE = "createRequire(import.meta.url)(";
+
+/** Merges what the sources require at run time. The padding keeps the columns of the source map right. */
+const withRequiredModules = (folder) => ({
+  name: "with-required-modules",
+  resolveId: { filter: { id: /^cache-sim\/package\.json$/ }, handler: () => resolve(folder, "package.json") },
+  transform: {
+    filter: { code: RUNTIME_REQUIRE },
+    handler: (code) => ({
+      code: code.replaceAll(RUNTIME_REQUIRE, "require(".padEnd(RUNTIME_REQUIRE.length)),
+      map: null,
+    }),
+  },
+});
+
+/** Writes all files of the package except its types, which take much longer to make. */
+export async function writeCachePackage(folder) {
+  rmSync(folder, { recursive: true, force: true });
+  write(join(folder, "package.json"), `${JSON.stringify(manifest, null, 2)}\n`);
+  for (const file of COPIED) cpSync(file, join(folder, file));
+  cpSync("build/cache-readme.md", join(folder, "README.md"));
+
+  const { output } = await bundleSources({
+    input: Object.fromEntries(Object.entries(modules).filter(([, file]) => /^(?:src|packages)\//.test(file))),
+    plugins: [withoutUnusedLua, withRequiredModules(folder)],
+    platform: "node",
+    output: {
+      ...form,
+      dir: join(folder, "dist/bundle"),
+      codeSplitting: { groups: CHUNKS },
+      sourcemap: true,
+      sourcemapExcludeSources: true,
+      sourcemapPathTransform: (source, map) => sourceInPackage(folder, source, map),
+    },
+  });
+  for (const { fileName } of output)
+    if (fileName.endsWith(".map")) keepOnlyLines(join(folder, "dist/bundle", fileName));
+  const merged = output
+    .flatMap(({ moduleIds = [] }) => moduleIds)
+    .filter((id) => !id.startsWith(resolve(folder)));
+  write(join(folder, "dist/THIRD-PARTY-NOTICES.txt"), noticesOf(merged));
+  write(join(folder, CACHE_SOURCE_HASH), cacheSourceHash("."));
+}
+
+/** Shrinks a source map to a quarter, by keeping only the segments at which the source line changes. */
+function keepOnlyLines(file) {
+  const map = JSON.parse(readFileSync(file, "utf8"));
+  const lines = decode(map.mappings).map((segments) =>
+    segments
+      .filter(([, source, line], at) => source !== segments[at - 1]?.[1] || line !== segments[at - 1]?.[2])
+      .map((segment) => segment.slice(0, 4)),
+  );
+  writeFileSync(file, JSON.stringify({ ...map, names: [], mappings: encode(lines) }));
+}
+
+/** Makes a stack trace say `phyxius-cache/src/node/cache.ts`, wherever the package was built. */
+function sourceInPackage(folder, source, map) {
+  const inCheckout = relative(".", resolve(dirname(map), source));
+  return relative(dirname(map), resolve(folder, inCheckout)).replaceAll(sep, "/");
+}
+
+/** Copies the package's part of `dist/types`, which must be current. */
+export function writeCacheTypes(folder) {
+  const immutable = "./dist/types/immutable.cjs";
+  const files = entries.map(([, { types }]) => types);
+  for (const [file, text] of declarationsFor(files, { immutable })) write(join(folder, file), text);
+  const ofImmutable = readFileSync("node_modules/immutable/dist/immutable.d.ts", "utf8");
+  // Its global name belongs to the project's own copy.
+  write(
+    join(folder, "dist/types/immutable.d.cts"),
+    ofImmutable.replace("export as namespace Immutable;", ""),
+  );
+}
+
+function write(file, text) {
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, text);
+}
