@@ -1,13 +1,22 @@
-/** Parses the `policy` setting: a name with optional parameters, as in `multi-paxos(reads=lease)`. */
+/**
+ * Parses the `policy` setting: a name or a file with optional parameters, as in `multi-paxos(reads=lease)`.
+ */
+import { pathToFileURL } from "node:url";
+import { messageOf } from "../base/errors.ts";
 import type { PolicyOptions } from "../base/policy-parameters.ts";
 import { policyNamed, policyNames } from "../policies/index.ts";
+import type { Policy } from "../policies/policy.ts";
 import { oneOf } from "./setting-values.ts";
 import { UsageError } from "./usage-error.ts";
+
+export const isPolicyFile = (text: string): boolean => /\.[cm]?[jt]s\s*(\([^()]*\))?\s*$/.test(text);
 
 /** Checks only the syntax of the parameters. The node validates their names and values when it starts. */
 export function policyOf(text: string): { readonly policy: string; readonly policyOptions?: PolicyOptions } {
   const [, name = text, list] = /^([^()]*)\(([^()]*)\)\s*$/.exec(text) ?? [];
-  const policy = policyNamed(name.trim().toLowerCase())?.name ?? oneOf(policyNames)(name);
+  const policy = isPolicyFile(name)
+    ? name.trim()
+    : (policyNamed(name.trim().toLowerCase())?.name ?? oneOf(policyNames)(name));
   if (list === undefined) return { policy };
   const options = list.split(",").map((each) => {
     const [, option, value = ""] = /^\s*(\w+)\s*=\s*([\w-]+)\s*$/.exec(each) ?? [];
@@ -21,4 +30,14 @@ export function policyOf(text: string): { readonly policy: string; readonly poli
 export function parsePolicy(text: string): string {
   const { policy, policyOptions } = policyOf(text);
   return policyOptions === undefined ? policy : text.trim();
+}
+
+/** Imports the policy of a file, which is relative to the working directory. */
+export async function importPolicy(file: string): Promise<Policy> {
+  const module = (await import(pathToFileURL(file).href).catch((error: unknown) => {
+    throw new UsageError(`--policy: ${file} could not be loaded: ${messageOf(error)}`);
+  })) as { readonly policy?: Policy; readonly default?: Policy };
+  const policy = module.policy ?? module.default;
+  if (policy !== undefined) return policy;
+  throw new UsageError(`--policy: ${file} exports no policy: write "export const policy = { ... }"`);
 }

@@ -1,4 +1,4 @@
-import { policyOf } from "./policy-setting.ts";
+import { importPolicy, isPolicyFile, policyOf } from "./policy-setting.ts";
 import type { Cache } from "../node/cache.ts";
 import type { ClusterOptions } from "../cluster/cluster-options.ts";
 import { joinClusterOn } from "../cluster/join-cluster.ts";
@@ -72,6 +72,9 @@ export async function startNode(
   const noted = journal === undefined ? null : await readPolicy(computer, journal);
   const before = noted ?? DEFAULT_POLICY;
   const { policy = before } = settings;
+  // The data folder must not decide which code runs.
+  if (settings.policy === undefined && isPolicyFile(before))
+    throw new UsageError(`${journal} was written under the policy file ${before}: name it with --policy`);
 
   async function prepare(cache: Cache): Promise<void> {
     if (journal === undefined) return;
@@ -136,6 +139,7 @@ async function startUnder(
   const capacity = capacityOptionsOf(settings);
   const common = {
     ...policyOf(policy),
+    ...(isPolicyFile(policy) && { policy: await importPolicy(policyOf(policy).policy) }),
     ...timingOptionsOf(settings),
     ...further,
     clock,

@@ -120,6 +120,8 @@ function addReaderFiles(folder: string, page: string): void {
   if (page === "README.md" || page === "docs/simulator/reports.md") addBackend(folder);
   if (page === "docs/simulator/test-runners.md") addShopTest(folder, page);
   if (page === "docs/cache/keyv.md") addPackages(folder, ["keyv", "cache-manager", "express-session"]);
+  if (page === "docs/simulator/policy-kit.md")
+    copyFileSync(join(root, "examples/snapshot-log.ts"), join(folder, "snapshot-log.ts"));
   const service = join(root, "test/docs/projects", basename(page, ".md"));
   if (page.startsWith("docs/simulator/") && existsSync(service)) {
     cpSync(service, folder, { recursive: true });

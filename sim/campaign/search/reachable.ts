@@ -2,6 +2,7 @@ import { sendFeature } from "../../engine/contract/program-steps.ts";
 import { parseSubject } from "../../engine/contract/subject-text.ts";
 import type { FoundSubject } from "../../engine/registry/registry.ts";
 import type { Job } from "../../engine/registry/job.ts";
+import { ownDetoursOf } from "../../engine/plan/draw/own-detours.ts";
 import { listCases } from "../../engine/plan/draw/simple-cases.ts";
 import { caseName } from "../../engine/world/faults/simple-case.ts";
 
@@ -34,7 +35,7 @@ export function reachableIn(
       ...scenario.faults.map(({ kind }) => `fault/${kind}`),
       ...named("detour", scenario.detours.share > 0 ? Object.keys(detours) : []),
       ...named("probe", Object.keys(probes)),
-      ...Object.keys(scenario.detours.share > 0 ? (guarantees.detours ?? {}) : {}).map(
+      ...Object.keys(ownDetoursOf(scenario).share > 0 ? (guarantees.detours ?? {}) : {}).map(
         (name) => `detour/${name}`,
       ),
       ...Object.keys(guarantees.probes ?? {}).map((name) => `probe/${name}`),

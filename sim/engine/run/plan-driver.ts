@@ -93,7 +93,10 @@ async function runInSteps({ kernel }: Simulation, untilMs: number, isOver: () =>
  * leaders. Elections vary in length, so the phase ends when all terms, faults and operations have ended, or
  * at `healMs` at the latest.
  */
-function endOfTermsTest({ plan, kernel, clients }: Simulation, haveEnded: () => boolean): () => boolean {
+function endOfTermsTest(
+  { plan, kernel, clients, system }: Simulation,
+  haveEnded: () => boolean,
+): () => boolean {
   const {
     faults,
     changes = [],
@@ -103,7 +106,8 @@ function endOfTermsTest({ plan, kernel, clients }: Simulation, haveEnded: () => 
   const lastMs = [
     ...faults.map(({ kind, endMs }) => (kind === "term" ? 0 : endMs)),
     ...changes.map(({ atMs }) => atMs),
-    Object.keys(detours).length > 0 ? healMs : 0,
+    // A policy's own detours end with the terms.
+    Object.keys(detours).some((name) => Object.hasOwn(system.hooks?.detours ?? {}, name)) ? healMs : 0,
   ].reduce((a, b) => Math.max(a, b));
   return () => haveEnded() && clients.areIdle() && kernel.nowUs >= micros(lastMs);
 }
@@ -122,6 +126,7 @@ async function runByProgress(
   const nowMs = (): number => kernel.nowUs / 1000;
   const runUntilIdle = () => runUntil(kernel, clients.areIdle, Infinity);
 
+  world.hooks.endDetours();
   const hasQuorumPhase = keepMs !== undefined && system.workload.progress !== undefined;
   const quorum =
     simulation.observed.caseQuorum ??

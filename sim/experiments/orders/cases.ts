@@ -107,7 +107,8 @@ function drawOperations(registry: Registry, subject: string, scenario: Scenario)
   }));
   const planWith = (seed: number): Plan =>
     withFixedPhases(planOf({ ...registry, systems }, { scenario, policy: subject }, seed));
-  const first = planWith(1);
+  // All cases share this plan, so it keeps the default parameters instead of those of one seed.
+  const { parameters: _drawn, ...first } = planWith(1);
   const drawn = new Map<string, PlanOperation>();
   const kinds = new Set<string>();
   for (let seed = 1; seed <= DRAWN || drawn.size < kinds.size * OPERATIONS_MAX; seed++) {

@@ -69,6 +69,8 @@ export interface HookBoard {
    */
   arm(owner: object, trap: ArmedCrashPoint): void;
   disarm(owner: object): void;
+  /** Turns all detours off, because the fault phase has ended before `untilUs`. */
+  endDetours(): void;
   /** Whether the crash point that `owner` has armed is still waiting to crash its machine. */
   isUnreached(owner: object): boolean;
 }
@@ -126,6 +128,7 @@ export function createHookBoard(
     hits,
     taken,
     sprung: sprungPoints,
+    endDetours: () => shares.clear(),
     hooksOf(incarnation) {
       const sites = new Map<string, Site>();
       return {
