@@ -156,6 +156,7 @@ function create(kit: PolicyKit): PolicyNode {
         ? { value: entry.value, source: "local", version: null }
         : null;
     },
+    copyOf: (key) => replica.data.get(key)?.value ?? null,
     termLed: () => (primary === null ? null : incarnation),
     answer(from, request) {
       if (request.type !== "policy") return null;

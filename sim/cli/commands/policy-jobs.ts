@@ -6,6 +6,8 @@ import { visible } from "../../campaign/report/text/visible.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import { isOfPolicyFile, skipReason, weightForPolicy } from "../../engine/registry/policy-scenarios.ts";
 import { findSubject, type Registry } from "../../engine/registry/registry.ts";
+import { subjectProblem } from "../../engine/contract/subject-text.ts";
+import { problemLines, UsageError } from "../usage-error.ts";
 import type { FileJob } from "./campaign-jobs.ts";
 import { listCases } from "../../engine/plan/draw/simple-cases.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
@@ -33,6 +35,12 @@ export function selectPolicyJobs(
     };
     if (!isOfPolicyFile(job)) return isNamed ? listedJob : job;
     const reason = isNamed ? null : skipReason(scenario, guarantees);
+    const problem = subjectProblem(
+      policy,
+      systems.flatMap(({ policies }) => policies),
+      reason === null ? scenario.cluster.replication : null,
+    );
+    if (problem !== null) throw new UsageError([visible(`${scenario.name} with ${policy}: ${problem}`)]);
     if (reason === null) return { ...listedJob, weight: weightForPolicy(scenario) };
     left.push({ policy, reason, name: scenario.name });
     return [];

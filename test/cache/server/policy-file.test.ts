@@ -3,7 +3,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { importPolicy, policyOf } from "../../../src/command/policy-setting.ts";
-import type { Settings } from "../../../src/command/settings.ts";
 import { startNode } from "../../../src/command/start-node.ts";
 
 test("the server imports the policy file that its settings name, but not one that its data folder names", async () => {

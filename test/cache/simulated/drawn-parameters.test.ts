@@ -16,7 +16,7 @@ import { loadedScenario } from "../../support/scenario-files.ts";
 const seeds = (length: number) => Array.from({ length }, (_, index) => index + 1);
 const registry = { systems: [createCacheSystem([{ ...example, name: "./p.ts" }])], invariants };
 const plansOf = (name: string, fields = {}) => {
-  const job = { scenario: { ...loadedScenario(name), ...fields }, policy: "./p.ts" };
+  const job = { scenario: { ...loadedScenario(name), isShipped: true, ...fields }, policy: "./p.ts" };
   return seeds(12).map((seed) => planOf(registry, job, seed));
 };
 const valuesOf = (fields: Partial<Policy>, subject = "p") =>
