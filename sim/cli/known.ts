@@ -63,9 +63,15 @@ export function requireNames(jobs: readonly (Job & { readonly file: string })[],
  *
  * @param place the flag or field that gave the name
  * @param replication the scenario's replication factor, if known
+ * @param loaded the policies whose parameters are known
  */
-export function subjectProblems(place: string, policy: string, replication: number | null = null): string[] {
-  const problem = subjectProblem(policy, policies, replication);
+export function subjectProblems(
+  place: string,
+  policy: string,
+  replication: number | null = null,
+  loaded: Parameters<typeof subjectProblem>[1] = policies,
+): string[] {
+  const problem = subjectProblem(policy, loaded, replication);
   if (problem !== null) return [visible(`${place}: ${problem}`)];
   const name = subjectBaseName(policy);
   if (isSubjectFile(name) || policyNames.some((known) => isSameSubject(known, name))) return [];

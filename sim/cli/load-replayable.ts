@@ -102,14 +102,15 @@ export async function loadJob(
   const [given = complete] = withGivenReleases([complete], release, cwd);
   printLines(process.stderr, releaseRemarks([given]));
   const scenario = { ...given, ...overridesOf(flags) };
-  const unfit = subjectProblems(`${file} with ${policy}`, policy, scenario.cluster.replication);
-  if (unfit.length > 0) throw new UsageError(unfit);
   const path = subjectPath(policy, cwd);
   const invariantFiles = ownInvariants(invariant, cwd);
   const registry = await registryFor([path], {
     invariants: [...(scenario.invariants ?? []), ...invariantFiles],
     releases: [scenario.releases],
   });
+  const loaded = registry.systems.flatMap(({ policies }) => policies);
+  const unfit = subjectProblems(`${file} with ${policy}`, path, scenario.cluster.replication, loaded);
+  if (unfit.length > 0) throw new UsageError(unfit);
   const job = { scenario, policy: path, invariantFiles, file };
   if (under === undefined && !isStudy(file)) requireNames([job], registry);
   return { job, registry };

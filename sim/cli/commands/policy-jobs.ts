@@ -7,7 +7,7 @@ import { groupBy } from "../../engine/kernel/collections.ts";
 import { isOfPolicyFile, skipReason, weightForPolicy } from "../../engine/registry/policy-scenarios.ts";
 import { findSubject, type Registry } from "../../engine/registry/registry.ts";
 import { subjectProblem } from "../../engine/contract/subject-text.ts";
-import { problemLines, UsageError } from "../usage-error.ts";
+import { UsageError } from "../usage-error.ts";
 import type { FileJob } from "./campaign-jobs.ts";
 import { listCases } from "../../engine/plan/draw/simple-cases.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
