@@ -9,5 +9,6 @@ export function notePolicyError(
 ): void {
   const error = thrown instanceof Error ? `${thrown.name}: ${thrown.message}` : String(thrown);
   state.swap(countPolicyError);
-  emit({ type: "cache.policy.error", operation: null, nodeId, error });
+  const event = { type: "cache.policy.error", operation: null, nodeId, error } as const;
+  emit(Object.defineProperty(event, "cause", { value: thrown }));
 }

@@ -1,6 +1,8 @@
 /** Extracts state changes, internal errors and health check results from the cache's events. */
 import type { CacheEvent } from "../../../src/index.ts";
 import type { AspectChange, CheckedPeer } from "../../engine/contract/system-note.ts";
+import { placeOfError } from "../../engine/kernel/user-lines.ts";
+import { captureStack } from "../../engine/kernel/caller.ts";
 
 /** All states that events report, as `stateName` formats them. */
 export const STATES: readonly string[] = [
@@ -44,6 +46,12 @@ export function stateIn<Type extends CacheEvent["type"]>(
 export function mistakeIn(event: CacheEvent): string | undefined {
   if (event.type === "cache.policy.error") return `its policy threw ${event.error}`;
   return event.type === "cache.node.failed" ? `it has ended its life, since ${event.error}` : undefined;
+}
+
+/** The line of a user's policy that caused the error of `mistakeIn`. Call it while the event is emitted. */
+export function placeIn(event: CacheEvent): string | undefined {
+  if (event.type === "cache.policy.error") return placeOfError(event.cause);
+  return event.type === "cache.node.failed" ? placeOfError({ stack: captureStack() }) : undefined;
 }
 
 /** Returns the peer health results of a completed health check event, or undefined for other events. */

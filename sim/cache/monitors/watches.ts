@@ -11,7 +11,7 @@ import { openFolder } from "../adapter/wal-folder.ts";
 import { evicts, keepingOf, refuses } from "../adapter/cache-settings.ts";
 import { sharedInRun } from "../adapter/shared-in-run.ts";
 import { isRegular } from "../adapter/uses.ts";
-import { checkedIn, mistakeIn, stateIn } from "../adapter/cache-states.ts";
+import { checkedIn, mistakeIn, placeIn, stateIn } from "../adapter/cache-states.ts";
 import { type Incarnation, isJoining, LOG_SLACK_BYTES } from "../adapter/incarnation.ts";
 import { StatusWatch, reportsStatus } from "../adapter/cache-status.ts";
 import type { Holdings } from "./holdings.ts";
@@ -241,5 +241,6 @@ function noteOf(event: Parameters<Watches["onEvent"]>[0]): SystemNote {
     checked: checkedIn(event),
     becomes: stateIn(event),
     survived: mistakeIn(event),
+    place: placeIn(event),
   };
 }

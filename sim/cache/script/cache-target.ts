@@ -26,6 +26,7 @@ import { gapsOf, unsupportedCalls } from "./script-gaps.ts";
 import { scriptHistory } from "./script-history.ts";
 import { createScriptOrigin } from "./script-origin.ts";
 import type { Sim } from "./sim.ts";
+import { withPlace } from "../../engine/kernel/user-lines.ts";
 
 export type CacheApi = Omit<Sim, keyof BaseSim>;
 
@@ -104,7 +105,7 @@ async function boot(run: CacheRun): Promise<void> {
   // Wait for one turn of the event loop, which is when Node.js reports that a node's start was rejected.
   await new Promise<void>((resolve) => createQuiescence().yieldToEventLoop(resolve));
   throw new Error(
-    `${down} did not start: ${observed.rejections[0]?.message ?? "faults kept it down for a minute"}`,
+    `${down} did not start: ${withPlace(observed.rejections[0]?.message ?? "faults kept it down for a minute", observed.rejections[0]?.place)}`,
   );
 }
 

@@ -10,8 +10,9 @@ import { outputText } from "../../engine/files/output.ts";
 import { optionsGiven } from "../../engine/plan/given.ts";
 import { shown } from "../../engine/plan/load/load-problem.ts";
 import { type PlacedFault, sourceText } from "./placed-fault.ts";
-import { userLines } from "./timeline.ts";
 import { findCall, type TrackedCall, withoutNode } from "./tracked-call.ts";
+import { userLines } from "../../engine/kernel/user-lines.ts";
+import { checkNameOf } from "../../engine/run/reports/assertions-hold.ts";
 
 /** One entry of the option `knownFailures`. Copy it from the message of a failure. */
 export interface KnownFailure {
@@ -112,7 +113,7 @@ function patternOf(symptom: string): string | RegExp {
 }
 
 function symptomsOf({ notes: { failure }, violations }: FailedRun): string[] {
-  const violated = [...new Set(violations.map(({ invariant }) => `violates ${invariant}`))];
+  const violated = [...new Set(violations.map((each) => `violates ${checkNameOf(each)}`))];
   if (failure === null) return violated;
   const { error } = failure;
   const isError = error instanceof Error || isNativeError(error);

@@ -24,6 +24,9 @@ import { shrinkFaults } from "./shrink-faults.ts";
 import { SingleFaults } from "./single-faults.ts";
 import { Sweep } from "./sweep.ts";
 import { anchorText } from "./tracked-call.ts";
+import { assertionFeature, neverHappened } from "../search/assertion-tally.ts";
+import { declarationsIn } from "../../engine/files/find-assertions.ts";
+import { takeTurn } from "../../engine/run/turn.ts";
 
 /**
  * @param unchecked receives a description of each thing that the runs could not check
@@ -76,6 +79,10 @@ export async function runScript<Api>(
       "The script is untested: every run ended with a known failure. Fix that failure first.",
     );
   for (const warning of runner.known.warnings(options.faults === undefined)) warnOnce(warning);
+  // Wait for other runs, because loading the parser reads files.
+  for (const [kind, message] of await takeTurn(async () => declarationsIn(script)))
+    runner.assertions.add(assertionFeature({ kind, message, status: "declared" }));
+  for (const name of neverHappened(runner.assertions)) unchecked.add(`${name}, which never happened`);
 
   const missing = missingEvidence(withRequested(runner.evidence, { invariants: required, isShipped }));
   // Property tests without a `system` generate idle faults, and often fail on anything that their

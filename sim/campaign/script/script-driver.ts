@@ -86,6 +86,7 @@ export function scriptDriver<Api>(
       await loop.run(async () => {
         notes.hasReturnedFalse = (await script({ ...createSim(run, target), ...target.api })) === false;
       });
+      if (simulation.host === undefined) timeline.addLogs(simulation.observed.reports.logsUntil(loop.endUs));
       timeline.end(loop.endUs, loop.failure);
       notes.hasMetFault = timeline.hasScenarioFault(startUs, loop.endUs);
       notes.failure = loop.failure;

@@ -17,6 +17,7 @@ import { type Script, scriptDriver } from "./script-driver.ts";
 import { type Gap, scriptGaps, type ScriptNotes } from "./script-gaps.ts";
 import type { RunRequest, ScriptSetup } from "./script-target.ts";
 import { findCall, type TrackedCall } from "./tracked-call.ts";
+import { assertionFeature } from "../search/assertion-tally.ts";
 
 export interface FinishedRun {
   readonly request: RunRequest;
@@ -46,6 +47,8 @@ export class ScriptRunner<Api = unknown> {
   /** Whether a fault of the scenario was active while the script ran, in any run. */
   hasMetFault = false;
   readonly triggers = new MissedTriggers();
+  /** The results of assertions in all runs so far, as coverage features. */
+  readonly assertions = new Set<string>();
   readonly known: KnownFailures;
   private readonly script: Script<Api>;
   private readonly unchecked: Set<string>;
@@ -79,6 +82,7 @@ export class ScriptRunner<Api = unknown> {
     if (reason !== undefined && violations.length === 0)
       notes.failure ??= { error: new Error(reason), isTooLong: false };
     this.evidence = mergeEvidence(this.evidence, outcome.evidence);
+    for (const assertion of outcome.record.assertions ?? []) this.assertions.add(assertionFeature(assertion));
     this.triggers.addRun(notes.triggers ?? []);
     this.hasMetFault ||= notes.hasMetFault === true;
 

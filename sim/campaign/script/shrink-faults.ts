@@ -4,7 +4,8 @@ import { minimize } from "../../engine/shrink/minimize.ts";
 import { namelessText } from "../../engine/shrink/signature.ts";
 import type { PlacedFault } from "./placed-fault.ts";
 import type { FinishedRun, ScriptRunner } from "./script-runner.ts";
-import { userLines } from "./timeline.ts";
+import { userLines } from "../../engine/kernel/user-lines.ts";
+import { checkNameOf } from "../../engine/run/reports/assertions-hold.ts";
 
 export interface ListedFailure {
   readonly faults: readonly PlacedFault[];
@@ -76,7 +77,7 @@ function rounded(placed: PlacedFault): PlacedFault {
  * at the same line.
  */
 export function signatureOf({ notes, violations }: FinishedRun): string {
-  const invariants = [...new Set(violations.map(({ invariant }) => invariant))].sort();
+  const invariants = [...new Set(violations.map(checkNameOf))].sort();
   const error = notes.failure?.error;
   if (!(error instanceof Error)) return JSON.stringify([invariants, notes.failure !== null]);
   const [line = namelessText(error.message.split("\n", 1)[0] ?? "")] = userLines(error);

@@ -12,8 +12,9 @@ import type { SweptCase } from "./coverage.ts";
 import type { PlacedFault } from "./placed-fault.ts";
 import { type FinishedRun, withExactTime } from "./script-runner.ts";
 import { type CallOutcome, type Candidate, clamped, type SingleFaults } from "./single-faults.ts";
-import { siteLines, userLines } from "./timeline.ts";
+import { siteLines } from "./timeline.ts";
 import { anchorText, type CallEnd, findCall, isLocalCall, type TrackedCall } from "./tracked-call.ts";
+import { userLines } from "../../engine/kernel/user-lines.ts";
 
 /**
  * A fault to inject in one run. `placed` may be timed by an event (`last-message`), and `exact` is the same

@@ -1,14 +1,13 @@
 /** Records a script's calls, their results and the faults, for the message and the page of a failure. */
-import { relative } from "node:path";
-import { fileURLToPath } from "node:url";
 import { inspect } from "node:util";
-import { packageFile } from "../../engine/files/package-files.ts";
-import { PLACE } from "../../engine/kernel/caller.ts";
+import type { LogLine } from "../../engine/contract/program-reports.ts";
 import type { Kernel } from "../../engine/kernel/kernel.ts";
 import type { ScriptStep } from "../../engine/run/script/script-loop.ts";
 import type { Fault } from "../../engine/world/faults/index.ts";
 import { faultText } from "../report/run/plan-summary.ts";
 import type { TimelineRow } from "../report/run/script-timeline.ts";
+import { userLines } from "../../engine/kernel/user-lines.ts";
+import { environmentSecrets } from "../../engine/text/secrets.ts";
 
 export type Settled = { readonly value: unknown } | { readonly error: unknown };
 
@@ -24,6 +23,7 @@ export class Timeline {
   private readonly kernel: Kernel;
   private readonly hasDisks: boolean;
   private readonly entries: Entry[] = [];
+  private logs: readonly LogLine[] = [];
   private readonly activeFaults = new Map<Fault, Entry>();
 
   constructor(kernel: Kernel, hasDisks: boolean) {
@@ -80,8 +80,23 @@ export class Timeline {
     );
   }
 
+  /** Adds the lines that nodes printed before the script's end. */
+  addLogs(logs: readonly LogLine[]): void {
+    this.logs = logs;
+  }
+
   rows(): TimelineRow[] {
-    return this.entries.map(({ at, ...row }) => ({ ...row, source: userLines(at)[0] ?? "" }));
+    const rows = this.entries.map(({ at, ...row }) => ({ ...row, source: userLines(at)[0] ?? "" }));
+    if (this.logs.length === 0) return rows;
+    const secrets = environmentSecrets();
+    const printed = this.logs.map(({ machine, atUs, text }): TimelineRow => ({
+      kind: "log",
+      startUs: atUs,
+      what: `${machine} prints: ${secrets.hide(text)}`,
+      isOk: true,
+      source: "",
+    }));
+    return [...rows, ...printed].sort((a, b) => a.startUs - b.startUs);
   }
 
   private add(fields: Omit<Entry, "startUs">): Entry {
@@ -89,22 +104,6 @@ export class Timeline {
     this.entries.push(entry);
     return entry;
   }
-}
-
-const OWN_FOLDERS = ["dist/bundle/", "dist/sim/", "dist/src/", "sim/", "src/"].map((folder) =>
-  fileURLToPath(packageFile(folder)),
-);
-
-/** The frames of a stack that are in the user's own code, as `file:line`, innermost first. */
-export function userLines(at: Entry["at"]): string[] {
-  return (at?.stack ?? "").split("\n").flatMap((frame) => {
-    const place = /^\s+at /.test(frame) ? PLACE.exec(frame)?.[1] : undefined;
-    const [, file, line] = /^(?!node:)(.*):(\d+):\d+$/.exec(place ?? "") ?? [];
-    if (file === undefined) return [];
-    const path = file.startsWith("file:") ? fileURLToPath(file) : file;
-    const isOwn = path.includes("node_modules") || OWN_FOLDERS.some((folder) => path.startsWith(folder));
-    return isOwn ? [] : `${relative(".", path)}:${line}`;
-  });
 }
 
 /**

@@ -467,5 +467,6 @@ function addOperations(a: OperationCounts, b: OperationCounts): OperationCounts 
 
 export function tallyFailure(seed: number, error: unknown): JobTally {
   const thrown = error instanceof Error ? error : new Error(String(error));
-  return tallyError(seed, thrown.name, thrown.message, errorFailure("", thrown).violation.cause);
+  const { summary, cause } = errorFailure("", thrown).violation;
+  return tallyError(seed, thrown.name, summary, cause);
 }

@@ -77,6 +77,7 @@ import { existsSync } from "node:fs";
 import { isTrialScenario } from "../trials/trials.ts";
 import { reporterOf } from "../report/calls/call-reporter.ts";
 import { thisWriter } from "../report/run/trace-lines.ts";
+import { assertionFeature, neverHappened } from "../search/assertion-tally.ts";
 
 export interface CheckScenarioOptions {
   /** The policy to test, as for `cache-sim run --policy`. Default: the scenario's policy, or else `abd`. */
@@ -204,6 +205,7 @@ export async function checkScenario(
 class ScenarioTest {
   /** For each run, the reason why it tested nothing, or null if it tested something. */
   readonly untested: (Untested | null)[] = [];
+  private readonly assertions = new Set<string>();
   /** The saved plans that no longer exercise the failure that they were saved for. */
   readonly untestedFiles = new Set<string>();
   private readonly registry: Registry;
@@ -247,6 +249,7 @@ class ScenarioTest {
     this.warn(outcome);
     if (keptFile === undefined)
       this.measured = mergeExpectations(this.measured, tallyExpectations(plan.seed, outcome, expectations));
+    for (const assertion of outcome.record.assertions ?? []) this.assertions.add(assertionFeature(assertion));
     this.untested.push(untestedIn(outcome.record));
     this.evidence = mergeEvidence(this.evidence, outcome.evidence);
     this.tested = mergeTested(this.tested, outcome.record.tested);
@@ -293,6 +296,7 @@ class ScenarioTest {
     const requested = withRequested(evidence, { invariants: [...invariants, ...addedInvariants], isShipped });
     const missing = missingEvidence(requested);
     if (missing.length > 0) return missingEvidenceText(name, job.policy, missing);
+    for (const each of neverHappened(this.assertions)) warnOnce(`Never happened in ${name}: ${each}`);
     if (hasMissedAllFaults(evidence)) warnOnce(missedFaultsText(job.policy, [name]));
     for (const text of untriggeredTexts(job.policy, name, requested)) warnOnce(text);
     return null;

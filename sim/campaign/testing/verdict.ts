@@ -14,6 +14,7 @@ import { outputText } from "../../engine/files/output.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { isUnexpected, violationsOf } from "../../engine/shrink/failure.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
+import { placeOfError, withPlace } from "../../engine/kernel/user-lines.ts";
 
 /**
  * The violations that fail a test: all of them if `isStrict`, and otherwise those of guarantees and
@@ -95,7 +96,7 @@ export function errorText(
 ): string {
   return message([
     `${scenario} with seed ${seed} could not end under ${policy}:`,
-    `  ${String(error)}`,
+    `  ${withPlace(String(error), placeOfError(error, { skipsAsync: true }))}`,
     ...(replayLine === null ? [] : ["", "See it again:", `  ${replayLine}`]),
   ]);
 }

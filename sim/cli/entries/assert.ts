@@ -1,38 +1,42 @@
 /**
- * Assertions inside your programs (`cache-sim/assert`): see `docs/simulator/assertions.md`. They never throw,
- * and do nothing in production. This module imports nothing at run time.
+ * Assertions in programs, policies and scripts (`cache-sim/assert`): see `docs/simulator/assertions.md`. They
+ * never throw, and do nothing in production. This module imports nothing at run time.
  */
 import type { AssertionKind, AssertionSink } from "../../engine/contract/program-reports.ts";
 
-const sink =
-  (Reflect.get(globalThis, Symbol.for("cache-sim.assert")) as AssertionSink | undefined) ?? antithesisSink();
+const SINK_KEY = Symbol.for("cache-sim.assert");
+const fallback = SINK_KEY in globalThis ? undefined : antithesisSink();
+
+/** Looked up at each call, because a policy or a script is loaded once and then takes part in many runs. */
+const sink = (): AssertionSink | undefined =>
+  (globalThis as { [SINK_KEY]?: AssertionSink })[SINK_KEY] ?? fallback;
 
 /**
  * The run fails if the condition is ever false. The message names the assertion, so put what varies into
  * `details`.
  */
 export function always(condition: unknown, message: string, details?: object): void {
-  sink?.assert("always", condition, message, details, always);
+  sink()?.assert("always", condition, message, details, always);
 }
 
 /** A campaign warns unless the condition is true at least once, in any of its runs. */
 export function sometimes(condition: unknown, message: string, details?: object): void {
-  sink?.assert("sometimes", condition, message, details, sometimes);
+  sink()?.assert("sometimes", condition, message, details, sometimes);
 }
 
 /** A campaign warns unless at least one of its runs reaches this call. */
 export function reachable(message: string, details?: object): void {
-  sink?.assert("reachable", true, message, details, reachable);
+  sink()?.assert("reachable", true, message, details, reachable);
 }
 
 /** The run fails if it reaches this call. */
 export function unreachable(message: string, details?: object): void {
-  sink?.assert("unreachable", false, message, details, unreachable);
+  sink()?.assert("unreachable", false, message, details, unreachable);
 }
 
 /** Adds a JSON copy of the value to `run.facts`, where invariants compare it across machines and restarts. */
 export function fact(name: string, value?: unknown): void {
-  sink?.fact(name, value, fact);
+  sink()?.fact(name, value, fact);
 }
 
 /**

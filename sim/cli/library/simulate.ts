@@ -64,8 +64,10 @@ export async function simulate(
   Error.captureStackTrace(caller, simulate);
   const test = runningVitestTest();
   if (test === undefined) return setUpAndRun(options, script, caller);
+  // The wrapper shows the script's text, in which the assertions that never run are found.
+  const source = { toString: () => String(script) };
   return endingWith(test, (signal) =>
-    setUpAndRun(options, throwingSoftFailures(test, script, signal), caller, signal),
+    setUpAndRun(options, Object.assign(throwingSoftFailures(test, script, signal), source), caller, signal),
   );
 }
 

@@ -1,8 +1,8 @@
 /** Finds the test that has called `simulate()` in its source file, for the HTML report of a failure. */
 import type { TestSource } from "../../campaign/report/html/script-section.ts";
-import { userLines } from "../../campaign/script/timeline.ts";
 import { Secrets } from "../../engine/text/secrets.ts";
 import { linesWithoutSecrets } from "../../engine/files/source-secrets.ts";
+import { userLines } from "../../engine/kernel/user-lines.ts";
 
 const TEST_START = /^\s*(?:await )?(?:t\.)?(?:test|it)(?:\.\w+)*\(\s*(["'`])(.*?)\1/;
 const LINES_MAX = 200;

@@ -116,6 +116,8 @@ export interface Excuse {
 export interface Rejection {
   readonly machine: string | null;
   readonly message: string;
+  /** The `file:line` in the user's code at which the error was thrown. */
+  readonly place?: string | undefined;
 }
 
 /**

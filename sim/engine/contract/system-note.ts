@@ -10,6 +10,8 @@ export interface SystemNote extends JournalNote {
   readonly becomes?: AspectChange | undefined;
   /** The error's text, if the entry reports an error that the machine survived but that indicates a bug. */
   readonly survived?: string | undefined;
+  /** The `file:line` in the user's code at which that error was thrown. */
+  readonly place?: string | undefined;
   /** A description, if the entry reports that machines contradict each other, which indicates a bug. */
   readonly contradiction?: string | undefined;
 }

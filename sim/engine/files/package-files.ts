@@ -1,16 +1,9 @@
 import { readFileSync } from "node:fs";
-import { createRequire } from "node:module";
-import { pathToFileURL } from "node:url";
-
-/**
- * The folder of this package. It is found by the package's name, so that it is the same for source files,
- * built files and bundles.
- */
-const ROOT = new URL("./", pathToFileURL(createRequire(import.meta.url).resolve("cache-sim/package.json")));
+import { PACKAGE_ROOT } from "../kernel/package-root.ts";
 
 /** The URL of a file in this package. `path` is relative to the package's folder, such as `templates/`. */
 export function packageFile(path: string): URL {
-  return new URL(path, ROOT);
+  return new URL(path, PACKAGE_ROOT);
 }
 
 export function packageVersion(): string {

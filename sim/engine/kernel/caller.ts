@@ -42,7 +42,7 @@ export function placeOfCaller(callee: (...args: never[]) => unknown): string {
   return frames.find((place) => place !== undefined && !place.startsWith("node:")) ?? "an unknown place";
 }
 
-function captureStack(): string {
+export function captureStack(): string {
   const { stackTraceLimit } = Error;
   Error.stackTraceLimit = FRAMES_MAX;
   try {

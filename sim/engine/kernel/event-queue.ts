@@ -1,7 +1,7 @@
 import { createTimerQueue, type QueueEntry } from "@phyxius/clock/timer-queue";
 import { backgroundCause, type Cause } from "./cause.ts";
 import type { Chooser } from "./choices.ts";
-import type { TraceSink } from "./trace-sink.ts";
+import { REMARK, type TraceSink } from "./trace-sink.ts";
 
 /**
  * The lane of events that belong to no machine. A lane is a number that groups the events of one machine, so
@@ -39,6 +39,7 @@ export class EventQueue {
   protected readonly queue = createTimerQueue<Scheduled>();
   protected readonly setup = backgroundCause("setup");
   private traceCount = 0;
+  private isInSink = false;
   /** Trace index of the running event. It is the cause of everything that is recorded until the next one. */
   protected parent = -1;
 
@@ -91,9 +92,19 @@ export class EventQueue {
     if (this.sink === null) return -1;
     const index = this.traceCount++;
     const { nowUs: timeUs } = this;
+    this.isInSink = true;
     this.sink.event({ index, timeUs, machine, kind, cause, activity: this.cause.label, data });
+    this.isInSink = false;
     this.parent = index;
     return index;
+  }
+
+  remark(machine: string | null, text: string): void {
+    // A sink may take a snapshot of a node, whose code may print in turn.
+    if (this.isInSink) return;
+    const { parent } = this;
+    this.trace(REMARK, machine, { text });
+    this.parent = parent;
   }
 
   enterLane(lane: number): void {

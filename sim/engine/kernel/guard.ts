@@ -24,6 +24,9 @@ export function setAlarm(next: Alarm | null): void {
   alarm = next;
 }
 
+/** Whether simulated code is running, as opposed to other work of the process while a run yields. */
+export const isAlarmSet = (): boolean => alarm !== null;
+
 type Substitute = (...args: never[]) => unknown;
 
 /** A substitute returns this to decline a call, which then triggers the alarm. */

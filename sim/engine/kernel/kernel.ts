@@ -51,6 +51,8 @@ export interface Kernel {
    * @returns the trace index of the new record, or -1
    */
   trace(kind: string, machine: string | null, data: unknown, cause?: number): number;
+  /** Records a line of text in a traced run, without changing the trace hash. */
+  remark(machine: string | null, text: string): void;
   /**
    * Runs until the queue is empty or the next event is due after `untilUs`, then sets the time to `untilUs`.
    *

@@ -29,3 +29,11 @@ export interface KernelStep {
   readonly lane: number;
   readonly activity: string;
 }
+
+/**
+ * The kind of event for a log line, a fact or an assertion of a policy. A remark causes no other event, and
+ * the trace hash leaves it out, so adding one to the code does not change the hash.
+ */
+export const REMARK = "remark";
+
+export const isRemark = ({ kind }: TraceEvent): boolean => kind === REMARK;

@@ -11,6 +11,7 @@ import { OVER_BUDGET } from "../run/over-budget.ts";
 import { REAL_TIME } from "../run/real-time.ts";
 import { findSubject, type Registry } from "./registry.ts";
 import { promisesFor } from "../contract/conditional-promises.ts";
+import { assertionsHold } from "../run/reports/assertions-hold.ts";
 
 /** Returns whether a policy may violate an invariant without failing the campaign. */
 export type IsExpected = (
@@ -23,7 +24,11 @@ export type IsExpected = (
 /** @param isStrict true to treat every violation as a failure */
 export function expectedViolations({ systems, invariants }: Registry, isStrict: boolean): IsExpected {
   const unconditional = new Set(
-    [...invariants, ...systems.flatMap((system) => system.invariants?.filter(isInvariantObject) ?? [])]
+    [
+      assertionsHold,
+      ...invariants,
+      ...systems.flatMap((system) => system.invariants?.filter(isInvariantObject) ?? []),
+    ]
       .filter(({ isUnconditional }) => isUnconditional)
       .map(({ name }) => name),
   );

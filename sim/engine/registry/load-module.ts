@@ -1,18 +1,21 @@
-import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import * as nodeModule from "node:module";
 import { resolve } from "node:path";
-import { fileURLToPath, pathToFileURL } from "node:url";
+import { pathToFileURL } from "node:url";
+import type { Assertion } from "../contract/program-reports.ts";
 import { SubjectFileError } from "../contract/subject-file.ts";
 import { builtModule } from "../files/package-files.ts";
 import * as hooks from "./own-modules/module-hooks.ts";
+import { ENTRY, findDeclarations } from "../files/find-assertions.ts";
+import { Reporter, useSink } from "../run/reports/reporter.ts";
+import { assertionsByFile } from "../run/reports/user-code.ts";
+import { importedSources } from "./own-modules/imported-sources.ts";
+import { explainImport } from "./own-modules/explain-import.ts";
 
 /** The type of `module.registerHooks`, which exists since Node 22.15. */
 type RegisterHooks = (hooks: { readonly resolve: unknown; readonly load: unknown }) => void;
 
 let areInUse = false;
-
-const CHECK_MS = 10_000;
 
 /**
  * Loads the module of a policy file in TypeScript or JavaScript. Types are removed without being checked.
@@ -27,39 +30,28 @@ export async function loadSubjectModule(file: string): Promise<object> {
   const { href } = pathToFileURL(path);
   useModuleHooks();
   try {
-    return (await import(href)) as object;
+    return await importWithAssertions(file, href);
   } catch (error) {
-    throw new SubjectFileError(explainImport(file, path, href, error));
+    throw new SubjectFileError(explainImport(file, error));
   }
 }
 
-function explainImport(file: string, path: string, href: string, thrown: unknown): string {
-  if (!(thrown instanceof Error)) return `${file}: it threw ${String(thrown)} while it was loaded`;
-  const [message = ""] = thrown.message.split("\n");
-  const where = `${file}${lineIn(thrown.stack ?? "", path, href)}`;
-  if (thrown instanceof SyntaxError) {
-    const stack = where === file ? checkSyntax(path) : "";
-    return `${where}${lineIn(stack, path, href)}: syntax error: ${message}`;
+/** Imports a module, and notes its assertions for later runs. One that fails meanwhile ends the import. */
+async function importWithAssertions(file: string, href: string): Promise<object> {
+  const assertions = [...(assertionsByFile.get(file) ?? [])];
+  const reporter = new Reporter(({ type, data }) => {
+    if (type !== "assertion") return;
+    const assertion = data as Assertion;
+    if (assertion.status === "failed") throw new Error(`failed an assertion: ${assertion.message}`);
+    assertions.push(assertion);
+  });
+  const module = (await import(href).finally(useSink(reporter, { isFallback: true }))) as object;
+  for (const [path, text] of assertionsByFile.has(file) ? [] : importedSources(file)) {
+    if (!text.includes(ENTRY)) continue;
+    for (const [kind, message] of findDeclarations(text, path)) reporter.report(kind, message, "declared");
   }
-  return `${where}: it threw ${thrown.name} while it was loaded: ${message}`;
-}
-
-/**
- * Returns the output of `node --check`, which has the line number that an imported module's SyntaxError
- * lacks.
- */
-function checkSyntax(path: string): string {
-  return spawnSync(process.execPath, ["--check", path], { encoding: "utf8", timeout: CHECK_MS }).stderr ?? "";
-}
-
-/** The first place in the file that the stack names, as `:line` or `:line:column`. */
-function lineIn(stack: string, path: string, href: string): string {
-  for (const name of [href, path, fileURLToPath(href)]) {
-    const from = stack.indexOf(`${name}:`);
-    const place = from < 0 ? null : /^:\d+(?::\d+)?/.exec(stack.slice(from + name.length));
-    if (place !== null) return place[0];
-  }
-  return "";
+  assertionsByFile.set(file, assertions);
+  return module;
 }
 
 /** Makes this thread read the user's own modules with `module-hooks.ts`. */

@@ -15,6 +15,7 @@ import { isOfPolicyFile } from "./policy-scenarios.ts";
 import { type LoadedReleases, withLoaded } from "./loaded-releases.ts";
 import type { Opaque } from "../contract/opaque.ts";
 import { preparePlan } from "./prepare-plan.ts";
+import { unlistedAssertionsHold } from "../run/reports/assertions-hold.ts";
 
 /**
  * The systems and invariants that commands and campaigns know. Each worker thread loads them from a module,
@@ -175,7 +176,13 @@ export function invariantsOf(
   system: System,
 ): readonly Invariant[] {
   if (system.invariants === undefined) return invariants;
-  return [...system.invariants, ...invariants.filter(({ name }) => isInvariantFile(name)), ...alwaysChecked];
+  const hasAssertions = system.invariants.some(({ name }) => name === unlistedAssertionsHold.name);
+  return [
+    ...system.invariants,
+    ...(hasAssertions ? [] : [unlistedAssertionsHold]),
+    ...invariants.filter(({ name }) => isInvariantFile(name)),
+    ...alwaysChecked,
+  ];
 }
 
 /**

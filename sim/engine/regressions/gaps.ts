@@ -10,6 +10,7 @@ import { savedFailureOf } from "../shrink/failure.ts";
 import type { Fault } from "../world/faults/index.ts";
 import { stepOf } from "../world/faults/when.ts";
 import { rejectedOperations, SMALL, unfinishedOperations } from "./unfinished-operations.ts";
+import { assertionsHold } from "../run/reports/assertions-hold.ts";
 
 export interface Gaps {
   readonly phrases: readonly string[];
@@ -84,7 +85,11 @@ export function savedInvariantOf(plan: Plan): string | undefined {
 function waiverIn({ plan, evidence }: Outcome): string[] {
   const { kind = "violation", invariant } = savedFailureOf(plan) ?? {};
   // A test can pass an invariant as an object, which its saved plan cannot contain.
-  if (kind === "violation" && invariant !== undefined && !plan.invariants.includes(invariant))
+  if (
+    kind === "violation" &&
+    invariant !== undefined &&
+    ![...plan.invariants, assertionsHold.name].includes(invariant)
+  )
     return [`${invariant} is not among the invariants of the plan`];
   const own = evidence?.guarantees.find(({ name }) => name === savedInvariantOf(plan));
   if (own === undefined) return [];

@@ -166,7 +166,7 @@ export function collectRecord(simulation: Simulation, phases: Phases): RunRecord
     ...(hits.length > 0 && { hits }),
     ...(steps.size > 0 && { steps: [...steps.values()] }),
     ...(missedFaults.length > 0 && { missedFaults }),
-    ...simulation.observed.reports?.result(),
+    ...simulation.observed.reports.result(),
     ...(host?.endings !== undefined && { endings: host.endings() }),
     ...(host?.unreachable !== undefined && { unreachable: host.unreachable() }),
     ...(host?.contents !== undefined && { contents: host.contents() }),

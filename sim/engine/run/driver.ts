@@ -1,10 +1,9 @@
 import { hasRule } from "../contract/plan.ts";
 import { needsSteps } from "../contract/program-steps.ts";
-import { describeError } from "../text/describe-error.ts";
 import { MachineStopped } from "../world/machines/hooks.ts";
 import { aimFaults } from "./aim/aim-faults.ts";
 import type { Phases } from "./collect.ts";
-import { watchRejections } from "./rejections.ts";
+import { rejectionOf, watchRejections } from "./rejections.ts";
 import type { RunOptions } from "./run-options.ts";
 import type { Simulation } from "./simulation.ts";
 import type { Host } from "../contract/host.ts";
@@ -35,7 +34,7 @@ export async function drive(simulation: Simulation, options: RunOptions, driver:
     // `MachineStopped` is no failure: it only unwinds the code of a crashed machine, and may surface in any
     // of its promises.
     if (reason instanceof MachineStopped) return;
-    rejections.push({ machine: null, message: `unhandled rejection: ${describeError(reason)}` });
+    rejections.push(rejectionOf(null, "unhandled rejection:", reason));
   });
   try {
     const beginning = host?.begin(kernel, world);

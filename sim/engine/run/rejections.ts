@@ -1,5 +1,8 @@
+import type { Rejection } from "../contract/invariant.ts";
 import { createQuiescence } from "../kernel/quiescence.ts";
 import { MachineStopped } from "../world/machines/hooks.ts";
+import { placeOfError } from "../kernel/user-lines.ts";
+import { describeError } from "../text/describe-error.ts";
 
 /**
  * Detects promises that were rejected and never handled. Node reports them only when the queues of ticks and
@@ -35,4 +38,9 @@ export async function rejectionsDuring(work: () => Promise<unknown>): Promise<un
     process.off("unhandledRejection", listener);
   }
   return reasons.filter((reason) => !(reason instanceof MachineStopped));
+}
+
+/** @param how the words before the error's name, such as "an operation threw" */
+export function rejectionOf(machine: string | null, how: string, error: unknown): Rejection {
+  return { machine, message: `${how} ${describeError(error)}`, place: placeOfError(error) };
 }

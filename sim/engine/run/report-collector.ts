@@ -36,6 +36,10 @@ export class ReportCollector {
     return true;
   }
 
+  logsUntil(endUs: number): LogLine[] {
+    return this.logs.filter(({ atUs }) => atUs <= endUs);
+  }
+
   result(): ProgramReports {
     const logs = this.logBytes <= LOG_BYTES_MAX ? this.logs : new Proxy([], { get: refuseLogs });
     return { assertions: [...this.assertions.values()], facts: this.facts, logs };

@@ -16,6 +16,7 @@ import { planDriver } from "./plan-driver.ts";
 import type { RunOptions } from "./run-options.ts";
 import { buildSimulation, type Simulation } from "./simulation.ts";
 import { takeTurn } from "./turn.ts";
+import { listenToUserCode, unreportedAssertions } from "./reports/user-code.ts";
 
 /**
  * Runs a plan. The outcome is a pure function of the plan and of the system's code. Only one run at a time is
@@ -36,10 +37,12 @@ export async function run(given: Plan, options: RunOptions, driver?: RunDriver):
     const simulation = buildSimulation(plan, fitted);
     for (const { machine, resizes, image } of foreignDisks)
       simulation.world.disk(machine).keepForeign(resizes, image);
+    const stopListening = listenToUserCode(simulation, { isScript: driver !== undefined });
     try {
       const phases = await drive(simulation, fitted, driver ?? hostDriver(simulation) ?? planDriver);
       return checkHistory(simulation, phases, options);
     } finally {
+      stopListening();
       simulation.host?.close?.();
     }
   });
@@ -66,7 +69,10 @@ function checkHistory(simulation: Simulation, phases: Phases, options: RunOption
 
   closeAccounts(simulation);
   const record = collectRecord(simulation, phases);
-  const check = (checked: RunRecord): readonly Violation[] => judge(checked, options.invariants, guarantees);
+  const check = (checked: RunRecord): readonly Violation[] => {
+    const violations = judge(checked, options.invariants, guarantees);
+    return [...violations, ...unreportedAssertions(simulation, checked, violations)];
+  };
   return {
     plan,
     ...(system.checkRun?.(record, check, host) ??

@@ -22,7 +22,7 @@ import type { AimedFault } from "../world/faults/aimed.ts";
 import type { SubjectGuarantees, System } from "../contract/system.ts";
 import type { SystemNode } from "../contract/system-node.ts";
 import { stateName, type SystemNote } from "../contract/system-note.ts";
-import { describeError } from "../text/describe-error.ts";
+import { rejectionOf } from "./rejections.ts";
 import { isWithinBudget } from "./over-budget.ts";
 import { otherChoices } from "./other-choices.ts";
 import { BehaviourRecorder } from "./behaviour/behaviour.ts";
@@ -97,8 +97,8 @@ export interface Observations {
     fault: AimedFault,
     onHit: (traced: AimedFault, stopping: Scheduled | undefined) => void,
   ) => void;
-  /** Collects the assertions and logs of programs. Null if the machines run no programs. */
-  readonly reports: ReportCollector | null;
+  /** Collects the assertions and logs of the code under test. */
+  readonly reports: ReportCollector;
 }
 
 interface PlanKernel {
@@ -139,7 +139,7 @@ export function buildSimulation(given: Plan, options: RunOptions): Simulation {
   const checkBudget = createEventBudget();
   const { kernel, tripwire, planChooser } = buildKernel(plan, options, host, () => checkBudget(simulation));
   const nodes = new Map<string, SystemNode>();
-  const observed = createObservations(host);
+  const observed = createObservations();
 
   const guarantees = system.policies.find(({ name }) => name === subjectBaseName(plan.policy));
   const meter = system.meterExpiry?.(kernel, plan, guarantees) ?? null;
@@ -160,7 +160,7 @@ export function buildSimulation(given: Plan, options: RunOptions): Simulation {
       },
       journal: (machine, incarnation, note) => observeNote(simulation, machine, incarnation, note),
       error(machine, error) {
-        observed.rejections.push({ machine, message: `uncaught: ${describeError(error)}` });
+        observed.rejections.push(rejectionOf(machine, "uncaught:", error));
       },
     },
     describeOnce((frame) => system.describeFrame(frame)),
@@ -279,7 +279,7 @@ function serversOf({
     succeeded: (machine) => world.moments.resultListener?.(machine),
     failed(machine, error) {
       if (error instanceof MachineStopped) return;
-      observed.rejections.push({ machine, message: `an operation threw ${describeError(error)}` });
+      observed.rejections.push(rejectionOf(machine, "an operation threw", error));
     },
   };
 }
@@ -324,7 +324,8 @@ function endIncarnation(
 function observeNote(simulation: Simulation, machine: string, incarnation: number, note: SystemNote): void {
   const { plan, host, kernel, world, nodes, observed } = simulation;
   const { audit, health, accounts, rejections, contradictions, behaviour } = observed;
-  if (observed.reports?.note({ machine, incarnation, atUs: kernel.nowUs }, note) === false) return;
+  if (host !== undefined && !observed.reports.note({ machine, incarnation, atUs: kernel.nowUs }, note))
+    return;
   const { type, operation, edge, data } = note;
   accounts.note(machine, incarnation, note);
   behaviour.noted(machine, note);
@@ -332,7 +333,7 @@ function observeNote(simulation: Simulation, machine: string, incarnation: numbe
   // because the monitors assume that this limit holds.
   if (note.contradiction !== undefined && isWithinBudget(plan, kernel.nowUs))
     contradictions.push(note.contradiction);
-  if (note.survived !== undefined) rejections.push({ machine, message: note.survived });
+  if (note.survived !== undefined) rejections.push({ machine, message: note.survived, place: note.place });
   if (note.checked !== undefined) {
     const { notes } = health.of(machine, incarnation);
     for (const { peer, latencyMs, status, meanMs } of note.checked)
@@ -373,7 +374,7 @@ function buildKernel(
   return { kernel, tripwire, planChooser: usual };
 }
 
-function createObservations(host: Host | undefined): Observations {
+function createObservations(): Observations {
   return {
     audit: createAuditLedger(),
     health: byIncarnation(() => ({ notes: [] })),
@@ -388,7 +389,7 @@ function createObservations(host: Host | undefined): Observations {
     killedProcesses: new Set(),
     atLeader: new Map(),
     behaviour: new BehaviourRecorder(),
-    reports: host === undefined ? null : new ReportCollector(),
+    reports: new ReportCollector(),
   };
 }
 

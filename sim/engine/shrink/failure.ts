@@ -23,6 +23,7 @@ import {
   isSameFingerprint,
   namelessText,
 } from "./signature.ts";
+import { placedMessage } from "../kernel/user-lines.ts";
 
 /** One way in which a run failed. Plain data. */
 export interface Failure {
@@ -151,11 +152,12 @@ export function violationsOf(
 }
 
 /** Describes the error that ended a run. */
-export function errorFailure(policy: string, { name, message }: Pick<Error, "name" | "message">): Failure {
+export function errorFailure(policy: string, error: Pick<Error, "name" | "message">): Failure {
+  const { name, message } = error;
   const kind = errorKindOf(name);
   // After the colon, a runaway's message has details and advice, which change when its plan is shrunk.
   const lasting = kind === "runaway" ? (message.split(": ", 1)[0] ?? message) : message;
-  return otherFailure(policy, kind, name, message, namelessText(lasting));
+  return otherFailure(policy, kind, name, placedMessage(error), namelessText(lasting));
 }
 
 /**

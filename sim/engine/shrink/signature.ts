@@ -1,6 +1,7 @@
 import type { History, Operation } from "../contract/history.ts";
 import type { Violation } from "../contract/invariant.ts";
 import { subjectIdentity } from "../contract/subject-text.ts";
+import { withoutPlace } from "../kernel/user-lines.ts";
 
 /**
  * Identifies a failure without its names and times. A smaller plan counts as the same failure only if it has
@@ -108,7 +109,7 @@ function valueRead({ kind, effect, value, found }: Operation): string | null {
  * endings after numbers.
  */
 export function namelessText(text: string): string {
-  return text
+  return withoutPlace(text)
     .slice(0, TEXT_MAX)
     .replaceAll(/"(?:[^"\\]|\\.)*"/g, '"…"')
     .replaceAll(/[^\s(),;:]*\d[^\s(),;:]*/g, "#")

@@ -141,6 +141,12 @@ export class Secrets {
   }
 }
 
+/** Creates a set for the text that a policy prints, since a policy shares this process's environment. */
+export function environmentSecrets(): Secrets {
+  // oxlint-disable-next-line no-restricted-properties -- It changes what reports show, and no run.
+  return new Secrets({ ...process.env });
+}
+
 /** The secrets in the environment variables and files that this thread's programs are given. */
 export const givenSecrets = new Secrets();
 /** The given secrets, plus those discovered during runs. */

@@ -1,4 +1,4 @@
-import type { KernelStep, TraceEvent, TraceSink } from "../kernel/trace-sink.ts";
+import { type KernelStep, REMARK, type TraceEvent, type TraceSink } from "../kernel/trace-sink.ts";
 import type { StateOf } from "../run/run-options.ts";
 import type { Snapshot } from "../contract/system-node.ts";
 import { machinesByLane } from "../world/machines/lanes.ts";
@@ -76,7 +76,8 @@ export function createStateRecording(machines: readonly string[]): StateRecordin
     watch(given) {
       look = given;
     },
-    event({ index, machine }: TraceEvent) {
+    event({ index, machine, kind }: TraceEvent) {
+      if (kind === REMARK) return;
       sample();
       lastEvent = index;
       step.events.push(index);

@@ -16,7 +16,7 @@ export interface TraceHeader {
   readonly eventCount: number;
   /** SHA-256 of the canonical lines, in hexadecimal. */
   readonly traceHash: string;
-  /** The hash of the lines in this file, if it differs from `traceHash` because secrets were hidden. */
+  /** The hash of the lines in this file, if it differs from `traceHash` because of secrets or remarks. */
   readonly linesHash?: string;
   readonly plan: Plan;
 }

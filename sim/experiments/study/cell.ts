@@ -30,6 +30,7 @@ import { asHistogram } from "../../engine/check/measures/histogram.ts";
 import { isUnexpected, violationsOf } from "../../engine/shrink/failure.ts";
 import { usualNames } from "../../engine/contract/invariant.ts";
 import { promisesOf } from "../../engine/contract/subject-text.ts";
+import { placedMessage } from "../../engine/kernel/user-lines.ts";
 
 /** A worker's task: run a range of seeds of one scenario under one policy. */
 export interface CellTask {
@@ -211,7 +212,7 @@ async function runSeed(
       figures: measures.map(() => NOTHING),
       broken: [],
       curves: addCurves([]),
-      error: error.message,
+      error: placedMessage(error),
     };
   }
 }

@@ -11,6 +11,7 @@ import type { JournalNote, MachineEnv } from "../../engine/world/machines/machin
 import { fromHere, portablePath } from "../nodejs/host/paths.ts";
 import type { Ending } from "../nodejs/process/ending.ts";
 import { ownPlace } from "../nodejs/program/places.ts";
+import { reportText } from "../../engine/run/reports/user-code.ts";
 
 export function note(machine: MachineEnv, type: string, data: object, survived?: string): void {
   machine.journal({ type, operation: null, edge: null, data, survived });
@@ -65,13 +66,8 @@ interface Noted {
 export function describeNote({ kind, data }: SystemEvent): string | null {
   if (kind !== "journal") return null;
   const { type, text = "", code, signal } = data as Noted;
-  if (type === "fact") return `reports ${(data as Fact).name} ${JSON.stringify((data as Fact).value)}`;
-  if (type === "assertion") {
-    const { status, message, details } = data as Assertion;
-    return `${status === "failed" ? "fails the assertion" : "reaches"} "${message}"${details === undefined ? "" : ` with ${details}`}`;
-  }
   if (type === "ended") return `ends ${signal === undefined ? `with code ${code}` : `by ${signal}`}`;
-  return `prints "${stripVTControlCharacters(text).split("\n")[0]}"`;
+  return reportText(type, data) ?? `prints "${stripVTControlCharacters(text).split("\n")[0]}"`;
 }
 
 /** Returns the step name that a fault uses to target a fact, an assertion or a log line. */

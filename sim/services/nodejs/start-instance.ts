@@ -2,7 +2,7 @@ import { AsyncResource } from "node:async_hooks";
 import { dirname } from "node:path/posix";
 import { MachineStopped } from "../../engine/world/machines/hooks.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
-import { Reporter } from "./assertions/reporter.ts";
+import { ProgramReporter } from "./assertions/reporter.ts";
 import { placeGivenFiles } from "./files/given-files.ts";
 import { createGlobals } from "./globals.ts";
 import { releaseParser } from "./http/release-parser.ts";
@@ -74,7 +74,7 @@ export function startInstance(
     startChild: (next) =>
       startInstance(next.machine, optionsOfChild(instance, options, next), { ...next, parent: instance }),
     watch: child?.parent.watch ?? createWatch(machine),
-    reporter: new Reporter((note) => void (isOver || machine.journal(note))),
+    reporter: new ProgramReporter((note) => void (isOver || machine.journal(note))),
     env: child?.env ?? createEnvironment(env),
     addressing: child?.parent.addressing ?? program.addressing,
     homes: child?.parent.homes ?? [dirname(program.file), folder],

@@ -6,7 +6,7 @@
 import { createRequire } from "node:module";
 import process from "node:process";
 import { packageFile } from "../../engine/files/package-files.ts";
-import { Reporter, SINK_KEY } from "../nodejs/assertions/reporter.ts";
+import { ProgramReporter } from "../nodejs/assertions/reporter.ts";
 import { createModules } from "../nodejs/program/modules.ts";
 import type { LoadSettings } from "../nodejs/program/module-access.ts";
 import { stackReplacement } from "../nodejs/program/places.ts";
@@ -17,6 +17,7 @@ import type { ServiceSystem } from "../machine-file/service-system.ts";
 import { joinNetwork } from "./network.ts";
 import { serveBackend } from "./backend.ts";
 import { serveClients } from "./serve-clients.ts";
+import { useSink } from "../../engine/run/reports/reporter.ts";
 
 const GIVEN = ["cache-sim/node", "cache-sim/system"];
 /**
@@ -45,8 +46,8 @@ const given = isHarness
   ? Object.fromEntries(await Promise.all(GIVEN.map(async (name) => [name, await loadGiven(name)] as const)))
   : {};
 const link = await joinNetwork(address);
-const reporter = new Reporter((note) => link.send({ kind: "note", note, waits: false }));
-Object.defineProperty(globalThis, SINK_KEY, { value: reporter });
+const reporter = new ProgramReporter((note) => link.send({ kind: "note", note, waits: false }));
+useSink(reporter);
 const modules = createModules({
   scope: createRealScope(),
   // A real process writes to the real disk, so treat any file that is not an installed package as possibly

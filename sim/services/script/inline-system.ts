@@ -2,11 +2,11 @@
  * Supports systems that are defined inline in the options of `simulate()`. The test file then acts as the
  * machine file.
  */
-import { userLines } from "../../campaign/script/timeline.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import type { Definition } from "../machine-file/service-definition.ts";
 import type { ServiceSystem } from "../machine-file/service-system.ts";
 import { resolve } from "../nodejs/host/paths.ts";
+import { userLines } from "../../engine/kernel/user-lines.ts";
 
 /**
  * Returns the calling test file's path. Code without a file, as in `node --eval`, is treated as being in the

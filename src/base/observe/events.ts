@@ -100,6 +100,8 @@ export type CacheEvent =
       /** The node whose request was being handled, or this node if the policy threw in an operation. */
       readonly nodeId: string;
       readonly error: string;
+      /** The thrown value, with its stack. As in an `Error`, this property is not enumerable. */
+      readonly cause?: unknown;
     })
   /** An assertion failed, so the node has stopped: see `FailStop`. */
   | (OfBackground & { readonly type: "cache.node.failed"; readonly error: string })

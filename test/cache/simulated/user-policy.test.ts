@@ -78,7 +78,7 @@ describe("a policy file that occasionally throws", () => {
       const { violations, statistics } = await run(plan, optionsFor(extended, plan));
       expect(statistics.operations.ok).toBeGreaterThan(0);
       expect(violations.find(({ invariant }) => invariant === "no-unhandled-rejection")?.summary).toMatch(
-        /^n\d did not catch \d+ errors?: its policy threw TypeError: the twentieth$/,
+        /^n\d did not catch \d+ errors?: its policy threw TypeError: the twentieth, thrown at \S+\.mjs:\d+$/,
       );
     },
   );

@@ -265,7 +265,13 @@ describe("a misbehaving system", () => {
       return answer;
     });
     const { record } = await run(oneOperation(), { ...options, system: careless });
-    expect(record.rejections).toEqual([{ machine: null, message: "unhandled rejection: Error: forgotten" }]);
+    expect(record.rejections).toEqual([
+      {
+        machine: null,
+        message: "unhandled rejection: Error: forgotten",
+        place: expect.stringContaining("run.test.ts:"),
+      },
+    ]);
   });
 
   test("is not blamed for a crash point reached in unawaited code", async () => {
@@ -296,8 +302,16 @@ describe("a misbehaving system", () => {
     const plan = oneOperation({ phases: { healMs: 20, settleMs: 22, endMs: 22 } });
     const { record } = await run(plan, { ...options, system: throwing });
     expect(record.rejections).toEqual([
-      { machine: "n2", message: "uncaught: Error: in a timer" },
-      { machine: "n2", message: "uncaught: Error: in a timer" },
+      {
+        machine: "n2",
+        message: "uncaught: Error: in a timer",
+        place: expect.stringContaining("run.test.ts:"),
+      },
+      {
+        machine: "n2",
+        message: "uncaught: Error: in a timer",
+        place: expect.stringContaining("run.test.ts:"),
+      },
     ]);
   });
 });

@@ -1,4 +1,4 @@
-import type { TraceEvent } from "../../../engine/kernel/trace-sink.ts";
+import { isRemark, type TraceEvent } from "../../../engine/kernel/trace-sink.ts";
 import type { Violation } from "../../../engine/contract/invariant.ts";
 import { expiryAllowanceUs } from "../../../engine/check/operation-times.ts";
 import { wrongOperation } from "../../../engine/check/wrong-operation.ts";
@@ -69,6 +69,7 @@ export function eventsAround(events: readonly TraceEvent[], violation: Violation
   return events.filter((event) => {
     if (operations.has(ownerOf(event))) return true;
     if (event.timeUs > toUs) return false;
+    if (isRemark(event)) return event.timeUs >= fromUs;
     if (lastBoots !== null && event.index >= (lastBoots.get(event.machine) ?? Number.POSITIVE_INFINITY)) {
       return event.kind === "journal" || event.kind.startsWith("machine.");
     }

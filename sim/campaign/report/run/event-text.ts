@@ -86,6 +86,7 @@ const WORDS: Readonly<Record<string, (data: Data) => string>> = {
     `sends to ${text(peer)} data that is DROPPED: the connection was idle for too long`,
   "socket.lost": ({ peer, problem }) => `LOSES its connection with ${text(peer)} (${text(problem)})`,
   "machine.exit": () => "stops: its program has ended",
+  remark: (data) => text(String(data["text"]).replaceAll(/\s*\n\s*/g, " | ")),
   journal({ operation: _operation, ...note }) {
     const { type, ...data } = note;
     const words = programText(note)?.replaceAll(/\s*\n\s*/g, " | ");

@@ -22,6 +22,7 @@ import { renderPlan } from "./plan-summary.ts";
 import { amountTexts, count, counted, exactSpan } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
 import { indented, wrap, wrapList } from "../text/wrap.ts";
+import { isRemark } from "../../../engine/kernel/trace-sink.ts";
 
 export type LogKind = "violation" | "all" | "none";
 
@@ -85,6 +86,7 @@ export function renderReplay(
     cuttable(["", ...facts], 2, 2),
     section([...(isBrief ? [] : [""]), ...namedLines([["trace hash", traceHash], ...details], page)]),
     section([...handSetLines(outcome.choices, page), ...waitedLines(replay, page)]),
+    section(log === "all" ? [] : remarkLines(events, page)),
     section(logLines({ ...replay, events }, logged, plan.cluster.machines, log, page)),
   ];
   return screenLines(sections, SCREEN.lineCount - CLOSING_LINES, page);
@@ -100,6 +102,14 @@ export function replayVerdict({ violations, record }: Replay["outcome"], failure
     return `Verdict: ${warned}, shown above. Warnings do not fail a run, and nothing else was found.`;
   if (violations.length === 0) return "Verdict: no violation was found in this run.";
   return `Verdict: ${counted(violations.length, "expected violation")}, of checks that the policy does not promise${more}.`;
+}
+
+/** Points to the policy's output, which does not reach the terminal by itself. */
+function remarkLines(events: Replay["events"], { style }: Page): string[] {
+  const { length } = events.filter(isRemark);
+  return length === 0
+    ? []
+    : [style.faint(`The code under test logged ${counted(length, "line")}: see --log all.`)];
 }
 
 /** Counts the violations that are not shown, by invariant. */

@@ -4,7 +4,7 @@ import { visibleAtMost } from "../text/visible.ts";
 
 export interface TimelineRow {
   /** A `query` is a request to the origin, and a `timer` is a timer that fired late. */
-  readonly kind: "call" | "query" | "fault" | "timer" | "end";
+  readonly kind: "call" | "query" | "fault" | "timer" | "log" | "end";
   readonly startUs: number;
   readonly endUs?: number;
   readonly what: string;
@@ -18,7 +18,7 @@ type Cells = readonly [time: string, step: string, source: string];
 
 const ROWS_IN_MESSAGE = 20;
 const TEXT_LENGTH_MAX = 70;
-const LABELS = { call: "", query: "", fault: "FAULT ", timer: "LATE ", end: "" };
+const LABELS = { call: "", query: "", fault: "FAULT ", timer: "LATE ", log: "", end: "" };
 
 /** Redacts secrets before truncating, because a truncated secret would no longer be recognized. */
 export const shortText = (text: string): string => visibleAtMost(outputText(text), TEXT_LENGTH_MAX);

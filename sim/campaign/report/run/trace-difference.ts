@@ -1,4 +1,4 @@
-import type { TraceEvent } from "../../../engine/kernel/trace-sink.ts";
+import { REMARK, type TraceEvent } from "../../../engine/kernel/trace-sink.ts";
 import { canonicalLine } from "../../../engine/trace/canonical-line.ts";
 import { consequences } from "../../../engine/trace/causality.ts";
 import type { LoadedTrace } from "../../../engine/trace/load-trace.ts";
@@ -11,6 +11,7 @@ import type { Writer } from "./trace-lines.ts";
 import { count, counted } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
 import { INDENT, indented, innerPage, wrap } from "../text/wrap.ts";
+import { withoutRemarks } from "../../../engine/trace/without-remarks.ts";
 
 const BEFORE_MAX = 5;
 const CONSEQUENCES_MAX = 20;
@@ -39,6 +40,17 @@ export function renderTraceDifference(first: NamedTrace, second: NamedTrace, pag
       first.trace.traceHash === second.trace.traceHash
         ? style.good(`the traces are identical: ${counted(first.trace.events.length, "event")}`)
         : style.notable("the traces differ only in secrets, which are hidden"),
+    ];
+  }
+  // Traces that print different lines may still be of the same run, so compare their other events.
+  if ([first, second].some(({ trace }) => trace.events[difference]?.kind === REMARK)) {
+    const bare = ({ name, trace }: NamedTrace): NamedTrace => ({
+      name,
+      trace: { ...trace, events: withoutRemarks(trace.events) },
+    });
+    return [
+      ...renderTraceDifference(bare(first), bare(second), page),
+      style.faint("Log lines, facts and assertions differ too, and are not counted in these event numbers."),
     ];
   }
   const divergence = {

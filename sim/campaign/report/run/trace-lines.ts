@@ -6,6 +6,7 @@ import type { Replay } from "../../../engine/trace/replay.ts";
 import { TRACE_FORMAT, TRACE_VERSION, type TraceHeader } from "../../../engine/trace/trace-format.ts";
 import { withoutSecrets } from "../../../engine/trace/without-secrets.ts";
 import { packageVersion } from "../../../engine/files/package-files.ts";
+import { isRemark } from "../../../engine/kernel/trace-sink.ts";
 
 /** The versions of cache-sim and Node.js that wrote a trace. `node` has the format of `process.version`. */
 export interface Writer {
@@ -22,7 +23,8 @@ export function* traceLines(replay: Replay, writer: Writer): Generator<string> {
     const lineOf = createLineWriter();
     for (const event of events) yield outputText(`${lineOf(event)}\n`);
   }
-  const linesHash = knownSecrets.isUsed || events !== replay.events ? hashOf(lines()) : traceHash;
+  const linesHash =
+    knownSecrets.isUsed || events !== replay.events || events.some(isRemark) ? hashOf(lines()) : traceHash;
   const header: TraceHeader = {
     format: TRACE_FORMAT,
     version: TRACE_VERSION,

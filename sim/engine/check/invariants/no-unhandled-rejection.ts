@@ -1,11 +1,12 @@
 import { counted } from "../wording.ts";
 import { defineInvariant } from "../counterexample.ts";
 import { groupBy } from "../../kernel/collections.ts";
+import { withPlace } from "../../kernel/user-lines.ts";
 
 /**
  * There is no unhandled promise rejection and no uncaught exception, since either may end a production
  * process. An unexpected error that the system reports and survives also counts. Reports one violation per
- * machine and message.
+ * machine, message and line.
  */
 export const noUnhandledRejection = defineInvariant({
   name: "no-unhandled-rejection",
@@ -14,9 +15,12 @@ export const noUnhandledRejection = defineInvariant({
   isPrefixClosed: true,
   summary: "There is no unhandled promise rejection and no uncaught exception.",
   check(run) {
-    const groups = groupBy(run.rejections, ({ machine, message }) => `${machine ?? ""} ${message}`);
+    const groups = groupBy(
+      run.rejections,
+      ({ machine, message, place }) => `${machine ?? ""} ${withPlace(message, place)}`,
+    );
     return [...groups.values()].map(([rejection, ...others]) => ({
-      summary: `${rejection.machine ?? "The system"} did not catch ${counted(1 + others.length, "error")}: ${rejection.message}`,
+      summary: `${rejection.machine ?? "The system"} did not catch ${counted(1 + others.length, "error")}: ${withPlace(rejection.message, rejection.place)}`,
       error: rejection.message,
     }));
   },

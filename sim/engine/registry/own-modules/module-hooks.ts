@@ -15,6 +15,7 @@ import { createRequire, type LoadFnOutput, type LoadHookContext, type ResolveHoo
 import { fileURLToPath } from "node:url";
 import type * as TypeStripper from "@swc/wasm-typescript";
 import { packageFile } from "../../files/package-files.ts";
+import { onSourceLines } from "./source-lines.ts";
 
 type Next<Context, Output> = (name: string, context: Partial<Context>) => Output;
 
@@ -92,7 +93,7 @@ function ownPackage(specifier: string): string | undefined {
 }
 
 /** The TypeScript file for `./counter.js` or `./counter`, if no such JavaScript file exists. */
-function writtenFile(specifier: string, parent: string | undefined): string | undefined {
+export function writtenFile(specifier: string, parent: string | undefined): string | undefined {
   if (!/^\.\.?\//.test(specifier) || parent === undefined || !TYPESCRIPT.test(parent)) return undefined;
   const wanted = new URL(specifier, parent);
   if (existsSync(wanted)) return undefined;
@@ -115,7 +116,8 @@ function withoutTypes(source: string, url: string): string {
     if (code !== "UnsupportedSyntax") throw syntaxError(error, url);
   }
   try {
-    return transformSync(source, { mode: "transform", module: true }).code;
+    const { code, map } = transformSync(source, { mode: "transform", module: true, sourceMap: true });
+    return map === undefined ? code : onSourceLines(code, map);
   } catch (error) {
     throw syntaxError(error, url);
   }

@@ -1,13 +1,7 @@
-/** Finds the assertions in a module's source code, so that assertions that never run can be reported too. */
-import type { AssertionKind } from "../../../engine/contract/program-reports.ts";
 import { memoized } from "../../../engine/kernel/collections.ts";
 import type { ModuleCode } from "../program/module-code.ts";
 import { cached } from "../../../engine/files/disk-cache.ts";
-import { importedName, type Node, oxc, walk } from "../../../engine/files/syntax.ts";
-
-const ENTRY = "cache-sim/assert";
-
-type Declaration = readonly [kind: AssertionKind, message: string];
+import { type Declaration, ENTRY, findDeclarations } from "../../../engine/files/find-assertions.ts";
 
 const byCode = new WeakMap<ModuleCode, readonly Declaration[]>();
 
@@ -16,59 +10,4 @@ export function declarationsOf(code: ModuleCode): readonly Declaration[] {
   return memoized(byCode, code, () =>
     text.includes(ENTRY) ? cached(["assertions", text], () => findDeclarations(text)) : [],
   );
-}
-
-/** Finds the calls of `always`, `sometimes` and `reachable` whose message is a literal. */
-export function findDeclarations(javaScript: string): Declaration[] {
-  const { program } = oxc().parseSync("module.js", javaScript, {
-    sourceType: "unambiguous",
-    preserveParens: false,
-  });
-  /** Maps each local name to the export that it refers to, or to null if it refers to the whole module. */
-  const bindings = new Map<string, string | null>();
-
-  function exportOf(node: Node | null | undefined): string | null | undefined {
-    if (node?.type === "Identifier") return bindings.get(node.name);
-    if (node?.type === "AwaitExpression") return exportOf(node.argument);
-    // Compilers emit calls such as `(0, assert_1.always)(...)`, where the function is the last expression.
-    if (node?.type === "SequenceExpression") return exportOf(node.expressions.at(-1));
-    if (node?.type === "MemberExpression")
-      return exportOf(node.object) === null ? keyOf(node.property) : undefined;
-    if (node?.type === "ImportExpression") return literalOf(node.source) === ENTRY ? null : undefined;
-    if (node?.type !== "CallExpression") return undefined;
-    const [first] = node.arguments;
-    return literalOf(first) === ENTRY || exportOf(first) === null ? null : undefined;
-  }
-
-  walk(program, (node) => {
-    if (node.type === "ImportDeclaration" && node.source.value === ENTRY) {
-      for (const each of node.specifiers) bindings.set(each.local.name, importedName(each));
-    }
-    if (node.type !== "VariableDeclarator") return;
-    const exported = exportOf(node.init);
-    if (exported !== undefined && node.id.type === "Identifier") bindings.set(node.id.name, exported);
-    if (exported !== null || node.id.type !== "ObjectPattern") return;
-    for (const each of node.id.properties) {
-      if (each.type === "Property" && each.value.type === "Identifier")
-        bindings.set(each.value.name, keyOf(each.key) ?? "");
-    }
-  });
-
-  const found: Declaration[] = [];
-  walk(program, (node) => {
-    if (node.type !== "CallExpression") return;
-    const kind = exportOf(node.callee);
-    if (kind !== "always" && kind !== "sometimes" && kind !== "reachable") return;
-    const message = literalOf(node.arguments[kind === "reachable" ? 0 : 1]);
-    if (message !== undefined) found.push([kind, message]);
-  });
-  return found;
-}
-
-const keyOf = (node: Node): string | undefined => (node.type === "Identifier" ? node.name : literalOf(node));
-
-function literalOf(node: Node | undefined): string | undefined {
-  if (node?.type === "TemplateLiteral" && node.expressions.length === 0)
-    return node.quasis[0]?.value.cooked ?? undefined;
-  return node?.type === "Literal" && typeof node.value === "string" ? node.value : undefined;
 }
