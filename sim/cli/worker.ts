@@ -11,6 +11,9 @@ import type { WorkerSetup } from "../campaign/search/worker-pool.ts";
 import { holdGuards } from "../engine/kernel/guards.ts";
 import { findSubject, loadRegistry, optionsFor, planOf, type Registry } from "../engine/registry/registry.ts";
 import { withFilesOf, withFilesOfPlan } from "../engine/registry/with-files.ts";
+import { subjectBaseName } from "../engine/contract/subject-text.ts";
+import type { Job } from "../engine/registry/job.ts";
+import { isOfPolicyFile } from "../engine/registry/policy-scenarios.ts";
 import { runKept } from "../engine/regressions/run-kept.ts";
 import { openControl } from "../engine/threads/control.ts";
 import { sendSecrets } from "../engine/threads/thread-secrets.ts";
@@ -54,7 +57,7 @@ async function work(task: Task): Promise<unknown> {
   if ("error" in registry) throw registry.error;
   switch (task.kind) {
     case "batch":
-      registry = await withFilesOf(registry, task.job);
+      registry = await withFilesOf(await withRecorder(registry, task.job), task.job);
       limitHeapGrowth(scenarioOperationCount(task.job.scenario));
       return runBatch(task, registry, control, runTrials);
     case "load":
@@ -64,6 +67,8 @@ async function work(task: Task): Promise<unknown> {
       return (await import("./commands/prepare-task.ts")).prepare(task, registry);
     case "kept": {
       const { plan, slot } = task;
+      // A campaign replays its saved plans first, and a thread loads each module only once.
+      registry = await withRecorder(registry, plan);
       const own = await withFilesOfPlan(registry, plan);
       return runKept(plan, own, {
         // Reporting progress restarts the time limit, so it applies to each run and excludes loading the
@@ -116,6 +121,14 @@ async function work(task: Task): Promise<unknown> {
       return guarded(() => validate(task.part, system, task.trialCount));
     }
   }
+}
+
+/** Loads a user's policy with instrumentation, for the report of the lines that were not exercised. */
+async function withRecorder(own: Registry, subject: Pick<Job, "policy" | "system">): Promise<Registry> {
+  const file = subjectBaseName(subject.policy);
+  if (!isOfPolicyFile(subject) || own.recorders?.has(file)) return own;
+  const { recordPolicy } = await import("../engine/registry/record-policy.ts");
+  return { ...own, recorders: new Map(own.recorders).set(file, await recordPolicy(file)) };
 }
 
 async function pageOf(

@@ -151,7 +151,7 @@ export interface PolicyCard {
   readonly handover?: (replication: number, parameters: PolicyParameters) => Handover;
   /**
    * The instrumented code points and the message types that can occur under this policy. A simulation
-   * campaign reports those that no run reached. Default: all of them.
+   * campaign reports those that no run reached. Default: all of them, but none for a policy file.
    */
   readonly reach?: readonly Reach[];
   /**

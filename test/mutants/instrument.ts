@@ -1,4 +1,5 @@
 import { parseAst } from "rolldown/parseAst";
+import { isTypeSyntax } from "../../sim/engine/files/syntax.ts";
 import { type Change, canBeLeftOut, changesOf, part, type SyntaxNode, TESTED } from "./operators.ts";
 
 /** One small change of the code, as a slip could make it. */
@@ -88,12 +89,11 @@ export function childrenOf(node: SyntaxNode): readonly SyntaxNode[] {
     .filter(([field]) => field !== "key" || node["shorthand"] !== true)
     .flatMap(([, value]) => (Array.isArray(value) ? value : [value]) as readonly unknown[])
     .filter(isNode)
-    .filter(({ type }) => !type.startsWith("TS") || VALUES_WITH_TYPES.has(type))
+    .filter((child) => !isTypeSyntax(child))
     .sort((a, b) => a.start - b.start);
 }
 
 const NAMES_ONLY = new Set(["ImportDeclaration", "ExportSpecifier", "ExportAllDeclaration"]);
-const VALUES_WITH_TYPES = new Set(["TSAsExpression", "TSNonNullExpression", "TSSatisfiesExpression"]);
 
 function isNode(value: unknown): value is SyntaxNode {
   return typeof value === "object" && value !== null && "type" in value && "start" in value;

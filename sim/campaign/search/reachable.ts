@@ -3,6 +3,7 @@ import { parseSubject } from "../../engine/contract/subject-text.ts";
 import type { FoundSubject } from "../../engine/registry/registry.ts";
 import type { Job } from "../../engine/registry/job.ts";
 import { ownDetoursOf } from "../../engine/plan/draw/own-detours.ts";
+import { isOfPolicyFile } from "../../engine/registry/policy-scenarios.ts";
 import { listCases } from "../../engine/plan/draw/simple-cases.ts";
 import { caseName } from "../../engine/world/faults/simple-case.ts";
 
@@ -25,9 +26,12 @@ export function reachableIn(
     if (need === "grace") return isCapacityTight || scenario.timing?.["graceMs"] !== undefined;
     return need === "ttl" ? scenario.workload.ttl !== undefined : (parameters[need] ?? 0) > 0;
   };
+  // Most hook points and messages of the cache belong to its built-in policies, which a policy file never
+  // runs.
+  const isOfFile = isOfPolicyFile({ policy, system: system.name });
   const named = (kind: string, names: readonly string[]): string[] =>
     names
-      .filter((name) => (guarantees.reach?.includes(name) ?? true) && isOffered(needs[name]))
+      .filter((name) => (guarantees.reach?.includes(name) ?? !isOfFile) && isOffered(needs[name]))
       .map((name) => `${kind}/${name}`);
   const ambushes = scenario.faults.filter(({ kind }) => kind === "crash-point");
   const features = [

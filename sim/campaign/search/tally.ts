@@ -30,6 +30,7 @@ import type { Mismatch } from "../../engine/trace/determinism.ts";
 import { type AmountTally, mergeAmounts, tallyAmounts } from "./amounts.ts";
 import { mergeRoutes, mergeTested, type Route, type Tested } from "../../engine/contract/tested.ts";
 import { type FileCoverage, mergeCoverage } from "../../engine/contract/code-coverage.ts";
+import { mergeSourceTallies, type SourceTally } from "../../engine/contract/source-tally.ts";
 import { extentOf, type FailureExtent, mergeExtents } from "./failure-extent.ts";
 import type { ReportedStory } from "./diagnosis.ts";
 import { mergeCounts } from "../trials/trial-tally.ts";
@@ -117,6 +118,8 @@ export interface JobTally {
   readonly faults?: FaultCounts | undefined;
   /** The code coverage of the programs, if the job requested it. */
   readonly code?: readonly FileCoverage[] | undefined;
+  /** For a user's policy: what the runs exercised in each of its files. */
+  readonly sources?: readonly SourceTally[] | undefined;
 }
 
 type Judged = readonly [name: string, runCount: number];
@@ -385,6 +388,9 @@ export function mergeTallies(a: JobTally, b: JobTally): JobTally {
     ...((a.scaleOut ?? b.scaleOut) !== undefined && { scaleOut: mergeCounts(a.scaleOut, b.scaleOut) }),
     ...((a.faults ?? b.faults) !== undefined && { faults: mergeCounts(a.faults, b.faults) }),
     ...((a.code ?? b.code) !== undefined && { code: mergeCoverage([...(a.code ?? []), ...(b.code ?? [])]) }),
+    ...((a.sources ?? b.sources) !== undefined && {
+      sources: mergeSourceTallies([...(a.sources ?? []), ...(b.sources ?? [])]),
+    }),
   };
 }
 

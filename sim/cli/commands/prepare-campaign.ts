@@ -24,6 +24,7 @@ import { type GivenReleases, releaseRemarks, withGivenReleases } from "../user-r
 import { scheduleBuiltInJobs } from "./built-in-jobs.ts";
 import { campaignJobs, type FileJob } from "./campaign-jobs.ts";
 import type { PreparationFlags, Preparer } from "./prepare-in-worker.ts";
+import { isOfPolicyFile } from "../../engine/registry/policy-scenarios.ts";
 import { selectPolicyJobs } from "./policy-jobs.ts";
 import { skippingUnchanged } from "./skip-unchanged.ts";
 import type { TimeBudget } from "./time-budget.ts";
@@ -266,9 +267,13 @@ class JobSelection {
     if (this.isBySystemAlone && !hasLeader && inferring !== undefined)
       for (const lines of [skipped, skippedCounts]) lines.push(`${inferring.name}: ${NO_LEADER}`);
     printLines(stderr, this.flags.full === false ? skippedCounts : skipped);
-    if (this.hasOutput("lcov") && !registry.systems.some(({ machines }) => machines !== undefined))
+    if (
+      this.hasOutput("lcov") &&
+      !jobs.some(isOfPolicyFile) &&
+      !registry.systems.some(({ machines }) => machines !== undefined)
+    )
       throw new UsageError([
-        "--output lcov: only Node.js programs have code coverage: name their machine file with --system",
+        "--output lcov: only your own code has coverage: name a machine file with --system, or a policy file with --policy",
       ]);
     requireNames(jobs, registry);
     printLines(stderr, [...faultRemarks(registry, jobs), ...adaptationRemarks(registry, jobs)]);

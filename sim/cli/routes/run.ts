@@ -142,7 +142,7 @@ OUTPUT FORMATS, for --output FORMAT=FILE (FORMAT=- prints the report)
   tap       Test Anything Protocol 14
   html      an HTML report, with links to the reports that --html writes; for
             services, --html also writes it to index.html in the reports folder
-  lcov      the code coverage of Node.js programs
+  lcov      the code coverage of Node.js programs and policy files
 
 VERDICTS
   clean     no violation

@@ -2,7 +2,8 @@
 import { readFileSync } from "node:fs";
 import type { CodeExcerpt, RecordedCalls, SourceLine } from "../contract/call.ts";
 import { shortened } from "../text/shortened.ts";
-import { forEachChild, type Node, parse } from "./syntax.ts";
+import { forEachChild, type Node, parse, tryParse } from "./syntax.ts";
+import { mapLeaves, Secrets } from "../text/secrets.ts";
 import { isSecretName } from "../text/secret-names.ts";
 
 type Hide = NonNullable<RecordedCalls["hideSecrets"]>;
@@ -34,9 +35,20 @@ export function linesWithoutSecrets(file: string, hide: Hide): string[] {
   }
 }
 
+/** Replaces each literal or comment that has a secret by asterisks, so that all positions stay the same. */
+export function maskedSource(file: string, text: string): string {
+  const secrets = new Secrets();
+  return hideInSource(file, text, (data) =>
+    mapLeaves(data, (leaf) => {
+      const isSecret = typeof data !== "string" || secrets.hide(leaf) !== leaf;
+      return isSecret && !secrets.areShown ? leaf.replaceAll(/\S/g, "*") : leaf;
+    }),
+  );
+}
+
 /** Redacts secrets in string literals and comments, and preserves line numbers. */
 export function hideInSource(file: string, text: string, hide: Hide): string {
-  const { program, comments } = parse(file, text, { sourceType: "unambiguous" });
+  const { program, comments } = tryParse(file, text) ?? parse(file, text, { sourceType: "unambiguous" });
   const spans = comments.map(({ start, end }) => ({ start, end, isSecret: false }));
   function visit(node: Node, isSecret: boolean): void {
     if (node.type === "Literal" && typeof node.value === "string") {

@@ -23,6 +23,22 @@ export function parse(file: string, text: string, options: Oxc.ParserOptions): O
   throw new SyntaxError(`${file}:${line}:${column}: ${error.message}`);
 }
 
+/** Parses an ES module or a CommonJS module. Returns null if the text is neither. */
+export function tryParse(file: string, text: string): Oxc.ParseResult | null {
+  for (const sourceType of ["module", "commonjs"] as const) {
+    const result = oxc().parseSync(file, text, { sourceType });
+    if (result.errors.length === 0) return result;
+  }
+  return null;
+}
+
+const TYPESCRIPT_WITH_CODE = /^TS(?:(?:As|NonNull|Satisfies)Expression|Module(?:Declaration|Block))$/;
+
+/** Whether a node is TypeScript syntax with no code to instrument. */
+export function isTypeSyntax(node: { readonly type: string; readonly declare?: unknown }): boolean {
+  return node.declare === true || (node.type.startsWith("TS") && !TYPESCRIPT_WITH_CODE.test(node.type));
+}
+
 /** Line and column both start at 1, as in stack traces. */
 export type Position = readonly [line: number, column: number];
 

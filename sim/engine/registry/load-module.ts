@@ -55,7 +55,7 @@ async function importWithAssertions(file: string, href: string): Promise<object>
 }
 
 /** Makes this thread read the user's own modules with `module-hooks.ts`. */
-function useModuleHooks(): void {
+export function useModuleHooks(): void {
   if (areInUse) return;
   areInUse = true;
   const { registerHooks } = nodeModule as { readonly registerHooks?: RegisterHooks };

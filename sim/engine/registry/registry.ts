@@ -1,3 +1,4 @@
+import type { SourceRecorder } from "../contract/source-tally.ts";
 import { parseBound } from "../check/measures/bounds.ts";
 import type { PlanSource } from "../check/measures/companion-runs.ts";
 import { expectationProblem } from "../check/measures/expectations.ts";
@@ -22,6 +23,8 @@ import { unlistedAssertionsHold } from "../run/reports/assertions-hold.ts";
  * because functions cannot be sent to it.
  */
 export interface Registry extends Pick<RunOptions, "exposePlan"> {
+  /** The recorder of each policy file that this thread has loaded with instrumentation. */
+  readonly recorders?: ReadonlyMap<string, SourceRecorder>;
   readonly systems: readonly ConfigurableSystem[];
   readonly invariants: readonly Invariant[];
   /**

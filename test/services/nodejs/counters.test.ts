@@ -1,10 +1,7 @@
 import { runInNewContext } from "node:vm";
 import { expect, test } from "vitest";
-import {
-  addCounters,
-  type Instrumented,
-  withoutCounters,
-} from "../../../sim/services/nodejs/program/transform/counters.ts";
+import { type Instrumented, withoutCounters } from "../../../sim/engine/instrument/counters.ts";
+import { addCounters } from "../../../sim/services/nodejs/program/transform/counters.ts";
 
 function counted(text: string) {
   const { code, points } = addCounters(text) as Instrumented;

@@ -3,7 +3,13 @@
  * summary.
  */
 import type { CampaignRow } from "../../search/ledger.ts";
-import { type CodePoint, type FileCoverage, mergeCoverage } from "../../../engine/contract/code-coverage.ts";
+import {
+  type CodePoint,
+  comparePoints,
+  type FileCoverage,
+  mergeCoverage,
+} from "../../../engine/contract/code-coverage.ts";
+import { sourceReports } from "./source-gaps.ts";
 
 const LISTED_MAX = 30;
 
@@ -34,8 +40,22 @@ const totals = (prefix: string, list: Counted): string[] => [
   `${prefix}H:${hitsOf(list)}`,
 ];
 
+/** The coverage of policy files, in which a count is a number of runs. */
+function policyFilesOf(rows: readonly CampaignRow[]): FileCoverage[] {
+  return sourceReports(rows)
+    .flatMap(({ files }) => files)
+    .map(({ file, outline, reached }) => {
+      const sorted = [...outline.points.entries()].sort(([, a], [, b]) => comparePoints(a, b));
+      return {
+        file,
+        points: sorted.map(([, point]) => point),
+        counts: sorted.map(([at]) => reached[at] ?? 0),
+      };
+    });
+}
+
 export function lcovText(rows: readonly CampaignRow[]): string {
-  return filesOf(rows)
+  return mergeCoverage([...filesOf(rows), ...policyFilesOf(rows)])
     .map((file) => {
       const [functions, branches, lines] = [
         pointsOf(file, "function"),

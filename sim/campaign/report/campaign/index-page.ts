@@ -16,6 +16,7 @@ import {
   verdictHtml,
   withoutPages,
 } from "./index-tables.ts";
+import { SOURCE_STYLE, sourceHtml } from "./source-report.ts";
 import { type PageLinks, runLink } from "./run-link.ts";
 
 const STYLE = `
@@ -48,7 +49,7 @@ ${listed.map((group) => article(group, document, options)).join("\n")}</details>
     brand: `cache-sim ${packageVersion()}`,
     heading: `Campaign, seeds ${first} to ${last}`,
     aside: verdictHtml(document, comparison),
-    style: STYLE,
+    style: STYLE + SOURCE_STYLE,
     script: "campaign",
     main: [
       withoutPages(findings, options),
@@ -61,6 +62,7 @@ ${listed.map((group) => article(group, document, options)).join("\n")}</details>
       coverageSection(document),
       recoveriesSection(document),
       list("Violated, but not guaranteed", measured, false),
+      sourceHtml(document.rows),
     ].join("\n"),
   });
 }

@@ -14,6 +14,7 @@ import { markdownSummary } from "./markdown.ts";
 import type { OutputFormat } from "./output-formats.ts";
 import { type Checkout, placedFindings } from "./placed-findings.ts";
 import { sarifText } from "./sarif.ts";
+import { sourceReports } from "./source-gaps.ts";
 import { tapText } from "./tap.ts";
 import { listedWarnings } from "./check-warnings.ts";
 import { lcovText } from "./code-coverage.ts";
@@ -33,6 +34,9 @@ export function renderOutput(
       const tested = details?.listedTested(document.rows) ?? [];
       const simpleCases = listedCases(document.rows);
       const accounts = listedAccounts(document.rows);
+      const unexercised = sourceReports(document.rows).flatMap(({ policy, gaps }) =>
+        gaps.map((gap) => ({ policy, ...gap })),
+      );
       return documentText({
         ...document,
         writtenBy: `cache-sim ${packageVersion()}`,
@@ -41,6 +45,8 @@ export function renderOutput(
         ...(tested.length > 0 && { tested }),
         ...(simpleCases.length > 0 && { simpleCases }),
         ...(accounts.length > 0 && { accounts }),
+        // A merged report must not keep the list of its first shard.
+        unexercised: unexercised.length > 0 ? unexercised : undefined,
       });
     }
     case "junit":

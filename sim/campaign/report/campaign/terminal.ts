@@ -33,6 +33,7 @@ import { clearestOf, exampleLines, expectedSection } from "./findings.ts";
 import { keptPlanCommand } from "./kept-plans.ts";
 import { renderRecoveries } from "./recovery.ts";
 import { campaignLegend, createCampaignTable } from "./table.ts";
+import { sourceSections } from "./source-report.ts";
 import { warningSection } from "./warnings.ts";
 import { isTrialScenario } from "../../trials/trials.ts";
 import { wrap } from "../text/wrap.ts";
@@ -98,6 +99,8 @@ export function renderCampaign(options: TerminalOptions, page: Page, details?: R
     section(isBrief ? [] : [...renderRecoveries(rows, page), ...renderCoverage(rows, campaign.seeds, page)]),
     section(details?.terminalTables(rows, page) ?? []),
     warningSection(document, page),
+    // A failure needs the screen more, and may have ended the search early.
+    ...(isBrief && unexpected.length > 0 ? [] : sourceSections(rows, page)),
     cuttable(renderExpectations(rows, campaign.shard === null, page), 0, 4),
     cuttable(renderComparison(comparison, page), 0, 4),
     section(

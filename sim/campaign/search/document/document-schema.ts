@@ -9,6 +9,7 @@ import { MONITOR_LEVELS } from "../../../engine/contract/monitor-level.ts";
 import { parseBound } from "../../../engine/check/measures/bounds.ts";
 import { TESTED_LISTS } from "../../../engine/contract/tested.ts";
 import { DOCUMENT_KIND, DOCUMENT_VERSION, listedCasesSchema, listedFindingSchema } from "./document.ts";
+import { codePointsSchema, sourceTallySchema, unexercisedSchema } from "./source-schemas.ts";
 import { suspectSchema, DAMAGES, IMPACTS } from "../../trials/trials.ts";
 import { codeSchema, reportedStorySchema, diagnosisSchema } from "../diagnosis.ts";
 
@@ -291,14 +292,16 @@ const tally = z.strictObject({
     .array(
       z.strictObject({
         file: text,
-        points: z
-          .array(z.tuple([z.enum(["statement", "function", "branch", "catch"]), count, count, name]))
-          .describe("Kind, line, column, and the name of a function or the number of an arm."),
+        points: codePointsSchema,
         counts: z.array(count),
       }),
     )
     .optional()
     .describe("With --output lcov or an HTML report: how often each part of the programs' code ran."),
+  sources: z
+    .array(sourceTallySchema)
+    .optional()
+    .describe("For a policy file: what the runs exercised in each of its source files."),
 });
 
 const row = z.strictObject({
@@ -402,6 +405,10 @@ export const documentSchema = z
       )
       .optional()
       .describe("The result of each case of each search; made from the rows."),
+    unexercised: z
+      .array(unexercisedSchema)
+      .optional()
+      .describe("The lines of policy files that the runs exercised rarely or never; made from the rows."),
     simpleCases: z.array(listedCasesSchema).optional().describe("For each policy; made from the rows."),
     tested: z
       .array(listedTestedSchema)

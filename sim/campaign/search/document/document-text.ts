@@ -7,7 +7,16 @@ const NEVER = "never";
 
 /** Formats the document as the text of a file. Equal documents give equal texts. */
 export function documentText(document: CampaignDocument): string {
-  return `${JSON.stringify(document, (_name, value: unknown) => (value === Infinity ? NEVER : value), 1)}\n`;
+  const digests = new Set<string>();
+  function replace(this: { readonly digest?: string }, name: string, value: unknown): unknown {
+    if (name === "outline" && value !== undefined && this.digest !== undefined) {
+      // All rows of a policy have the same source files, so only the first row describes them.
+      if (digests.has(this.digest)) return undefined;
+      digests.add(this.digest);
+    }
+    return value === Infinity ? NEVER : value;
+  }
+  return `${JSON.stringify(document, replace, 1)}\n`;
 }
 
 /**

@@ -13,6 +13,7 @@ import { adaptedScenario } from "../../../engine/registry/adapted-scenario.ts";
 import { findSubject } from "../../../engine/registry/registry.ts";
 import type { Job, SeedRange, Shard } from "../../../engine/registry/job.ts";
 import type { System } from "../../../engine/contract/system.ts";
+import type { SourceGap } from "../../../engine/contract/source-tally.ts";
 import { reachableIn } from "../reachable.ts";
 import type { CampaignReport, CampaignRow, StoppedBy } from "../ledger.ts";
 import { identify, type JobIdentity } from "./identity.ts";
@@ -69,6 +70,7 @@ export interface CampaignDocument {
   readonly findings?: readonly ListedFinding[];
   readonly warnings?: readonly ListedWarning[];
   readonly tested?: readonly ListedTested[];
+  readonly unexercised?: readonly (SourceGap & { readonly policy: string })[] | undefined;
   readonly simpleCases?: readonly ListedCases[];
   readonly accounts?: readonly (Account & { readonly policy: string })[];
   /** The figures that depend on the computer and its load. */

@@ -40,11 +40,28 @@ const NEEDS_COMPILING =
 const MODULE_SYNTAX =
   /^\s*(?:import\s*["'{*\w]|export\s*(?:[{*]|(?:default|const|let|var|function|class|async|type|interface|enum)\b))/m;
 
+/**
+ * The prefix of a specifier that carries new source code for a file, as JSON. An import is the one channel
+ * that reaches the hooks whether or not they run in a thread of their own.
+ */
+export const REPLACE_SOURCE = "cache-sim-source:";
+
+const replacements = new Map<string, { readonly code: string; readonly isModule: boolean }>();
+
 export function resolve<Output>(
   specifier: string,
   context: ResolveHookContext,
   next: Next<ResolveHookContext, Output>,
 ): Output {
+  if (specifier.startsWith(REPLACE_SOURCE)) {
+    const [url, code, isModule] = JSON.parse(specifier.slice(REPLACE_SOURCE.length)) as [
+      string,
+      string,
+      boolean,
+    ];
+    replacements.set(url, { code, isModule });
+    return next("node:module", context);
+  }
   return next(ownPackage(specifier) ?? writtenFile(specifier, context.parentURL) ?? specifier, context);
 }
 
@@ -54,6 +71,12 @@ export function load<Output>(
   next: Next<LoadHookContext, Output>,
 ): Output | LoadFnOutput {
   if (!isOwnCode(url)) return next(url, context);
+  const replacement = replacements.get(url);
+  if (replacement !== undefined) {
+    const { code, isModule } = replacement;
+    const format = isModule || /\.m[jt]s$/.test(url) ? "module" : "commonjs";
+    return { format, source: TYPESCRIPT.test(url) ? withoutTypes(code, url) : code, shortCircuit: true };
+  }
   const source = readFileSync(fileURLToPath(url), "utf8");
   const [, kind] = TYPESCRIPT.exec(url) ?? [];
   if (kind === undefined) {
@@ -72,7 +95,7 @@ export function load<Output>(
 }
 
 /** Whether a module is the user's own, or one of the examples in this package. */
-function isOwnCode(url: string): boolean {
+export function isOwnCode(url: string): boolean {
   const isCode = url.startsWith("file:") && /\.[cm]?[jt]s$/.test(url);
   return isCode && (!isInstalled(url) || url.includes("/node_modules/cache-sim/examples/"));
 }
@@ -86,7 +109,7 @@ function isInstalled(url: string): boolean {
  * Resolves an import of `cache-sim`, `phyxius-cache` or `@phyxius/*` to a file of this package. Node's
  * resolver cannot be used, because it calls these hooks.
  */
-function ownPackage(specifier: string): string | undefined {
+export function ownPackage(specifier: string): string | undefined {
   const found = /^(?:cache-sim|phyxius-cache|@phyxius(?=\/))(\/.+)?$/.exec(specifier);
   const target = found === null ? undefined : exported[`.${found[1] ?? ""}`]?.default;
   return target === undefined ? undefined : packageFile(target).href;

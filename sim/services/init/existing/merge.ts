@@ -2,7 +2,7 @@
  * Applies the difference between two generated machine files to the user's own file, leaving every other byte
  * unchanged. Nothing is removed: user code that must be replaced is kept as a comment.
  */
-import type { Edit } from "../../nodejs/program/transform/edits.ts";
+import type { Edit } from "../../../engine/instrument/edits.ts";
 import type { Node } from "../../../engine/files/syntax.ts";
 import { SECRETS } from "../code-text.ts";
 import { LOGIN_TODO } from "../machine-file.ts";

@@ -1,5 +1,5 @@
 /** Adds object properties, imports and constants to the text of a machine file, preserving its formatting. */
-import type { Edit } from "../../nodejs/program/transform/edits.ts";
+import type { Edit } from "../../../engine/instrument/edits.ts";
 import type { Node } from "../../../engine/files/syntax.ts";
 import type { ObjectNode, Source } from "./source.ts";
 

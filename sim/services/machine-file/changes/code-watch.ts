@@ -1,6 +1,6 @@
 /** A hook for observing which user code this thread's runs execute. It is set only with `--changed`. */
 import type { Plan } from "../../../engine/contract/plan.ts";
-import type { Instrumented } from "../../nodejs/program/transform/counters.ts";
+import type { Instrumented } from "../../../engine/instrument/counters.ts";
 import type { Driver } from "../../trials/trial-driver.ts";
 import type { PairResult } from "../../trials/results.ts";
 

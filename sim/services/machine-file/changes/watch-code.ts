@@ -1,7 +1,7 @@
 /** Reports to a `CodeUse` which modules a run's programs load and which requests they receive. */
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import { dataFiles } from "../../nodejs/files/project-files.ts";
-import type { Instrumented } from "../../nodejs/program/transform/counters.ts";
+import type { Instrumented } from "../../../engine/instrument/counters.ts";
 import { runningInstance } from "../../nodejs/program-instance.ts";
 import type { CodeUse } from "./code-use.ts";
 import type { CodeWatch } from "./code-watch.ts";

@@ -2,7 +2,7 @@
  * The hook through which the loader instruments the user's code for coverage. `counting.active` is null when
  * coverage is off.
  */
-import type { Instrumented } from "./transform/counters.ts";
+import type { Instrumented } from "../../../engine/instrument/counters.ts";
 
 export interface Counting {
   /** Adds coverage counters to a file. Returns null if the file is excluded from coverage. */

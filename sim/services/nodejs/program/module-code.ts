@@ -15,7 +15,7 @@ import { resolveInProject } from "./resolve/resolve.ts";
 import { isTypeScript } from "./resolve/tsconfig.ts";
 import { compileScoped, openingOf, type Scoped } from "./scope.ts";
 import { cached } from "../../../engine/files/disk-cache.ts";
-import { type Edited, editedColumn } from "./transform/edits.ts";
+import { type Edited, editedColumn } from "../../../engine/instrument/edits.ts";
 import { type ModuleFunction, type ModuleShape, transformModule } from "./transform/es-module.ts";
 import { keepLines } from "./transform/keep-lines.ts";
 import { mayImport, transformScript } from "./transform/script.ts";

@@ -4,7 +4,7 @@
  */
 import { SourceMap, type SourceMapping, type SourceMapPayload } from "node:module";
 import { type Replacement, replaceMethod } from "../replacement.ts";
-import { type Edited, originalColumn } from "./transform/edits.ts";
+import { type Edited, originalColumn } from "../../../engine/instrument/edits.ts";
 import type { Position } from "../../../engine/files/syntax.ts";
 import { fromPortable, portableFrame, portablePath } from "../host/paths.ts";
 import { runningInstance } from "../program-instance.ts";

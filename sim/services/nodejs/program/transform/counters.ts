@@ -1,114 +1,15 @@
-/**
- * Adds a coverage counter to each statement, function, branch and `catch` block. It only inserts text, and
- * marks each insertion.
- */
-import { type CodePoint, WRITE } from "../../../../engine/contract/code-coverage.ts";
-import { applyEdits, type Edit, type Edited } from "./edits.ts";
+import { WRITE } from "../../../../engine/contract/code-coverage.ts";
+import { tryParse } from "../../../../engine/files/syntax.ts";
+import { instrument, type Instrumented } from "../../../../engine/instrument/counters.ts";
 import { IMPORT } from "./script.ts";
-import { createLocator, forEachChild, type Node, oxc } from "../../../../engine/files/syntax.ts";
 import { isWriteStatement } from "./write-statements.ts";
 
-export interface Instrumented extends Edited {
-  /**
-   * The code location of each counter, indexed by counter number. Positions refer to the text before
-   * instrumentation.
-   */
-  readonly points: readonly CodePoint[];
-}
-
-export const withoutCounters = (code: string): string => code.replaceAll(/\/\*\$<\*\/.*?\/\*\$>\*\//g, "");
-
-const UNCOUNTED = /^(?:Block|Empty)Statement$|^(?:Function|Import|ExportAll)Declaration$/;
-const WITH_BODY = /^(?:For|ForIn|ForOf|While|DoWhile|With)Statement$/;
-
-/** Returns null if the text has syntax errors, which the loader reports later. */
+/** Adds coverage counters to a program's module. Returns null for syntax errors, which the loader reports. */
 export function addCounters(text: string): Instrumented | null {
-  const parse = (sourceType: "module" | "commonjs") => oxc().parseSync("counted.js", text, { sourceType });
-  let parsed = parse("module");
-  if (parsed.errors.length > 0) parsed = parse("commonjs");
-  if (parsed.errors.length > 0) return null;
-  const edits: Edit[] = [];
-  const found: { readonly kind: CodePoint[0]; readonly start: number; readonly name: string }[] = [];
-  const insert = (at: number, code: string): void => void edits.push([at, at, `/*$<*/${code}/*$>*/`]);
-  const counter = (kind: CodePoint[0], { start }: Node, name = ""): string =>
-    `${IMPORT}.counts[${found.push({ kind, start, name }) - 1}]++`;
-  const statementCounter = (node: Node): string =>
-    counter("statement", node, isWriteStatement(node) ? WRITE : "");
-
-  function statement(node: Node): void {
-    const inner = "declaration" in node ? node.declaration : node;
-    if (inner !== null && !UNCOUNTED.test(inner.type) && !isDirective(node))
-      insert(node.start, `;${statementCounter(node)};`);
-    visit(node);
-  }
-
-  function inBraces(node: Node, first = ""): void {
-    insert(node.start, `{${first};`);
-    statement(node);
-    insert(node.end, "}");
-  }
-
-  function inParentheses(node: Node, first: string): void {
-    insert(node.start, `(${first},`);
-    visit(node);
-    insert(node.end, ")");
-  }
-
-  function visitChild(node: Node, child: Node, field: string, name: string): void {
-    const arm = ["consequent", "alternate"].indexOf(field);
-    if (node.type === "IfStatement" && arm >= 0) {
-      inBraces(child, counter("branch", node, String(arm)));
-      if (node.alternate === null) insert(child.end, `else{${counter("branch", node, "1")}}`);
-    } else if (node.type === "ConditionalExpression" && arm >= 0)
-      inParentheses(child, counter("branch", node, String(arm)));
-    else if (node.type === "SwitchStatement" && child.type === "SwitchCase") {
-      insert(
-        child.consequent[0]?.start ?? child.end,
-        `${counter("branch", node, String(node.cases.indexOf(child)))};`,
-      );
-      visit(child);
-    } else if (node.type === "SwitchCase" && arm === 0) statement(child);
-    else if (field !== "body") visit(child, node);
-    else if (WITH_BODY.test(node.type)) inBraces(child);
-    else if (node.type === "CatchClause") enter(child, counter("catch", node));
-    else if (node.type.includes("Function"))
-      enter(child, counter("function", node, name) + (name === ".catch" ? `,${counter("catch", node)}` : ""));
-    else if (node.type === "Program" || node.type === "BlockStatement" || node.type === "StaticBlock")
-      statement(child);
-    else visit(child, node);
-  }
-
-  function enter(body: Node, first: string): void {
-    if (body.type !== "BlockStatement") return inParentheses(body, `${first},${statementCounter(body)}`);
-    insert(body.body.findLast(isDirective)?.end ?? body.start + 1, `;${first};`);
-    visit(body);
-  }
-
-  function visit(node: Node, parent?: Node): void {
-    const name = node.type.includes("Function") ? functionName(node, parent) : "";
-    forEachChild(node, (child, field) => visitChild(node, child, field, name));
-  }
-
-  visit(parsed.program);
-  const locate = createLocator(text);
-  const points: CodePoint[] = [];
-  for (const [index, { kind, start, name }] of [...found.entries()].sort(([, a], [, b]) => a.start - b.start))
-    points[index] = [kind, ...locate(start), name];
-  return { ...applyEdits(text, edits), points };
-}
-
-const isDirective = (node: Node): boolean => "directive" in node && typeof node.directive === "string";
-
-/** A callback is named after the method that it is passed to, such as `.catch`. */
-function functionName(node: Node, parent: Node | undefined): string {
-  if (
-    parent?.type === "CallExpression" &&
-    parent.callee.type === "MemberExpression" &&
-    parent.callee.property.type === "Identifier"
-  )
-    return `.${parent.callee.property.name}`;
-  const names = [node, parent].map(
-    (each) => each && ("key" in each ? each.key : "id" in each ? each.id : null),
-  );
-  return names.find((each) => each?.type === "Identifier")?.name ?? "anonymous";
+  const parsed = tryParse("counted.js", text);
+  if (parsed === null) return null;
+  return instrument(text, parsed.program, {
+    runtime: IMPORT,
+    statementName: (node) => (isWriteStatement(node) ? WRITE : ""),
+  });
 }

@@ -7,7 +7,7 @@
  *     export const b = a + 1;       const b = a() + 1;
  */
 import type { ESTree } from "rolldown/utils";
-import { applyEdits, type Edit, type Edited } from "./edits.ts";
+import { applyEdits, type Edit, type Edited } from "../../../../engine/instrument/edits.ts";
 import { declaredBy, findReferences, isFunction } from "./references.ts";
 import { IMPORT, importEdits } from "./script.ts";
 import {

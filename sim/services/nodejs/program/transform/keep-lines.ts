@@ -3,7 +3,7 @@
  * line, and corrects it only after reading the source map. By then a simulated run is often over.
  */
 import { decode, encode, type SourceMapSegment } from "@jridgewell/sourcemap-codec";
-import { applyEdits, type Edit } from "./edits.ts";
+import { applyEdits, type Edit } from "../../../../engine/instrument/edits.ts";
 import { parse, walk } from "../../../../engine/files/syntax.ts";
 import type { CompiledTypeScript } from "./typescript.ts";
 

@@ -8,7 +8,7 @@ import { memoized } from "../../../../engine/kernel/collections.ts";
 import { resolveInProject } from "../resolve/resolve.ts";
 import { isTypeScript } from "../resolve/tsconfig.ts";
 import { cached } from "../../../../engine/files/disk-cache.ts";
-import { applyEdits, type Edit } from "./edits.ts";
+import { applyEdits, type Edit } from "../../../../engine/instrument/edits.ts";
 import { importedName, nameOf, type Node, parse, walk } from "../../../../engine/files/syntax.ts";
 import { readInputText } from "../../files/inputs.ts";
 

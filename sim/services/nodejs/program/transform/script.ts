@@ -1,6 +1,6 @@
 /** Code that is not an ES module runs unchanged, except that `import()` is redirected to our loader. */
 import type { ParseResult } from "rolldown/utils";
-import { applyEdits, type Edit, type Edited } from "./edits.ts";
+import { applyEdits, type Edit, type Edited } from "../../../../engine/instrument/edits.ts";
 import { oxc, walk } from "../../../../engine/files/syntax.ts";
 
 /** The identifier that replaces the `import` keyword. It has the same length, so columns do not shift. */

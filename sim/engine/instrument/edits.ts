@@ -1,5 +1,5 @@
 /** Applies edits to source text without changing any line numbers. */
-import { createLocator, type Position } from "../../../../engine/files/syntax.ts";
+import { createLocator, type Position } from "../files/syntax.ts";
 
 export type Edit = readonly [start: number, end: number, text: string];
 

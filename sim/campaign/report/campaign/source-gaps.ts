@@ -1,0 +1,210 @@
+/** Decides which lines of a user's policy a campaign exercised rarely or never. */
+import { type CodePoint, comparePoints } from "../../../engine/contract/code-coverage.ts";
+import {
+  type Condition,
+  type Extremes,
+  FAILURE,
+  GAP_KINDS,
+  mergeSourceTallies,
+  OUTCOME,
+  OUTCOME_COUNT,
+  type SourceGap,
+  type SourceOutline,
+  type SourceTally,
+} from "../../../engine/contract/source-tally.ts";
+import { groupBy } from "../../../engine/kernel/collections.ts";
+import { shortened } from "../../../engine/text/shortened.ts";
+import type { CampaignRow } from "../../search/ledger.ts";
+import { count, counted } from "../text/units.ts";
+
+/** An outcome is rare if the runs that reached it are within both limits. */
+const RARE = { shareMax: 0.03, runsMax: 20 };
+const QUOTE_LENGTH_MAX = 60;
+/** Matches the code of a time, whose exact equality with another time is not worth testing. */
+const TIME = /[a-z](?:Ms|Us|At)\b|_MS\b|\bnow\b|deadline|expir/;
+
+export type SourceFile = SourceTally & { readonly outline: SourceOutline };
+
+export interface SourceReport {
+  readonly policy: string;
+  readonly runCount: number;
+  readonly files: readonly SourceFile[];
+  /** At most one for each line, with the most important first. */
+  readonly gaps: readonly SourceGap[];
+}
+
+type Gap = Omit<SourceGap, "file"> & { readonly column: number; readonly condition?: Condition };
+type Verdict = Pick<Gap, "kind" | "runCount" | "summary">;
+type RunsWith = (outcome: keyof typeof OUTCOME) => number;
+
+export function sourceReports(rows: readonly CampaignRow[]): SourceReport[] {
+  const talliesOf = (own: readonly CampaignRow[]) => own.flatMap(({ tally }) => tally.sources ?? []);
+  const outlines = new Map(
+    talliesOf(rows).flatMap(({ digest, outline }) => (outline ? [[digest, outline] as const] : [])),
+  );
+  return [...groupBy(rows, ({ policy }) => policy)].flatMap(([policy, own]) => {
+    const files = mergeSourceTallies(talliesOf(own)).flatMap((file) => {
+      const outline = outlines.get(file.digest);
+      return outline === undefined ? [] : { ...file, outline };
+    });
+    if (files.length === 0) return [];
+    const runCount = Math.max(...files.map((file) => file.runCount));
+    return { policy, runCount, files, gaps: files.flatMap(gapsIn).sort(byImportance) };
+  });
+}
+
+const byImportance = (a: Verdict, b: Verdict): number =>
+  GAP_KINDS.indexOf(a.kind) - GAP_KINDS.indexOf(b.kind) || a.runCount - b.runCount;
+
+export function gapsIn(source: SourceFile): SourceGap[] {
+  const isRare = (runs: number): boolean => runs <= Math.min(RARE.runsMax, RARE.shareMax * source.runCount);
+  const gaps = source.outline.conditions.flatMap((condition, id): Gap[] => {
+    const runsWith: RunsWith = (outcome) => source.outcomes[id * OUTCOME_COUNT + OUTCOME[outcome]] ?? 0;
+    const verdict = judge(condition, runsWith, source.extremes[id] ?? null);
+    if (verdict === null || !isRare(verdict.runCount)) return [];
+    // In code that rarely runs, every outcome is rare. The entry for that code covers them.
+    const commonest = Math.max(...(["true", "false", "less", "equal", "greater"] as const).map(runsWith));
+    if (isRare(commonest) && (commonest === 0 || verdict.kind === "rare" || verdict.kind === "boundary"))
+      return [];
+    return [{ ...verdict, line: condition.line, column: condition.column, condition }];
+  });
+  for (const region of regionsOf(source, (runs) => runs === 0)) addRegion(gaps, region);
+  for (const region of regionsOf(source, isRare)) if (region.runCount > 0) addRegion(gaps, region);
+  return [...groupBy(withOptionsGrouped(gaps).sort(byImportance), ({ line }) => line).values()].map(
+    (same) => {
+      const [{ kind, line, runCount }] = same;
+      return {
+        kind,
+        file: source.file,
+        line,
+        runCount,
+        summary: same.map(({ summary }) => summary).join("; "),
+      };
+    },
+  );
+}
+
+const quoted = (code: string): string => `\`${shortened(code, QUOTE_LENGTH_MAX)}\``;
+const inOnly = (runCount: number): string => `in only ${counted(runCount, "run")}`;
+
+function mattered(subject: string, runCount: number): Verdict {
+  if (runCount === 0) return { kind: "never-mattered", runCount, summary: `${subject} never mattered` };
+  return { kind: "rare", runCount, summary: `${subject} mattered ${inOnly(runCount)}` };
+}
+
+/** Describes the outcome of a condition that the fewest runs reached. */
+function judge(condition: Condition, runsWith: RunsWith, extremes: Extremes | null): Verdict | null {
+  const { kind, text, parts: [left, operator, right] = ["", "", ""] } = condition;
+  if (kind === "modulo") return unreachedThreshold(condition, extremes);
+  if (kind === "min" || kind === "max") {
+    const [less, greater] = [runsWith("less"), runsWith("greater")];
+    const isLeft = kind === "min" ? less < greater : greater < less;
+    return mattered(`${quoted(isLeft ? left : right)} in Math.${kind}`, Math.min(less, greater));
+  }
+  const outcome = kind === "last-else-if" || runsWith("true") <= runsWith("false") ? "true" : "false";
+  const runCount = runsWith(outcome);
+  if (runCount === 0) {
+    const summary = `${quoted(text)} was never ${outcome}`;
+    return unreachedThreshold(condition, extremes) ?? { kind: "never-mattered", runCount, summary };
+  }
+  if (kind === "operand" && runsWith("mattered") === 0) return mattered(quoted(text), 0);
+  const isOfCounters =
+    /^[<>]/.test(operator) && extremes !== null && runsWith("fractional") === 0 && !TIME.test(text);
+  if (isOfCounters && runsWith("equal") === 0)
+    return { kind: "boundary", runCount: 0, summary: `the two sides of ${quoted(text)} were never equal` };
+  if (kind === "operand" && runsWith("mattered") < runCount)
+    return mattered(quoted(text), runsWith("mattered"));
+  return { kind: "rare", runCount, summary: `${quoted(text)} was ${outcome} ${inOnly(runCount)}` };
+}
+
+/** Recognizes a number that varied, but never passed the constant that it was compared with. */
+function unreachedThreshold({ kind, parts }: Condition, extremes: Extremes | null): Verdict | null {
+  if (extremes === null || parts === undefined) return null;
+  const left = { code: parts[0], min: extremes[0], max: extremes[1] };
+  const right = { code: parts[2], min: extremes[2], max: extremes[3] };
+  const [counter, limit] = kind === "modulo" || left.max < right.min ? [left, right] : [right, left];
+  const isCounter = counter.min < counter.max || /^[\dA-Z_]+$/.test(limit.code);
+  if (limit.min !== limit.max || counter.max >= limit.min || limit.min <= 1 || !isCounter) return null;
+  const name = /^\d/.test(limit.code) ? "the limit" : quoted(limit.code);
+  const figures = `${quoted(counter.code)} reached only ${count(counter.max)}, and ${name} is ${count(limit.min)}`;
+  return {
+    kind: "threshold",
+    runCount: 0,
+    summary: `${figures} (declare it in \`parameters\`, so that the search can lower it)`,
+  };
+}
+
+/** Consecutive statements and functions, and the one before them. */
+interface Region {
+  readonly before: CodePoint | undefined;
+  readonly first: CodePoint;
+  last: CodePoint;
+  runCount: number;
+}
+
+function regionsOf({ outline, reached }: SourceFile, belongs: (runCount: number) => boolean): Region[] {
+  const points = outline.points
+    .map((point, at) => ({ point, runCount: reached[at] ?? 0 }))
+    .filter(
+      ({ point: [kind, , , name] }) => kind === "function" || (kind === "statement" && name !== FAILURE),
+    )
+    .sort((a, b) => comparePoints(a.point, b.point));
+  const regions: Region[] = [];
+  for (const [at, { point, runCount }] of points.entries()) {
+    if (!belongs(runCount)) continue;
+    const [before, open] = [points[at - 1]?.point, regions.at(-1)];
+    if (open === undefined || open.last !== before)
+      regions.push({ before, first: point, last: point, runCount });
+    else [open.last, open.runCount] = [point, Math.max(open.runCount, runCount)];
+  }
+  return regions;
+}
+
+/** Adds a region to the entry of the condition that guards it, or else gives it an entry. */
+function addRegion(gaps: Gap[], { before, first, last, runCount }: Region): void {
+  const [kind, line, column, name] = first;
+  const isFrom = (gap: Gap, point: CodePoint): boolean => (gap.line - point[1] || gap.column - point[2]) >= 0;
+  const [guard] = gaps
+    .filter(
+      (gap) =>
+        gap.condition && gap.runCount === runCount && before && isFrom(gap, before) && !isFrom(gap, first),
+    )
+    .sort(byImportance);
+  const lines = last[1] === line ? `line ${line}` : `lines ${line} to ${last[1]}`;
+  const result =
+    runCount === 0
+      ? "never ran"
+      : `ran in ${last[1] === line ? "only" : "at most"} ${counted(runCount, "run")}`;
+  if (guard === undefined || kind === "function") {
+    const start =
+      kind !== "function" ? "the code" : /^\.|^anonymous$/.test(name) ? "the function" : quoted(name);
+    const summary =
+      last[1] === line
+        ? `${start} at column ${column} ${result}`
+        : `${lines}${kind === "function" ? `, from ${start},` : ""} ${result}`;
+    gaps.push({ kind: runCount === 0 ? "never-ran" : "rare", line, column, runCount, summary });
+  } else if (last[1] > guard.line) {
+    const summary = `${guard.summary}, and ${lines} ${result}`;
+    gaps[gaps.indexOf(guard)] = {
+      ...guard,
+      kind: guard.kind === "never-mattered" ? "never-ran" : guard.kind,
+      summary,
+    };
+  }
+}
+
+/** An option such as `mode === "fast"` may be tested on many lines, which share one entry. */
+function withOptionsGrouped(gaps: readonly Gap[]): Gap[] {
+  const groups = groupBy(gaps, ({ condition, runCount }) => (runCount === 0 ? condition?.option : undefined));
+  return [...groups].flatMap(([option, same]): Gap[] => {
+    const lines = [...new Set(same.map(({ line }) => line))];
+    if (option === undefined || lines.length === 1) return same;
+    return [
+      {
+        ...same[0],
+        kind: "option",
+        summary: `${quoted(option)} never changed the decisions on lines ${lines.join(", ")}`,
+      },
+    ];
+  });
+}

@@ -1,0 +1,112 @@
+import {
+  type Extremes,
+  mergeExtremes,
+  OUTCOME,
+  OUTCOME_COUNT,
+  type SourceOutline,
+  type SourceTally,
+} from "../contract/source-tally.ts";
+
+/** The operands may have any type at run time. */
+const OPERATORS = {
+  "<": (a, b) => a < b,
+  "<=": (a, b) => a <= b,
+  ">": (a, b) => a > b,
+  ">=": (a, b) => a >= b,
+  "===": (a, b) => a === b,
+  "!==": (a, b) => a !== b,
+  // oxlint-disable-next-line eqeqeq
+  "==": (a, b) => a == b,
+  // oxlint-disable-next-line eqeqeq
+  "!=": (a, b) => a != b,
+  "%": (a, b) => a % b,
+} satisfies Record<string, (a: number, b: number) => unknown>;
+
+const BUILT_IN = new Set<unknown>([Map.prototype, Set.prototype, Array.prototype, String.prototype]);
+const UNKNOWN = new Error("the operand may have side effects");
+
+/** Records what one instrumented file does during a run. The file's code calls these methods. */
+export class Recording {
+  counts: Float64Array;
+  /** The counts at the end of the file's top-level code, or null if that has not run. */
+  countsAtLoad: Float64Array | null = null;
+  /** Replaces `counts` while skipped operands are evaluated, since the program did not run that code. */
+  private readonly ignoredCounts: Float64Array;
+  private readonly outcomes: number[];
+  private readonly extremes: (Extremes | null)[];
+
+  constructor({ points, conditions }: SourceOutline) {
+    this.counts = new Float64Array(points.length);
+    this.ignoredCounts = new Float64Array(points.length);
+    this.outcomes = Array.from({ length: conditions.length * OUTCOME_COUNT }, () => 0);
+    this.extremes = conditions.map(() => null);
+  }
+
+  loaded(): void {
+    this.countsAtLoad = this.counts.slice();
+  }
+
+  /** Starts a run, which is credited with the given counts. */
+  start(counts: Float64Array | null): void {
+    this.counts.fill(0).set(counts ?? []);
+    this.outcomes.fill(0);
+    this.extremes.fill(null);
+  }
+
+  tally(): Omit<SourceTally, "file" | "digest" | "outline"> {
+    const reached = Array.from(this.counts, Math.sign);
+    return { runCount: 1, reached, outcomes: [...this.outcomes], extremes: [...this.extremes] };
+  }
+
+  /**
+   * @param neutral the value that is equivalent to removing the operand: true for `&&`, and false for `||`
+   * @param decide computes the whole decision from the operand's value
+   */
+  test<Value>(id: number, value: Value, neutral?: boolean, decide?: (operand: boolean) => unknown): Value {
+    const { counts, outcomes } = this;
+    if (counts === this.ignoredCounts) return value;
+    outcomes[id * OUTCOME_COUNT + (value ? OUTCOME.true : OUTCOME.false)] = 1;
+    const mattered = id * OUTCOME_COUNT + OUTCOME.mattered;
+    if (decide === undefined || Boolean(value) === neutral || outcomes[mattered] === 1) return value;
+    this.counts = this.ignoredCounts;
+    try {
+      if (!decide(true) !== !decide(false)) outcomes[mattered] = 1;
+    } catch {
+      // The operand prevents an error, or guards code that may have side effects.
+      outcomes[mattered] = 1;
+    }
+    this.counts = counts;
+    return value;
+  }
+
+  apply(id: number, operator: keyof typeof OPERATORS, left: number, right: number): unknown {
+    this.compare(id, left, right);
+    return OPERATORS[operator](left, right);
+  }
+
+  pair(id: number, left: number, right: number): number[] {
+    this.compare(id, left, right);
+    return [left, right];
+  }
+
+  builtIn(receiver: unknown): unknown {
+    return receiver === undefined || receiver === null || BUILT_IN.has(Object.getPrototypeOf(receiver))
+      ? receiver
+      : this.unknown();
+  }
+
+  unknown(): never {
+    throw UNKNOWN;
+  }
+
+  private compare(id: number, left: unknown, right: unknown): void {
+    if (typeof left !== "number" || typeof right !== "number" || this.counts === this.ignoredCounts) return;
+    const at = id * OUTCOME_COUNT;
+    this.outcomes[at + (left < right ? OUTCOME.less : left === right ? OUTCOME.equal : OUTCOME.greater)] = 1;
+    if (!Number.isInteger(left) || !Number.isInteger(right)) this.outcomes[at + OUTCOME.fractional] = 1;
+    if (!Number.isFinite(left) || !Number.isFinite(right)) return;
+    const known = this.extremes[id] ?? null;
+    if (known === null || left < known[0] || left > known[1] || right < known[2] || right > known[3])
+      this.extremes[id] = mergeExtremes(known, [left, left, right, right]);
+  }
+}

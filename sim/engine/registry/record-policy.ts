@@ -1,0 +1,61 @@
+/** Loads a user's policy with instrumentation. Only the worker threads of a campaign import this file. */
+import { relative, sep } from "node:path";
+import type { SourceOutline, SourceRecorder } from "../contract/source-tally.ts";
+import { shortHash } from "../files/short-hash.ts";
+import { instrumentConditions } from "../instrument/conditions.ts";
+import { getterNames } from "../instrument/pure-code.ts";
+import { Recording } from "../instrument/recording.ts";
+import type { SourceTree } from "../instrument/source-tree.ts";
+import { loadSubjectModule } from "./load-module.ts";
+import { replaceSource } from "./own-modules/replace-source.ts";
+import { sourceFilesOf } from "./own-modules/source-files.ts";
+
+interface RecordedFile {
+  readonly file: string;
+  readonly digest: string;
+  readonly outline: SourceOutline;
+  readonly recording: Recording;
+}
+
+/** Policies may share a file, which a thread loads only once. */
+const recordedFiles = new Map<string, RecordedFile>();
+
+/**
+ * Files that this thread has already loaded without instrumentation are not recorded.
+ *
+ * @throws SubjectFileError
+ */
+export async function recordPolicy(entry: string): Promise<SourceRecorder> {
+  const trees = sourceFilesOf(entry);
+  const getters = new Set(trees.flatMap(getterNames));
+  const files: RecordedFile[] = [];
+  for (const tree of trees) files.push(recordedFiles.get(tree.file) ?? (await recordFile(tree, getters)));
+  for (const { recording } of files) recording.start(recording.countsAtLoad);
+  await loadSubjectModule(entry);
+  // Every run depends on the code that ran while the policy was loaded.
+  const initial = files.map(({ recording }) => recording.countsAtLoad && recording.counts.slice());
+  return {
+    start: () => files.forEach(({ recording }, at) => recording.start(initial[at] ?? recording.countsAtLoad)),
+    tally: () =>
+      files.flatMap(({ recording, ...file }) =>
+        recording.countsAtLoad === null ? [] : { ...file, ...recording.tally() },
+      ),
+  };
+}
+
+async function recordFile(tree: SourceTree, getters: ReadonlySet<string>): Promise<RecordedFile> {
+  const file = relative(process.cwd(), tree.file).replaceAll(sep, "/");
+  const runtime = `$recording${shortHash(file)}`;
+  const { code, outline } = instrumentConditions({ tree, runtime, getters });
+  const recorded = {
+    file,
+    digest: shortHash(JSON.stringify(outline), 16),
+    outline,
+    recording: new Recording(outline),
+  };
+  // A global needs no import, and is defined even in an import cycle.
+  Object.defineProperty(globalThis, runtime, { value: recorded.recording });
+  recordedFiles.set(tree.file, recorded);
+  await replaceSource(tree, `${code}\n;${runtime}.loaded();`);
+  return recorded;
+}
