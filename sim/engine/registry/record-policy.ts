@@ -1,11 +1,12 @@
 /** Loads a user's policy with instrumentation. Only the worker threads of a campaign import this file. */
-import { relative, sep } from "node:path";
+import { relative, resolve, sep } from "node:path";
 import type { SourceOutline, SourceRecorder } from "../contract/source-tally.ts";
 import { shortHash } from "../files/short-hash.ts";
 import { instrumentConditions } from "../instrument/conditions.ts";
 import { getterNames } from "../instrument/pure-code.ts";
 import { Recording } from "../instrument/recording.ts";
 import type { SourceTree } from "../instrument/source-tree.ts";
+import { memoized } from "../kernel/collections.ts";
 import { loadSubjectModule } from "./load-module.ts";
 import { replaceSource } from "./own-modules/replace-source.ts";
 import { sourceFilesOf } from "./own-modules/source-files.ts";
@@ -19,13 +20,18 @@ interface RecordedFile {
 
 /** Policies may share a file, which a thread loads only once. */
 const recordedFiles = new Map<string, RecordedFile>();
+const recorders = new Map<string, Promise<SourceRecorder>>();
 
 /**
  * Files that this thread has already loaded without instrumentation are not recorded.
  *
  * @throws SubjectFileError
  */
-export async function recordPolicy(entry: string): Promise<SourceRecorder> {
+export function recordPolicy(entry: string): Promise<SourceRecorder> {
+return memoized(recorders, resolve(entry), () => loadRecorded(entry));
+}
+
+async function loadRecorded(entry: string): Promise<SourceRecorder> {
   const trees = sourceFilesOf(entry);
   const getters = new Set(trees.flatMap(getterNames));
   const files: RecordedFile[] = [];
@@ -45,7 +51,7 @@ export async function recordPolicy(entry: string): Promise<SourceRecorder> {
 
 async function recordFile(tree: SourceTree, getters: ReadonlySet<string>): Promise<RecordedFile> {
   const file = relative(process.cwd(), tree.file).replaceAll(sep, "/");
-  const runtime = `$recording${shortHash(file)}`;
+  const runtime = `$recording${recordedFiles.size}`;
   const { code, outline } = instrumentConditions({ tree, runtime, getters });
   const recorded = {
     file,

@@ -19,6 +19,7 @@ import { count, counted } from "../text/units.ts";
 
 /** An outcome is rare if the runs that reached it are within both limits. */
 const RARE = { shareMax: 0.03, runsMax: 20 };
+const ANONYMOUS = /^\.|^anonymous$/;
 const QUOTE_LENGTH_MAX = 60;
 /** Matches the code of a time, whose exact equality with another time is not worth testing. */
 const TIME = /[a-z](?:Ms|Us|At)\b|_MS\b|\bnow\b|deadline|expir/;
@@ -139,6 +140,8 @@ interface Region {
   readonly before: CodePoint | undefined;
   readonly first: CodePoint;
   last: CodePoint;
+  /** Whether a named function starts after the first point. */
+  hasOtherFunction?: boolean;
   runCount: number;
 }
 
@@ -155,19 +158,25 @@ function regionsOf({ outline, reached }: SourceFile, belongs: (runCount: number)
     const [before, open] = [points[at - 1]?.point, regions.at(-1)];
     if (open === undefined || open.last !== before)
       regions.push({ before, first: point, last: point, runCount });
-    else [open.last, open.runCount] = [point, Math.max(open.runCount, runCount)];
+    else {
+open.last = point;
+open.runCount = Math.max(open.runCount, runCount);
+open.hasOtherFunction ||= point[0] === "function" && !ANONYMOUS.test(point[3]);
+}
   }
   return regions;
 }
 
 /** Adds a region to the entry of the condition that guards it, or else gives it an entry. */
-function addRegion(gaps: Gap[], { before, first, last, runCount }: Region): void {
+function addRegion(gaps: Gap[], { before, first, last, runCount, hasOtherFunction }: Region): void {
   const [kind, line, column, name] = first;
+  // The simulator calls a policy's `variables` only for a trace.
+  if (name === "variables" && !hasOtherFunction) return;
   const isFrom = (gap: Gap, point: CodePoint): boolean => (gap.line - point[1] || gap.column - point[2]) >= 0;
   const [guard] = gaps
     .filter(
       (gap) =>
-        gap.condition && gap.runCount === runCount && before && isFrom(gap, before) && !isFrom(gap, first),
+        gap.condition && gap.runCount === runCount && before && gap.line >= before[1] && !isFrom(gap, first),
     )
     .sort(byImportance);
   const lines = last[1] === line ? `line ${line}` : `lines ${line} to ${last[1]}`;
@@ -176,12 +185,13 @@ function addRegion(gaps: Gap[], { before, first, last, runCount }: Region): void
       ? "never ran"
       : `ran in ${last[1] === line ? "only" : "at most"} ${counted(runCount, "run")}`;
   if (guard === undefined || kind === "function") {
+const isNamed = kind === "function" && !ANONYMOUS.test(name);
     const start =
-      kind !== "function" ? "the code" : /^\.|^anonymous$/.test(name) ? "the function" : quoted(name);
+      isNamed ? quoted(name) : `the ${kind}`;
     const summary =
       last[1] === line
-        ? `${start} at column ${column} ${result}`
-        : `${lines}${kind === "function" ? `, from ${start},` : ""} ${result}`;
+        ? `${start}${isNamed ? "" : ` at column ${column}`} ${result}`
+        : `${lines}${isNamed ? `, from ${start},` : ""} ${result}`;
     gaps.push({ kind: runCount === 0 ? "never-ran" : "rare", line, column, runCount, summary });
   } else if (last[1] > guard.line) {
     const summary = `${guard.summary}, and ${lines} ${result}`;

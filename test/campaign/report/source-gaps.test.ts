@@ -1,0 +1,83 @@
+import { runInThisContext } from "node:vm";
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { gapsIn } from "../../../sim/campaign/report/campaign/source-gaps.ts";
+import { mergeSourceTallies, OUTCOME, OUTCOME_COUNT } from "../../../sim/engine/contract/source-tally.ts";
+import { instrumentConditions } from "../../../sim/engine/instrument/conditions.ts";
+import { getterNames } from "../../../sim/engine/instrument/pure-code.ts";
+import { Recording } from "../../../sim/engine/instrument/recording.ts";
+import { parseSource } from "../../../sim/engine/instrument/source-tree.ts";
+import { defined } from "../../support/defined.ts";
+
+const compile = (body: string) => runInThisContext(`($r, a, b, c, d) => {${body}\n}`) as (...values: unknown[]) => unknown;
+
+/** Runs a function body once for each list of values of `a`, `b`, `c` and `d`. */
+function record(body: string, runs: readonly (readonly unknown[])[]) {
+  const tree = defined(parseSource("policy.js", body));
+  const { code, outline } = instrumentConditions({ tree, runtime: "$r", getters: new Set(getterNames(tree)) });
+  expect(code.split("\n")).toHaveLength(body.split("\n").length);
+  const recording = new Recording(outline);
+  const tallies = runs.map((values) => {
+    recording.start(null);
+    expect(compile(code)(recording, ...values)).toEqual(compile(body)(null, ...values));
+    return { file: "policy.js", digest: "", ...recording.tally() };
+  });
+  return { ...defined(mergeSourceTallies(tallies)[0]), outline };
+}
+
+const upTo = (length: number): number[][] => Array.from({ length }, (_, at) => [at]);
+const ADVICE = "(declare it in `parameters`, so that the search can lower it)";
+
+test.each<[string, number, string[]]>([
+  ["if (a > 2 && a > 4) return 1;", 9, ["1: `a > 2` never mattered"]],
+  ["const s = new Set([5]); if (a > 2 && s.has(a)) return 1;", 9, ["1: `a > 2` never mattered"]],
+  ["const f = () => a - 5; if (a > 2 && !f()) return 1;", 9, ["1: `a > 2` never mattered"]],
+  ["const o = a ? { n: a } : null; if (o && o.n > 3) return 1;", 9, []],
+  ["if (a < 0) {\nb = 1;\nc = 2; }", 9, ["1: `a < 0` was never true, and lines 2 to 3 never ran"]],
+  ["function install() { return 1; }", 1, ["1: `install` never ran"]],
+  ["if (a === 7)\nif (a > 0) b = 1;", 99, ["2: `a > 0` was never false", "1: `a === 7` was true in only 1 run, and line 2 ran in only 1 run"]],
+  ["const MAX = 1000; if (a >= MAX) b = 1;", 42, [`1: \`a\` reached only 41, and \`MAX\` is 1,000 ${ADVICE}`]],
+  ["if (a % 16 === 0) b = 1;", 9, [`1: \`a\` reached only 8, and the limit is 16 ${ADVICE}`]],
+  ["return 1/Math.max(a, -1);", 9, ["1: `-1` in Math.max never mattered"]],
+  ["return 2 * a < 5;", 9, ["1: the two sides of `2 * a < 5` were never equal"]],
+  ["const nowMs = 2 * a; return nowMs < 5;", 9, []],
+  ["if (a === 0) b = 1; else if (a === 1) b = 2;", 2, []],
+  ["if (a < 0) throw new Error(`${a}`);", 2, []],
+  ['function f(mode) { if (mode === "x") b = 1;\nif (mode === "y") b = 2; } f();', 1, ["1: `mode` never changed the decisions on lines 1, 2"]],
+])("reports the gaps of %j", (body, runCount, expected) => {
+  expect(gapsIn(record(body, upTo(runCount))).map(({ line, summary }) => `${line}: ${summary}`)).toEqual(expected);
+});
+
+test.each([
+  "if (a && n++) b = 1;",
+  "const f = () => n++; if (a && f()) b = 1;",
+  "let f = () => 1; f = () => n++; if (a && f()) b = 1;",
+  "const f = () => 1; ((f) => a && !f())(() => n++);",
+  "const lru = { get: () => n++ }; if (a && lru.get()) b = 1;",
+  "const o = { get next() { return n++; } }; if (a && o.next) b = 1;",
+  "if (a && [1].some(() => n++)) b = 1;",
+  "if (a && // <\n (n /* < */ <\n 1 || `\n` === b)) b = 1;",
+])("does not run the side effects of a skipped operand: %j", (body) => {
+  expect(record(`let n = 0; ${body} return n;`, upTo(2)).runCount).toBe(2);
+});
+
+test("an operand has mattered exactly when removing it changes the result", () => {
+  const shapes = fc.constantFrom("((a 0 b) 1 c) 2 d", "a 0 !(b 1 (c 2 d))", "!(a 0 b) 1 (c 2 d)");
+  const bits = fc.array(fc.boolean(), { minLength: 4, maxLength: 4 });
+  const property = fc.property(shapes, bits, bits, (shape, isAnd, values) => {
+    const body = `return (${shape.replaceAll(/\d/g, (at) => (isAnd[Number(at)] ? "&&" : "||"))}) ? 1 : 0`;
+    const { outcomes } = record(body, [values]);
+    for (const [id, name] of ["a", "b", "c", "d"].entries()) {
+      const without = body.replace(new RegExp(`${name} [&|]{2}|[&|]{2} ${name}`), "");
+      const differs = compile(without)(null, ...values) !== compile(body)(null, ...values);
+      expect(outcomes[id * OUTCOME_COUNT + OUTCOME.mattered]).toBe(Number(differs));
+    }
+  });
+  fc.assert(property, { seed: 1 });
+});
+
+test("masks secrets in the source and in its conditions", () => {
+  const { outline } = record('const password = a; return password === "hunter2hunter2";', upTo(1));
+  expect(outline.conditions.map(({ text }) => text)).toEqual(['password === "**************"']);
+  expect(JSON.stringify(outline)).not.toContain("hunter2");
+});
