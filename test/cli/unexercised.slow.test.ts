@@ -21,7 +21,8 @@ const SCENARIO = {
 function project(files: Record<string, string> = {}) {
   const cwd = emptyFolder();
   cpSync(join(root, "test/bench/protocols"), cwd, { recursive: true });
-  for (const [name, text] of Object.entries({ "own.json": JSON.stringify(SCENARIO), ...files })) writeFileSync(join(cwd, name), text);
+  for (const [name, text] of Object.entries({ "own.json": JSON.stringify(SCENARIO), ...files }))
+    writeFileSync(join(cwd, name), text);
   const read = (name: string): string => readFileSync(join(cwd, name), "utf8");
   async function report(command: string, file = "report.json") {
     const { stdout, stderr } = await cli([...command.split(" "), "--output", `json=${file}`], { cwd });
@@ -52,7 +53,9 @@ test("covers TypeScript and CommonJS files in every format, however the seeds ar
   const whole = await report(`${run} --workers 2`);
   expect(whole.stdout).toMatch(/limit.cjs:1: `count` reached only \d+, and the limit is 100,000/);
   expect(whole.stdout.match(/^ {2}\S+:\d+: /gm)).toHaveLength(5);
-  expect(whole.rows.flatMap(({ reachable }) => reachable).filter((name) => name.startsWith("probe/"))).toEqual([]);
+  expect(
+    whole.rows.flatMap(({ reachable }) => reachable).filter((name) => name.startsWith("probe/")),
+  ).toEqual([]);
   for (const shard of [1, 2]) await report(`${run} --workers 1 --shard ${shard}/2`, `${shard}.json`);
   const merged = await report("merge 1.json 2.json --output lcov=lcov.info --output html=page.html");
   expect([merged.rows, merged.gaps]).toEqual([whole.rows, whole.gaps]);
@@ -60,20 +63,23 @@ test("covers TypeScript and CommonJS files in every format, however the seeds ar
   expect(read("page.html")).toContain("count &gt;= 100000; // &lt;/code&gt;&lt;script&gt;");
 });
 
-test.each(sampled(["raft", "vr", "curp", "lease"], 4))("instrumenting %s keeps the hash of a run", async (name) => {
-  const recorder = pathToFileURL(join(root, "dist/sim/engine/registry/record-policy.js"));
-  const { cwd } = project({
-    "record.mjs": `import { recordPolicy } from "${recorder.href}";
+test.each(sampled(["raft", "vr", "curp", "lease"], 4))(
+  "instrumenting %s keeps the hash of a run",
+  async (name) => {
+    const recorder = pathToFileURL(join(root, "dist/sim/engine/registry/record-policy.js"));
+    const { cwd } = project({
+      "record.mjs": `import { recordPolicy } from "${recorder.href}";
       const recorder = await recordPolicy("./${name}.mjs");
       recorder.start();
       process.on("exit", () => console.error("recorded", recorder.tally()[0].outcomes.includes(1)));`,
-  });
-  const words = ["replay", "protocol-failovers", "--policy", `./${name}.mjs`, "--seed", "1", "--full"];
-  const hashIn = ({ stdout }: { stdout: string }) => defined(/hash\W+(\w{8,})/.exec(stdout))[1];
-  const recorded = await execute(process.execPath, ["--import", "./record.mjs", bin, ...words], { cwd });
-  expect(recorded.stderr).toContain("recorded true");
-  expect(hashIn(recorded)).toBe(hashIn(await cli(words, { cwd })));
-});
+    });
+    const words = ["replay", "protocol-failovers", "--policy", `./${name}.mjs`, "--seed", "1", "--full"];
+    const hashIn = ({ stdout }: { stdout: string }) => defined(/hash\W+(\w{8,})/.exec(stdout))[1];
+    const recorded = await execute(process.execPath, ["--import", "./record.mjs", bin, ...words], { cwd });
+    expect(recorded.stderr).toContain("recorded true");
+    expect(hashIn(recorded)).toBe(hashIn(await cli(words, { cwd })));
+  },
+);
 
 const FAULTS = {
   "full disks": { kind: "full-disk", count: 2, lasts: "1s" },
@@ -90,19 +96,25 @@ function scenarioWithout(removed: string): string {
 }
 
 test.each(
-  sampled([
-    { removed: "full disks", policy: "raft", entry: '`end !== "kept"` was never true' },
-    { removed: "late responses", policy: "raft", entry: "`before` in Math.max never mattered" },
-    { removed: "restarts", policy: "vr", entry: "`founders[from] === nonce` was never false, and lines" },
-    { removed: "expiry", policy: "raft", entry: "`!ttl.isServable(record, askedMs)` was never true" },
-    { removed: "deletes", policy: "raft", entry: "`record.value === null` was never true" },
-  ], 5),
-)("names the code that handles $removed only if the search lacks that", async ({ removed, policy, entry }) => {
-  const { report } = project({ "all.json": scenarioWithout(""), "less.json": scenarioWithout(removed) });
-  async function entriesOf(file: string): Promise<string> {
-    const { gaps } = await report(`run ${file} --policy ./${policy}.mjs --seeds 1..4 --workers 1`);
-    return gaps.map(({ summary }) => summary).join("\n");
-  }
-  expect(await entriesOf("less.json")).toContain(entry);
-  expect(await entriesOf("all.json")).not.toContain(entry);
-});
+  sampled(
+    [
+      { removed: "full disks", policy: "raft", entry: '`end !== "kept"` was never true' },
+      { removed: "late responses", policy: "raft", entry: "`before` in Math.max never mattered" },
+      { removed: "restarts", policy: "vr", entry: "`founders[from] === nonce` was never false, and lines" },
+      { removed: "expiry", policy: "raft", entry: "`!ttl.isServable(record, askedMs)` was never true" },
+      { removed: "deletes", policy: "raft", entry: "`record.value === null` was never true" },
+    ],
+    5,
+  ),
+)(
+  "names the code that handles $removed only if the search lacks that",
+  async ({ removed, policy, entry }) => {
+    const { report } = project({ "all.json": scenarioWithout(""), "less.json": scenarioWithout(removed) });
+    async function entriesOf(file: string): Promise<string> {
+      const { gaps } = await report(`run ${file} --policy ./${policy}.mjs --seeds 1..4 --workers 1`);
+      return gaps.map(({ summary }) => summary).join("\n");
+    }
+    expect(await entriesOf("less.json")).toContain(entry);
+    expect(await entriesOf("all.json")).not.toContain(entry);
+  },
+);

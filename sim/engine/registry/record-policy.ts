@@ -28,7 +28,7 @@ const recorders = new Map<string, Promise<SourceRecorder>>();
  * @throws SubjectFileError
  */
 export function recordPolicy(entry: string): Promise<SourceRecorder> {
-return memoized(recorders, resolve(entry), () => loadRecorded(entry));
+  return memoized(recorders, resolve(entry), () => loadRecorded(entry));
 }
 
 async function loadRecorded(entry: string): Promise<SourceRecorder> {

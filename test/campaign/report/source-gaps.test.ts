@@ -9,12 +9,17 @@ import { Recording } from "../../../sim/engine/instrument/recording.ts";
 import { parseSource } from "../../../sim/engine/instrument/source-tree.ts";
 import { defined } from "../../support/defined.ts";
 
-const compile = (body: string) => runInThisContext(`($r, a, b, c, d) => {${body}\n}`) as (...values: unknown[]) => unknown;
+const compile = (body: string) =>
+  runInThisContext(`($r, a, b, c, d) => {${body}\n}`) as (...values: unknown[]) => unknown;
 
 /** Runs a function body once for each list of values of `a`, `b`, `c` and `d`. */
 function record(body: string, runs: readonly (readonly unknown[])[]) {
   const tree = defined(parseSource("policy.js", body));
-  const { code, outline } = instrumentConditions({ tree, runtime: "$r", getters: new Set(getterNames(tree)) });
+  const { code, outline } = instrumentConditions({
+    tree,
+    runtime: "$r",
+    getters: new Set(getterNames(tree)),
+  });
   expect(code.split("\n")).toHaveLength(body.split("\n").length);
   const recording = new Recording(outline);
   const tallies = runs.map((values) => {
@@ -35,17 +40,31 @@ test.each<[string, number, string[]]>([
   ["const o = a ? { n: a } : null; if (o && o.n > 3) return 1;", 9, []],
   ["if (a < 0) {\nb = 1;\nc = 2; }", 9, ["1: `a < 0` was never true, and lines 2 to 3 never ran"]],
   ["function install() { return 1; }", 1, ["1: `install` never ran"]],
-  ["if (a === 7)\nif (a > 0) b = 1;", 99, ["2: `a > 0` was never false", "1: `a === 7` was true in only 1 run, and line 2 ran in only 1 run"]],
-  ["const MAX = 1000; if (a >= MAX) b = 1;", 42, [`1: \`a\` reached only 41, and \`MAX\` is 1,000 ${ADVICE}`]],
+  [
+    "if (a === 7)\nif (a > 0) b = 1;",
+    99,
+    ["2: `a > 0` was never false", "1: `a === 7` was true in only 1 run, and line 2 ran in only 1 run"],
+  ],
+  [
+    "const MAX = 1000; if (a >= MAX) b = 1;",
+    42,
+    [`1: \`a\` reached only 41, and \`MAX\` is 1,000 ${ADVICE}`],
+  ],
   ["if (a % 16 === 0) b = 1;", 9, [`1: \`a\` reached only 8, and the limit is 16 ${ADVICE}`]],
   ["return 1/Math.max(a, -1);", 9, ["1: `-1` in Math.max never mattered"]],
   ["return 2 * a < 5;", 9, ["1: the two sides of `2 * a < 5` were never equal"]],
   ["const nowMs = 2 * a; return nowMs < 5;", 9, []],
   ["if (a === 0) b = 1; else if (a === 1) b = 2;", 2, []],
   ["if (a < 0) throw new Error(`${a}`);", 2, []],
-  ['function f(mode) { if (mode === "x") b = 1;\nif (mode === "y") b = 2; } f();', 1, ["1: `mode` never changed the decisions on lines 1, 2"]],
+  [
+    'function f(mode) { if (mode === "x") b = 1;\nif (mode === "y") b = 2; } f();',
+    1,
+    ["1: `mode` never changed the decisions on lines 1, 2"],
+  ],
 ])("reports the gaps of %j", (body, runCount, expected) => {
-  expect(gapsIn(record(body, upTo(runCount))).map(({ line, summary }) => `${line}: ${summary}`)).toEqual(expected);
+  expect(gapsIn(record(body, upTo(runCount))).map(({ line, summary }) => `${line}: ${summary}`)).toEqual(
+    expected,
+  );
 });
 
 test.each([

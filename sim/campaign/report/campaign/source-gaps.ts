@@ -19,6 +19,8 @@ import { count, counted } from "../text/units.ts";
 
 /** An outcome is rare if the runs that reached it are within both limits. */
 const RARE = { shareMax: 0.03, runsMax: 20 };
+/** The kit requires this check in `answer`, even of a policy that gets no other requests. */
+const REQUEST_TYPE_CHECK = /\.type [!=]== ["']policy["']$/;
 const ANONYMOUS = /^\.|^anonymous$/;
 const QUOTE_LENGTH_MAX = 60;
 /** Matches the code of a time, whose exact equality with another time is not worth testing. */
@@ -96,6 +98,7 @@ function mattered(subject: string, runCount: number): Verdict {
 /** Describes the outcome of a condition that the fewest runs reached. */
 function judge(condition: Condition, runsWith: RunsWith, extremes: Extremes | null): Verdict | null {
   const { kind, text, parts: [left, operator, right] = ["", "", ""] } = condition;
+  if (REQUEST_TYPE_CHECK.test(text)) return null;
   if (kind === "modulo") return unreachedThreshold(condition, extremes);
   if (kind === "min" || kind === "max") {
     const [less, greater] = [runsWith("less"), runsWith("greater")];
@@ -159,10 +162,10 @@ function regionsOf({ outline, reached }: SourceFile, belongs: (runCount: number)
     if (open === undefined || open.last !== before)
       regions.push({ before, first: point, last: point, runCount });
     else {
-open.last = point;
-open.runCount = Math.max(open.runCount, runCount);
-open.hasOtherFunction ||= point[0] === "function" && !ANONYMOUS.test(point[3]);
-}
+      open.last = point;
+      open.runCount = Math.max(open.runCount, runCount);
+      open.hasOtherFunction ||= point[0] === "function" && !ANONYMOUS.test(point[3]);
+    }
   }
   return regions;
 }
@@ -185,9 +188,8 @@ function addRegion(gaps: Gap[], { before, first, last, runCount, hasOtherFunctio
       ? "never ran"
       : `ran in ${last[1] === line ? "only" : "at most"} ${counted(runCount, "run")}`;
   if (guard === undefined || kind === "function") {
-const isNamed = kind === "function" && !ANONYMOUS.test(name);
-    const start =
-      isNamed ? quoted(name) : `the ${kind}`;
+    const isNamed = kind === "function" && !ANONYMOUS.test(name);
+    const start = isNamed ? quoted(name) : `the ${kind}`;
     const summary =
       last[1] === line
         ? `${start}${isNamed ? "" : ` at column ${column}`} ${result}`
