@@ -31,7 +31,7 @@ function record(body: string, runs: readonly (readonly unknown[])[]) {
 }
 
 const upTo = (length: number): number[][] => Array.from({ length }, (_, at) => [at]);
-const ADVICE = "(declare it in `parameters`, so that the search can lower it)";
+const ADVICE = "(let the search draw it from `parameters`)";
 
 test.each<[string, number, string[]]>([
   ["if (a > 2 && a > 4) return 1;", 9, ["1: `a > 2` never mattered"]],

@@ -134,7 +134,7 @@ function unreachedThreshold({ kind, parts }: Condition, extremes: Extremes | nul
   return {
     kind: "threshold",
     runCount: 0,
-    summary: `${figures} (declare it in \`parameters\`, so that the search can lower it)`,
+    summary: `${figures} (let the search draw it from \`parameters\`)`,
   };
 }
 
