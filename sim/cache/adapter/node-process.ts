@@ -24,10 +24,9 @@ import { runApiOperation } from "../workload/api/run-api-operation.ts";
 import { answerPeers } from "../workload/api/peer-programs.ts";
 import type { CacheRequest } from "../workload/cache-input.ts";
 import { perform } from "./cache-operations.ts";
-import { mistakeIn, placeIn, stateIn } from "./cache-states.ts";
+import { mistakeIn, stateIn } from "./cache-states.ts";
 import type { InsideSettings } from "./inside.ts";
 import process from "node:process";
-import { Reporter, useSink } from "../../engine/run/reports/reporter.ts";
 
 /** A time limit for leaving the cluster that is longer than any run. */
 const LEAVE_MS = 3_600_000;
@@ -57,7 +56,6 @@ async function serve({ CACHE_SIM_LINK = "", CACHE_SIM_INSIDE = "" }: NodeJS.Proc
     sendMessage(socket, message);
     if (message.waits) readSync(GO_ON, Buffer.alloc(1));
   };
-  useSink(new Reporter((note) => send({ kind: "note", note, waits: false })));
   await main(process, async (given, log, onProblem, { signal } = {}) => {
     const further = { ...settings.options, ...hooksOf(settings, send, () => isCalm), signal };
     const node = await startNode(given, log, onProblem, further);
@@ -91,8 +89,7 @@ function hooksOf(
       const becomes = stateIn(event);
       const survived = mistakeIn(event);
       if (becomes === undefined && survived === undefined) return;
-      const place = placeIn(event);
-      const note = { type: event.type, operation: null, edge: null, data: event, becomes, survived, place };
+      const note = { type: event.type, operation: null, edge: null, data: event, becomes, survived };
       send({ kind: "note", note, waits: becomes !== undefined && awaited.includes(stateName(becomes)) });
     },
   };
