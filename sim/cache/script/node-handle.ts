@@ -7,7 +7,7 @@ import { memoized } from "../../engine/kernel/collections.ts";
 import type { CacheRun } from "./cache-run.ts";
 import { copyArguments } from "./copy-arguments.ts";
 import { lockHandle } from "./lock-handle.ts";
-import { followingChanges, NodeListeners, type Stop } from "./node-listeners.ts";
+import { NodeListeners, type Stop } from "./node-listeners.ts";
 import type { Methods } from "./perform-call.ts";
 
 type SyncMethod = {
@@ -65,9 +65,10 @@ export function nodeHandle(machine: string, run: CacheRun): Cache {
           namespace === null && typeof key === "string" ? cluster.findLeader(key) : undefined;
         const request = { machine, namespace, method, args, target, leader };
         if (method === "followChanges")
-          return cacheCalls
-            .call(request, call)
-            .then((stop) => listeners.keep(followingChanges(given[0] as ChangeListener), stop as Stop));
+          return listeners.follow(
+            given[0] as ChangeListener,
+            (listener) => cacheCalls.call({ ...request, args: [listener] }, call) as Promise<Stop>,
+          );
         if (method !== "lock") return cacheCalls.call(request, call);
         let holder: Cache;
         const locking = (): Methods => partOf((holder = cluster.cacheOn(machine))) as Methods;

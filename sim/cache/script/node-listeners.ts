@@ -9,14 +9,15 @@ import type { CacheRun } from "./cache-run.ts";
 
 export type Stop = () => void;
 
-export interface Registration {
+interface Registration {
   /**
    * Identifies repeated registrations of the same listener: the listener function itself, or the topic of an
    * `onAsk` handler.
    */
   readonly identity: unknown;
   register(cache: Cache): Stop;
-  onCrash?(): void;
+  /** Tells a listener of changes that it has missed some. */
+  readonly reportGap?: () => void;
 }
 
 export class NodeListeners {
@@ -43,12 +44,23 @@ export class NodeListeners {
       if (other.identity === registration.identity && entry.firstCache !== firstCache) this.remove(other);
     this.kept.set(registration, { firstCache, stop });
     this.watchForCrash(registration);
+    if (registration.reportGap) this.run.scenarioFaults.streams.open.add(registration.reportGap);
     return () => this.remove(registration);
+  }
+
+  /** Subscribes a listener to a stream of changes that the fault `stream-gap` can break. */
+  follow(listener: ChangeListener, subscribe: (listener: ChangeListener) => Promise<Stop>): Promise<Stop> {
+    const { streams } = this.run.scenarioFaults;
+    const breakable: ChangeListener = (change) => listener(streams.isBroken ? null : change);
+    return subscribe(breakable).then((stop) =>
+      this.keep({ ...followingChanges(breakable), identity: listener }, stop),
+    );
   }
 
   private remove(registration: Registration): void {
     this.kept.get(registration)?.stop();
     this.kept.delete(registration);
+    if (registration.reportGap) this.run.scenarioFaults.streams.open.delete(registration.reportGap);
   }
 
   private registerAll(cache: Cache): void {
@@ -61,7 +73,7 @@ export class NodeListeners {
 
   private watchForCrash(registration: Registration): void {
     this.run.cluster.crashListeners(this.machine)?.add(() => {
-      if (this.kept.has(registration) && !this.run.loop.isOver) registration.onCrash?.();
+      if (this.kept.has(registration) && !this.run.loop.isOver) registration.reportGap?.();
     });
   }
 }
@@ -70,14 +82,13 @@ export class NodeListeners {
  * Registers a change listener that survives restarts. It misses the changes while its node is down, so at
  * both the crash and the restart it is told that any key may have changed.
  */
-export function followingChanges(listener: ChangeListener): Registration {
+function followingChanges(listener: ChangeListener): Omit<Registration, "identity"> {
   function reportGap(): void {
     // Ignore the listener's error, as the cache itself does.
     ignoringErrors(() => listener(null));
   }
   return {
-    identity: listener,
-    onCrash: reportGap,
+    reportGap,
     register(cache) {
       let isStopped = false;
       let stop: Stop | undefined;

@@ -10,7 +10,7 @@ export interface UntriedFault {
   readonly call: string;
   /** Where the call is made, as `file:line`. Empty if that is unknown. */
   readonly source: string;
-  readonly outcome: "fails" | "loses its response" | "is late";
+  readonly outcome: "fails" | "loses its response" | "is late" | "meets a stream gap";
   readonly reason: string;
 }
 

@@ -4,7 +4,7 @@
  */
 import { groupBy } from "../../engine/kernel/collections.ts";
 import type { Outgoing } from "../../engine/world/moments.ts";
-import { keepsItsTimes, LATE, type Moment, type PlacedFault, PROVIDER_TROUBLE } from "./placed-fault.ts";
+import { keepsItsTimes, LATE, type Moment, type PlacedFault, RUN_WIDE_KINDS } from "./placed-fault.ts";
 import type { Placement, ScenarioFaults } from "./scenario-faults.ts";
 import { anchorKey, type TrackedCall } from "./tracked-call.ts";
 
@@ -17,7 +17,7 @@ export class ListedPlacement implements Placement {
 
   constructor(faults: ScenarioFaults, list: readonly PlacedFault[]) {
     this.faults = faults;
-    const anchored = list.filter((placed) => !keepsItsTimes(placed) && placed.kind !== PROVIDER_TROUBLE);
+    const anchored = list.filter((placed) => !keepsItsTimes(placed) && !RUN_WIDE_KINDS.includes(placed.kind));
     this.byAnchor = groupBy(anchored, ({ call = SCRIPT_START.call, nth }) => anchorKey({ call, nth }));
   }
 

@@ -41,7 +41,8 @@ export interface PlacedFault {
   readonly afterMs?: number | undefined;
   /**
    * A kind of fault, `late` for a timer or the result of a query, or `provider-trouble` for the random
-   * failures of external providers.
+   * failures of external providers. `stream-gap` breaks the streams of `followChanges`, and `same-start`
+   * starts all programs in the same millisecond.
    */
   readonly kind: string;
   readonly lastsMs?: number | undefined;
@@ -56,6 +57,10 @@ export type FaultPlace = Pick<PlacedFault, "call" | "nth" | "moment" | "afterMs"
 
 export const LATE = "late";
 export const PROVIDER_TROUBLE = "provider-trouble";
+export const SAME_START = "same-start";
+export const STREAM_GAP = "stream-gap";
+/** The kinds that apply to a whole run, and so have neither a call nor a length. */
+export const RUN_WIDE_KINDS: readonly string[] = [PROVIDER_TROUBLE, SAME_START];
 const MESSAGE_EFFECTS: readonly unknown[] = ["fail", "lose", "delay"] satisfies MessageEffect[];
 
 export const keepsItsTimes = (placed: PlacedFault): placed is PlacedFault & Fault => "startMs" in placed;
@@ -132,7 +137,7 @@ function placeProblem(placed: PlacedFault): string | undefined {
   if (!MOMENTS.includes(moment)) return `moment: expected one of ${MOMENTS.join(", ")}, got ${shown(moment)}`;
   if (call === "" && (nth !== 1 || moment !== "before"))
     return "call: missing, but nth and moment refer to it";
-  const needsLength = !keepsItsTimes(placed) && placed.kind !== PROVIDER_TROUBLE;
+  const needsLength = !keepsItsTimes(placed) && !RUN_WIDE_KINDS.includes(placed.kind);
   const durations = { afterMs: placed.afterMs ?? 0, lastsMs: needsLength ? placed.lastsMs : 0 };
   for (const [name, ms] of Object.entries(durations))
     if (!(typeof ms === "number" && ms >= 0 && ms <= DURATION_MS_MAX))
@@ -142,11 +147,11 @@ function placeProblem(placed: PlacedFault): string | undefined {
 
 function kindProblem(placed: PlacedFault, plan: Plan): string | undefined {
   const { kind, call, effect } = placed;
-  if (kind === PROVIDER_TROUBLE) return undefined;
+  if (RUN_WIDE_KINDS.includes(kind) || kind === STREAM_GAP) return undefined;
   if (kind === LATE) return call === undefined ? "call: expected the timer or query that is late" : undefined;
   const schema = faultKind(kind)?.faultSchema;
   if (schema === undefined) {
-    const kinds = [...faultKinds.map((each) => each.kind), LATE, PROVIDER_TROUBLE];
+    const kinds = [...faultKinds.map((each) => each.kind), LATE, STREAM_GAP, ...RUN_WIDE_KINDS];
     const meant = typeof kind === "string" ? didYouMean(kind, kinds) : "";
     return `kind: expected ${oneOf("faults", kinds)}, got ${shown(kind)}${meant}`;
   }

@@ -15,9 +15,10 @@ import { type Fault, kindOfFault } from "../../engine/world/faults/index.ts";
 import { withLeader } from "../../engine/world/faults/leader-faults.ts";
 import type { Outgoing } from "../../engine/world/moments.ts";
 import { waitsForStep } from "../report/run/fault-times.ts";
+import { ChangeStreams } from "./change-streams.ts";
 import { LateTimers } from "./late-timers.ts";
 import { fitsBudget, isTimedByUser } from "./movable-faults.ts";
-import { faultOf, LATE, type Moment, placedAt, type PlacedFault } from "./placed-fault.ts";
+import { faultOf, LATE, type Moment, placedAt, type PlacedFault, STREAM_GAP } from "./placed-fault.ts";
 import type { Timeline } from "./timeline.ts";
 import type { CallDescription, TrackedCall } from "./tracked-call.ts";
 
@@ -59,6 +60,7 @@ export class ScenarioFaults {
   readonly writesAfterCalm: TrackedCall[] = [];
   isCalm = false;
   readonly run: FaultRun;
+  readonly streams: ChangeStreams;
   private readonly placement: Placement;
   private readonly started: PlacedFault[] = [];
   /** The faults that keep their planned times, and have not begun yet. */
@@ -75,6 +77,7 @@ export class ScenarioFaults {
 
   constructor(run: FaultRun, createPlacement: (faults: ScenarioFaults) => Placement) {
     const { simulation, loop, faults, timeline } = (this.run = run);
+    this.streams = new ChangeStreams(simulation.kernel);
     this.placement = createPlacement(this);
     const fixed = simulation.plan.faults.filter((fault) => !this.placement.moved.includes(fault));
     // The engine starts the faults that are triggered by a protocol step. This class starts all other faults
@@ -157,7 +160,12 @@ export class ScenarioFaults {
   track(description: CallDescription): TrackedCall {
     const nth = (this.callCounts.get(description.call) ?? 0) + 1;
     this.callCounts.set(description.call, nth);
-    const call = { ...description, nth, startUs: this.run.simulation.kernel.nowUs };
+    const call = {
+      ...description,
+      nth,
+      hasStream: this.streams.open.size > 0,
+      startUs: this.run.simulation.kernel.nowUs,
+    };
     if (this.isOpen) this.calls.push(call);
     else if (this.wasBusyAtCalm && call.kind !== "timer" && call.isRead !== true)
       this.writesAfterCalm.push(call);
@@ -189,6 +197,7 @@ export class ScenarioFaults {
   tryStart(placed: PlacedFault, message?: Outgoing): boolean {
     const { simulation, faults, scenario } = this.run;
     if (this.isCalm) return false;
+    if (placed.kind === STREAM_GAP) return this.tryBreakStreams(placed);
     const fault = this.atLeader(faultOf(placed, this.nowMs));
     const untilUs = Math.round(1000 * fault.endMs);
     if (fault.kind === "aimed") {
@@ -229,6 +238,16 @@ export class ScenarioFaults {
 
   private get isOpen(): boolean {
     return !this.isCalm && !this.run.loop.isOver;
+  }
+
+  private tryBreakStreams(placed: PlacedFault): boolean {
+    if (this.streams.open.size === 0) return false;
+    const untilUs = Math.round(1000 * (this.nowMs + (placed.lastsMs ?? 0)));
+    this.lateUntilUs = Math.max(this.lateUntilUs, untilUs);
+    this.started.push(placed);
+    this.run.timeline.streamGap(untilUs);
+    this.streams.breakUntil(untilUs);
+    return true;
   }
 
   private senderOf({ call, nth = 1, moment }: PlacedFault): string {

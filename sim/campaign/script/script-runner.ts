@@ -12,7 +12,7 @@ import { violationsOf } from "../../engine/shrink/failure.ts";
 import { KnownFailures } from "./known-failures.ts";
 import { MissedTriggers } from "./missed-triggers.ts";
 import { isTimedByUser } from "./movable-faults.ts";
-import { keepsItsTimes, LATE, placedAt, type PlacedFault, PROVIDER_TROUBLE } from "./placed-fault.ts";
+import { keepsItsTimes, LATE, placedAt, type PlacedFault } from "./placed-fault.ts";
 import { type Script, scriptDriver } from "./script-driver.ts";
 import { type Gap, scriptGaps, type ScriptNotes } from "./script-gaps.ts";
 import type { RunRequest, ScriptSetup } from "./script-target.ts";
@@ -87,7 +87,7 @@ export class ScriptRunner<Api = unknown> {
     this.hasMetFault ||= notes.hasMetFault === true;
 
     const happened = [
-      ...(instance.hasProviderTrouble === true ? [{ kind: PROVIDER_TROUBLE }] : []),
+      ...(instance.runWideKinds ?? []).map((kind) => ({ kind })),
       ...(notes.faults?.happened() ?? []),
     ];
     const identities = new Set(happened.map(identityOf));

@@ -52,8 +52,8 @@ export interface ScriptSetup<Api = unknown> {
 
 export interface ScriptSystem<Api> {
   readonly system: System;
-  /** Whether external providers fail at random in this run. */
-  readonly hasProviderTrouble?: boolean;
+  /** The kinds of faults that apply to the whole of this run. */
+  readonly runWideKinds?: readonly string[];
   /** Called when the machines have been started. */
   attach(run: ScriptRun): ScriptTarget<Api>;
   gaps(outcome: Outcome): Gap[];

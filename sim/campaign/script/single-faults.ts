@@ -20,7 +20,14 @@ import {
 import { createPlaces, machinesAt } from "../../engine/world/network/places.ts";
 import type { Range } from "../../engine/world/quantities/quantity-text.ts";
 import { redirected, userTimesOf } from "./movable-faults.ts";
-import { type FaultPlace, LATE, placedAt, type PlacedFault, withoutTimes } from "./placed-fault.ts";
+import {
+  type FaultPlace,
+  LATE,
+  placedAt,
+  type PlacedFault,
+  STREAM_GAP,
+  withoutTimes,
+} from "./placed-fault.ts";
 import { isLocalCall, type MessageEffect, type TrackedCall } from "./tracked-call.ts";
 
 export type CallOutcome = "fails" | "loses its response" | "is late";
@@ -64,6 +71,8 @@ const AIMED: Readonly<Record<string, object>> = {
 };
 
 const PROVIDER_DELAY: Range = { min: 2000, max: 20_000 };
+/** Long enough for all replicas to have reported the change that a call makes. */
+const STREAM_GAP_MS = 3000;
 const NO_STEPS = { sends: [], receives: [], reaches: [] };
 
 export class SingleFaults {
@@ -312,6 +321,11 @@ export class SingleFaults {
       ? redirected(fault, machine, { ...scenario, faults: [spec] })
       : fault;
   }
+}
+
+export function streamGapAt(call: TrackedCall): Candidate {
+  const lasts = { min: STREAM_GAP_MS, max: STREAM_GAP_MS };
+  return longest(undefined, lasts, (lastsMs) => placedAt(call, { kind: STREAM_GAP, lastsMs }));
 }
 
 export const clamped = (ms: number, { min, max }: Range): number => Math.min(max, Math.max(min, ms));

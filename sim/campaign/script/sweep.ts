@@ -11,7 +11,13 @@ import { wholeMicros } from "../../engine/world/quantities/quantity-text.ts";
 import type { SweptCase } from "./coverage.ts";
 import type { PlacedFault } from "./placed-fault.ts";
 import { type FinishedRun, withExactTime } from "./script-runner.ts";
-import { type CallOutcome, type Candidate, clamped, type SingleFaults } from "./single-faults.ts";
+import {
+  type CallOutcome,
+  type Candidate,
+  clamped,
+  type SingleFaults,
+  streamGapAt,
+} from "./single-faults.ts";
 import { siteLines } from "./timeline.ts";
 import { anchorText, type CallEnd, findCall, isLocalCall, type TrackedCall } from "./tracked-call.ts";
 import { userLines } from "../../engine/kernel/user-lines.ts";
@@ -29,7 +35,7 @@ export interface SweptFault {
 interface Case {
   /** The call to disturb, as it went in the run without this fault. */
   readonly call: TrackedCall;
-  readonly outcome: CallOutcome;
+  readonly outcome: CallOutcome | typeof MEETS_GAP;
   /** The faults without which the call does not happen. */
   readonly earlier: readonly SweptFault[];
   /** How many calls each source location made in the run without this fault. */
@@ -58,6 +64,7 @@ const CANDIDATES_MAX = 3;
  */
 const LATE_MS_MIN = 50;
 const OUTCOMES: readonly CallOutcome[] = ["fails", "loses its response", "is late"];
+const MEETS_GAP = "meets a stream gap";
 
 const LEFT = {
   runs: notTested("the sweep reached its limit of runs (raise sweepRunsMax)"),
@@ -111,7 +118,8 @@ export class Sweep {
     const runsMax = givenRunsMax ?? clamped(RUNS.perCall * listed.length, RUNS);
     // Sort by outcome, so that if the runs are limited, every call site is tested with one outcome before any
     // gets a second.
-    this.firstCalls.sort((a, b) => OUTCOMES.indexOf(a.of.outcome) - OUTCOMES.indexOf(b.of.outcome));
+    const order = [MEETS_GAP, ...OUTCOMES];
+    this.firstCalls.sort((a, b) => order.indexOf(a.of.outcome) - order.indexOf(b.of.outcome));
     for (let runCount = 1; runCount < runsMax; runCount++) {
       const attempt = this.nextAttempt();
       if (attempt === undefined) break;
@@ -187,6 +195,11 @@ export class Sweep {
       for (const candidates of allowed) queue.push({ of, candidates, queue, isFallback: isRetry });
       return of;
     });
+    if (call.hasStream === true && call.kind !== "timer" && !isRetry) {
+      const of: Case = { ...fields, outcome: MEETS_GAP, result: LEFT.runs };
+      queue.push({ of, candidates: [streamGapAt(call)], queue });
+      cases.push(of);
+    }
     this.cases.push(...cases);
     return cases;
   }
@@ -326,6 +339,7 @@ function extraMsOf(call: TrackedCall, usual: TrackedCall): number {
 
 /** Whether the fault gave the call the intended outcome. */
 function judge({ outcome, call: usual }: Case, call: TrackedCall, fault: PlacedFault): CaseResult {
+  if (outcome === MEETS_GAP) return TESTED;
   const { end, isRead } = call;
   const result = resultOf(usual) === "ok" ? resultOf(call) : end?.result;
   if (outcome === "is late") {

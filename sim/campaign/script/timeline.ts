@@ -58,6 +58,14 @@ export class Timeline {
     this.add({ kind: "timer", what: at.what, at, endUs: this.kernel.nowUs + lateUs });
   }
 
+  streamGap(endUs: number): void {
+    this.add({
+      kind: "fault",
+      what: "stream-gap: listeners of followChanges get null instead of changes",
+      endUs,
+    });
+  }
+
   end(atUs: number, failure: { readonly error: unknown } | null): void {
     const at = failure?.error instanceof Error ? failure.error : undefined;
     const later = this.entries.splice(this.entries.findLastIndex(({ startUs }) => startUs <= atUs) + 1);

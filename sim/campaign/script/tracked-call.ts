@@ -45,6 +45,8 @@ export interface TrackedCall extends CallDescription {
   readonly nth: number;
   /** When the call was made, or when the timer was due. */
   readonly startUs: number;
+  /** Whether the script was following a stream of changes at that time. */
+  readonly hasStream?: boolean;
   /** How and when the call ended, or undefined if it never did. */
   end?: CallEnd | undefined;
   /** The node that led the key when a write succeeded, under a policy with leaders. */

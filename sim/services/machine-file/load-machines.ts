@@ -27,6 +27,7 @@ import {
   type ServiceMachine,
   textsOf,
 } from "./service-machines.ts";
+import { withStartExport } from "./start-export.ts";
 import type { Machine, ServiceSystem } from "./service-system.ts";
 
 /** Returns the loaded programs by service name. @throws ProgramError */
@@ -118,7 +119,7 @@ async function loadMachineProgram(
     });
   }
   return {
-    ...withSteps(await loadProgram(main, loading, settings.env), steps),
+    ...withSteps(withStartExport(await loadProgram(main, loading, settings.env), settings.start), steps),
     addressing: addressingOf(settings),
     folders: foldersOf(file, settings),
     files: settings.files === undefined ? undefined : givenFilesOf(file, service, settings.files),

@@ -34,6 +34,8 @@ export interface ProcessOptions {
   readonly isTroubled?: () => boolean;
   /** How much longer a restart of a program takes than its first start. Default: 0. */
   readonly restartUs?: number;
+  /** Whether all programs start in the same instant, instead of a few milliseconds apart. */
+  readonly startsTogether?: boolean;
   /** Callbacks for when a machine's program starts, and when it exits or crashes. */
   readonly programs?: {
     started(machine: string, instance: StartedInstance): void;
@@ -121,7 +123,8 @@ export class ServiceProcesses {
   startDelayUs(machine: string, incarnation: number): number {
     const delayUs = this.startDelays.get(machine);
     if (delayUs === undefined) return 0;
-    return delayUs + (incarnation > 1 ? (this.options.restartUs ?? 0) : 0);
+    const { startsTogether = false, restartUs = 0 } = this.options;
+    return (startsTogether ? 0 : delayUs) + (incarnation > 1 ? restartUs : 0);
   }
 
   start(env: MachineEnv): StartedInstance {

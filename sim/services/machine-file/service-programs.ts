@@ -40,6 +40,8 @@ export function createServicePrograms(
         return `${file}: the setup of a program works only in simulated runs: run these programs yourself`;
       if (machines.some(({ settings }) => settings.files !== undefined))
         return `${file}: the option files works only in simulated runs`;
+      if (machines.some(({ settings }) => settings.start !== undefined))
+        return `${file}: the option start works only in simulated runs: call that function in the program`;
       const problem = [...backends.values()].find((each) => each.realProblem)?.realProblem;
       if (problem !== undefined) return `${file}: ${problem}`;
       const folder = machines

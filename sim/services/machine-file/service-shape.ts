@@ -65,6 +65,7 @@ const programSchema = z.strictObject(
     count,
     forward: z.record(forwarded, hostPort).optional(),
     expose: z.boolean().optional(),
+    start: z.string('expected the name of an exported function, such as "start"').min(1).optional(),
     before: z.array(stepSchema).optional(),
     setup: z.array(stepSchema).optional(),
     folders: z.array(path).optional(),
@@ -77,7 +78,16 @@ const programSchema = z.strictObject(
 );
 
 const setupProgram = programSchema
-  .omit({ count: true, restart: true, before: true, setup: true, folders: true, files: true, commands: true })
+  .omit({
+    count: true,
+    restart: true,
+    start: true,
+    before: true,
+    setup: true,
+    folders: true,
+    files: true,
+    commands: true,
+  })
   .extend({ real: z.boolean().optional(), stdin: stepSchema.shape.stdin })
   .refine(
     ({ real, forward }) => real !== true || forward === undefined,

@@ -99,6 +99,11 @@ export interface ServiceProgram {
    * `{ "git rev-parse": "1a2b3c" }`. These commands succeed and do nothing else.
    */
   readonly commands?: Readonly<Record<string, string>>;
+  /**
+   * The name of an exported function to call at each start, including restarts. It is awaited like a top-level
+   * `await`.
+   */
+  readonly start?: string;
   /** Whether the program is restarted after it exits. Default: `always`. */
   readonly restart?: Restart;
   /**

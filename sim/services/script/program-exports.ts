@@ -5,6 +5,7 @@
 import { deserialize, serialize } from "node:v8";
 import { tryOr } from "../../engine/kernel/try-or.ts";
 import { didYouMean } from "../../engine/text/suggest.ts";
+import { exportNames, holdersOf, memberNames, type Members } from "../nodejs/program/exports.ts";
 
 /**
  * The outcome of using an export. A `mistake` is an error in the script itself, which would fail in every
@@ -14,26 +15,6 @@ export type ExportResult =
   | { readonly value: Buffer }
   | { readonly thrown: Buffer }
   | { readonly mistake: string };
-
-type Members = Record<string, unknown>;
-
-/** The objects that hold what a module exports: its namespace and its default export, or `module.exports`. */
-function holdersOf(exports: object): Members[] {
-  // The loader wraps `module.exports` in an object that hides its `then`.
-  const holders = [Object.getPrototypeOf(exports) ?? exports, (exports as Members)["default"]];
-  return holders.filter((each) => Object(each) === each) as Members[];
-}
-
-/** Lists an object's public member names, including inherited ones such as class methods. */
-function memberNames(holder: object | null): string[] {
-  if (holder === null || holder === Object.prototype || holder === Function.prototype) return [];
-  const names = Object.getOwnPropertyNames(holder).filter((name) => !/^(?:constructor$|_)/.test(name));
-  return [...names, ...memberNames(Object.getPrototypeOf(holder) as object | null)];
-}
-
-export const exportNames = (exports: object): string[] => [
-  ...new Set(holdersOf(exports).flatMap(memberNames)),
-];
 
 function missing(problem: string, name: string, names: readonly string[]): string {
   return `${problem} "${name}". It has ${names.join(", ") || "none"}${didYouMean(name, names)}`;

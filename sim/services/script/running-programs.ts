@@ -3,7 +3,7 @@ import { memoized } from "../../engine/kernel/collections.ts";
 import type { Simulation } from "../../engine/run/simulation.ts";
 import type { Deployment } from "../machine-file/deployment.ts";
 import type { StartedInstance } from "../nodejs/start-instance.ts";
-import { exportNames } from "./program-exports.ts";
+import { exportNames } from "../nodejs/program/exports.ts";
 
 interface ProgramTask {
   /** Runs in the program's context, once its modules are evaluated and its machine is not paused. */

@@ -24,6 +24,7 @@ import {
 import type { RunningPrograms } from "./running-programs.ts";
 import { RESPONSE_MS, type ScriptClients } from "./script-clients.ts";
 import type { SystemSim } from "./system-sim.ts";
+import { awaitTrigger } from "./unawaited-call.ts";
 
 interface ProgramRun extends ScriptRun {
   readonly programs: RunningPrograms;
@@ -56,19 +57,24 @@ export function createProgram(run: ProgramRun, { deployment }: Definition): Syst
     const args = given && mistakes.validate(() => serializeArguments(what, given));
     const operation = mistakes.validate(() => operations.of(path, args && (deserialize(args) as unknown[])));
     let isRejected = false;
+    let tracked: CallProgress["tracked"] | undefined;
     const request: ScriptCall = {
       machine,
       what,
       isRead: operation.isRead,
       isSystemError: (_error): _error is Error => false,
       isRejection: () => isRejected,
-      send: (done, progress) =>
+      send(done, progress) {
+        ({ tracked } = progress);
         send(run, { machine, what, path, args, operation }, progress, (settled, { result }) => {
           isRejected = result === "fail";
           done(settled);
-        }),
+        });
+      },
     };
-    return calls.call(request, callee);
+    const result = calls.call(request, callee);
+    if (tracked !== undefined) faults.triggers.push(awaitTrigger(result, tracked));
+    return result;
   }
 
   /**

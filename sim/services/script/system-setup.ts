@@ -53,7 +53,7 @@ export async function setUpSystemScript(
   const names = [...(base?.isShipped === true ? [] : (base?.invariants ?? [])), ...added.names];
   const registry = await withInvariantFiles(added.registry, names);
   // Prepare with a fixed seed, so that a run does not depend on which other seeds are run.
-  const prepared = await prepare(system, planOf(registry, job, 1), base !== undefined);
+  const prepared = await prepare(system, planOf(registry, job, 1), base);
   return {
     options,
     registry,
@@ -142,7 +142,7 @@ function scriptScenario(
 async function prepare(
   system: AssembledSystem,
   { policy, operations, phases }: Plan,
-  hasTrouble: boolean,
+  scenario: Scenario | undefined,
 ): Promise<PreparedSystem> {
   const { definition } = system;
   const first = (await system.startupMs?.(policy)) ?? 0;
@@ -153,7 +153,8 @@ async function prepare(
     startupMs: { first, later: (await system.firstStart?.(policy))?.startupMs ?? first },
     settleMs: phases.settleMs - phases.healMs,
     finalCheck: operations.find(({ id }) => id === FINAL_ID),
-    hasTrouble,
+    hasTrouble: scenario !== undefined,
+    hasFaults: (scenario?.faults.length ?? 0) > 0,
     routes: new RouteResults(),
     operations: new ExportOperations(modelOf(system.name, definition.services), system.workload.isKeyed),
   };

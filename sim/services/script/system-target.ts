@@ -4,7 +4,7 @@
  */
 import { RECOVERY_US } from "../../campaign/script/script-driver.ts";
 import { type Gap, untested } from "../../campaign/script/script-gaps.ts";
-import { PROVIDER_TROUBLE } from "../../campaign/script/placed-fault.ts";
+import { PROVIDER_TROUBLE, SAME_START } from "../../campaign/script/placed-fault.ts";
 import type {
   RunRequest,
   ScriptRun,
@@ -52,6 +52,8 @@ export interface PreparedSystem {
   readonly finalCheck: PlanOperation | undefined;
   /** Whether mock third-party services fail at random in runs with random faults. */
   readonly hasTrouble: boolean;
+  /** Whether the test has a scenario with faults. */
+  readonly hasFaults: boolean;
   /** The HTTP results by route, collected across all seeds. */
   readonly routes: RouteResults;
   readonly operations: ExportOperations;
@@ -77,10 +79,12 @@ const RESTART_US = 40_000;
  * is too slow.
  */
 const LINGER = { ms: 60_000, seedPeriod: 10 };
+/** Under a scenario with faults, every fourth seed starts all programs at once, to expose ties. */
+const SAME_START_SEED_PERIOD = 4;
 
 export class SystemUnderScript implements ScriptSystem<SystemApi> {
   readonly system: System;
-  readonly hasProviderTrouble: boolean;
+  readonly runWideKinds: string[] = [];
   private readonly prepared: PreparedSystem;
   private readonly request: RunRequest;
   private readonly clients = new ScriptClients();
@@ -98,7 +102,7 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
 
   constructor(prepared: PreparedSystem, request: RunRequest) {
     const { system } = (this.prepared = prepared);
-    const { faults } = (this.request = request);
+    const { faults, seed } = (this.request = request);
     const programs = (this.programs = new RunningPrograms(
       system.definition.deployment,
       () => this.simulation as Simulation,
@@ -106,8 +110,11 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
     const hasProviders = Object.values(system.definition.services.machines).some(
       (machine) => "http" in machine || "s3" in machine || "smtp" in machine,
     );
-    this.hasProviderTrouble =
-      hasProviders && (faults?.some(({ kind }) => kind === PROVIDER_TROUBLE) ?? prepared.hasTrouble);
+    const isListed = (wanted: string): boolean | undefined => faults?.some(({ kind }) => kind === wanted);
+    if (hasProviders && (isListed(PROVIDER_TROUBLE) ?? prepared.hasTrouble))
+      this.runWideKinds.push(PROVIDER_TROUBLE);
+    if (isListed(SAME_START) ?? (prepared.hasFaults && seed % SAME_START_SEED_PERIOD === 2))
+      this.runWideKinds.push(SAME_START);
     this.system = {
       ...system,
       host: (plan, calls, given) => {
@@ -115,6 +122,7 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
           ...given,
           isTroubled: () => this.isTroubled(),
           restartUs: RESTART_US,
+          startsTogether: this.runWideKinds.includes(SAME_START),
           tapsCalls: faults !== undefined,
           programs,
           tapsMessages: true,
@@ -179,7 +187,7 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
         if (late !== undefined)
           throw new Error(`${late} did not start within ${STARTUP_MS} ms${this.lastWordsOf(late)}`);
         if (backends.length > 0) await kernel.run(kernel.nowUs + WARM_UP_MS * 1000);
-        this.isTroubled = () => this.hasProviderTrouble && !run.scenarioFaults.isCalm;
+        this.isTroubled = () => this.runWideKinds.includes(PROVIDER_TROUBLE) && !run.scenarioFaults.isCalm;
         programCalls = this.trackProgramCalls(run);
         this.scriptStartUs = kernel.nowUs;
       },

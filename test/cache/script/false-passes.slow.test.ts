@@ -107,7 +107,7 @@ test("background loops, unawaited writes and unused timers do not fail a script 
     setInterval(() => {}, 10).unref();
   });
   await expect(result).resolves.toBeUndefined();
-  expect(unchecked.sort()).toEqual([
+  expect(unchecked.filter((text) => !text.includes("tried neither")).sort()).toEqual([
     expect.stringMatching(/get\("k"\) on n2 at .*false-passes.* left running/),
     expect.stringMatching(/sim.sleep\(50\) at .*false-passes.* left running/),
   ]);

@@ -31,3 +31,17 @@ test("a long timeline keeps its start, its faults and its end, and counts the re
     "end",
   ]);
 });
+
+test("polls of several machines share rows until a result changes or another call intervenes", () => {
+  const rows = Array.from({ length: 30 }, (_, ms) => call(ms, `poll n${ms % 2}`));
+  rows[20] = { ...call(20, "put"), source: "a.ts:2" };
+  rows[29] = { ...call(29, "poll n1"), result: "2" };
+  expect(timelineCells(rows, 20).map(([, step]) => step)).toEqual([
+    "poll n0 -> 1 (10 times)",
+    "poll n1 -> 1 (10 times)",
+    "put -> 1",
+    "poll n1 -> 1 (4 times)",
+    "poll n0 -> 1 (4 times)",
+    "poll n1 -> 2",
+  ]);
+});

@@ -85,7 +85,7 @@ describe.each<[string, object]>([
 test("warns about pooled random bytes and about a random buffer shared between seeds", async () => {
   const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
   const shared = new Uint8Array(16);
-  await simulate({ nodes: 1, seeds: 2 }, () => {
+  await simulate({ nodes: 1, seeds: 2, scenario: "calm" }, () => {
     crypto.getRandomValues(new Uint8Array(16));
     crypto.getRandomValues(new Uint8Array(2688));
     crypto.getRandomValues(shared);
@@ -98,7 +98,7 @@ test("warns when a stored reference to randomBytes produces unseeded bytes", asy
   const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
   const stored = randomBytes;
   // Node.js 26 makes bytes without a job unless there is a callback.
-  await simulate({ nodes: 1, seed: 1 }, () => [stored(8, () => {}), randomBytes(8)]);
+  await simulate({ nodes: 1, seed: 1, scenario: "calm" }, () => [stored(8, () => {}), randomBytes(8)]);
   expect(warn.mock.calls).toEqual([
     [expect.stringMatching(/scripts.slow.test.ts.* do not come from the seed/)],
   ]);

@@ -1,5 +1,6 @@
 /** Shortens and formats the timeline of a script. */
 import { outputText } from "../../../engine/files/output.ts";
+import { countEach } from "../../../engine/kernel/collections.ts";
 import { visibleAtMost } from "../text/visible.ts";
 
 export interface TimelineRow {
@@ -14,9 +15,12 @@ export interface TimelineRow {
   readonly source: string;
 }
 
+type RowGroup = { first: TimelineRow; last: TimelineRow; count: number };
 type Cells = readonly [time: string, step: string, source: string];
 
 const ROWS_IN_MESSAGE = 20;
+/** A call that one line repeats this often counts as polling. */
+const POLLS_MIN = 4;
 const TEXT_LENGTH_MAX = 70;
 const LABELS = { call: "", query: "", fault: "FAULT ", timer: "LATE ", log: "", end: "" };
 
@@ -25,24 +29,47 @@ export const shortText = (text: string): string => visibleAtMost(outputText(text
 
 const millis = (us: number): string => (us / 1000).toFixed(1);
 
+const callKey = ({ source, what }: TimelineRow): string => `${source} ${what}`;
+
+/**
+ * Merges each call into its previous row, if the result has not changed.
+ * @param spansPolls whether the other calls of a polling loop may lie between the two. A fault never may, nor
+ * may a new call from another line.
+ */
+function mergeRepeats(rows: readonly TimelineRow[], spansPolls: boolean): RowGroup[] {
+  const groups: RowGroup[] = [];
+  const seen = new Set<string>();
+  const open = new Map<string, RowGroup>();
+  for (const [index, row] of rows.entries()) {
+    const key = callKey(row);
+    const previous = open.get(key);
+    if (previous !== undefined && row.result !== undefined && previous.first.result === row.result) {
+      Object.assign(previous, { last: row, count: previous.count + 1 });
+      continue;
+    }
+    const isInLoop = row.kind !== "fault" && (seen.has(key) || row.source === rows[index - 1]?.source);
+    if (!spansPolls || !isInLoop) open.clear();
+    const group = { first: row, last: row, count: 1 };
+    groups.push(group);
+    open.set(key, group);
+    seen.add(key);
+  }
+  return groups;
+}
+
 /**
  * Formats a script's timeline, merging repeated calls. If there are too many rows, it keeps the first and
- * last rows, then the faults, then the failed calls.
+ * last rows, then the faults, then the failed calls. Polls are dropped first.
  */
 export function timelineCells(rows: readonly TimelineRow[], rowsMax: number): Cells[] {
-  const groups: { first: TimelineRow; last: TimelineRow; count: number }[] = [];
-  for (const row of rows) {
-    const group = groups.at(-1);
-    const isRepeat =
-      row.result !== undefined &&
-      (["what", "result", "source"] as const).every((field) => group?.first[field] === row[field]);
-    if (group !== undefined && isRepeat) Object.assign(group, { last: row, count: group.count + 1 });
-    else groups.push({ first: row, last: row, count: 1 });
-  }
+  const groups = mergeRepeats(rows, rows.length > rowsMax);
+  const callCounts = countEach(rows.map(callKey));
   const end = groups.findIndex(({ first }) => first.kind === "end");
-  const ranked = groups.map(({ first: { kind, isOk } }, index) => {
+  const ranked = groups.map(({ first }, index) => {
+    const { kind, isOk } = first;
+    const isPoll = (callCounts.get(callKey(first)) ?? 0) >= POLLS_MIN;
     const isAtEdge = index < 2 || (index <= end && index > end - rowsMax / 3);
-    return { index, rank: isAtEdge ? 3 : kind === "fault" ? 2 : isOk === true ? 0 : 1 };
+    return { index, rank: isAtEdge ? 3 : kind === "fault" ? 2 : (isOk === true ? 0 : 1) - (isPoll ? 2 : 0) };
   });
   const kept = new Set(
     ranked
