@@ -30,6 +30,7 @@ faults:
   - { kind: origin-outage, queries: hang, count: 0..1, lasts: 1ms..3s }
   - { kind: aimed, effect: [fail, lose, delay], count: 0..2, lasts: 1ms..3s }
 
-budget: { catchUp: 2s }
+# With an origin, the budget is not enforced by default.
+budget: { enforced: true, catchUp: 2s }
 
 phases: { safety: 8s, settle: 5s, audit: 3s }

@@ -135,7 +135,17 @@ describe("cache-sim list", () => {
     const { code, stdout } = await cli(["list"], { cwd: emptyFolder(), env: { COLUMNS: "80" } });
     expect(code).toBe(0);
     const sets = [...stdout.matchAll(/^ {2}(\w+) +[1-9]\d* +[1-9]\d* s {2}\S/gm)].map(([, name]) => name);
-    expect(sets).toEqual(["core", "general", "dense", "replicas", "leaders", "protocol", "features", "fuzz"]);
+    expect(sets).toEqual([
+      "core",
+      "general",
+      "dense",
+      "replicas",
+      "leaders",
+      "protocol",
+      "features",
+      "fuzz",
+      "scripts",
+    ]);
     expect(stdout).toContain("multi-paxos");
     expect(linesOf(stdout).length).toBeLessThanOrEqual(24);
     for (const line of linesOf(stdout)) expect(line.length).toBeLessThanOrEqual(80);
