@@ -74,7 +74,7 @@ export function scriptScenario(
  */
 function fittingFaults({ faults, tags }: Scenario, machineCount: number): Scenario["faults"] {
   if (!tags.includes(SCENARIO_SETS.scripts)) return faults;
-  return faults.filter((spec) => (kindOfFault(spec).machinesMin ?? 1) <= machineCount);
+  return faults.filter((spec) => kindOfFault(spec).machinesMin <= machineCount);
 }
 
 /** The fields that this scenario sets, and that a script cannot apply. */

@@ -152,9 +152,9 @@ export function leftOutOf(scenario: Scenario, system: System): OmittedScenarioPa
 }
 
 function isPossible({ kind }: FaultSpec, { hooks, machines, processes = [] }: System): boolean {
-  const { needsPrograms, needsDiscovery, needsOrigin, scope } = kindOfFault({ kind });
+  const { needsPrograms, needsDiscovery, scope } = kindOfFault({ kind });
   if (needsPrograms) return machines !== undefined;
-  if (needsDiscovery || needsOrigin) return false;
+  if (needsDiscovery || scope === "origin") return false;
   if (scope === "process") return processes.length > 0;
   return kind !== "crash-point" || Object.keys(hooks?.crashpoints ?? {}).length > 0;
 }
