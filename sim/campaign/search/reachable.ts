@@ -26,7 +26,7 @@ export function reachableIn(
     if (need === "grace") return isCapacityTight || scenario.timing?.["graceMs"] !== undefined;
     return need === "ttl" ? scenario.workload.ttl !== undefined : (parameters[need] ?? 0) > 0;
   };
-  // Most hook points and messages of the cache belong to its built-in policies, which a policy file never
+  // Most hook points and messages of a system belong to its built-in policies, which a policy file never
   // runs.
   const isOfFile = isOfPolicyFile({ policy, system: system.name });
   const named = (kind: string, names: readonly string[]): string[] =>
