@@ -39,6 +39,8 @@ test.each<[string, number, string[]]>([
   ["const f = () => a - 5; if (a > 2 && !f()) return 1;", 9, ["1: `a > 2` never mattered"]],
   ["const o = a ? { n: a } : null; if (o && o.n > 3) return 1;", 9, []],
   ["if (a < 0) {\nb = 1;\nc = 2; }", 9, ["1: `a < 0` was never true, and lines 2 to 3 never ran"]],
+  ["for (const each of []) b = each;", 1, ["1: `b = each;` never ran"]],
+  ['const request = { type: "policy" }; if (request.type !== "policy") return null;', 1, []],
   ["function install() { return 1; }", 1, ["1: `install` never ran"]],
   [
     "if (a === 7)\nif (a > 0) b = 1;",

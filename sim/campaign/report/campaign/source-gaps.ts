@@ -71,9 +71,13 @@ export function gapsIn(source: SourceFile): SourceGap[] {
       return [];
     return [{ ...verdict, line: condition.line, column: condition.column, condition }];
   });
-  for (const region of regionsOf(source, (runs) => runs === 0)) addRegion(gaps, region);
-  for (const region of regionsOf(source, isRare)) if (region.runCount > 0) addRegion(gaps, region);
-  return [...groupBy(withOptionsGrouped(gaps).sort(byImportance), ({ line }) => line).values()].map(
+  for (const region of regionsOf(source, (runs) => runs === 0)) addRegion(gaps, region, source.outline);
+  for (const region of regionsOf(source, isRare))
+    if (region.runCount > 0) addRegion(gaps, region, source.outline);
+  const listed = gaps.filter(
+    ({ kind, condition }) => kind === "never-ran" || !REQUEST_TYPE_CHECK.test(condition?.text ?? ""),
+  );
+  return [...groupBy(withOptionsGrouped(listed).sort(byImportance), ({ line }) => line).values()].map(
     (same) => {
       const [{ kind, line, runCount }] = same;
       return {
@@ -98,7 +102,6 @@ function mattered(subject: string, runCount: number): Verdict {
 /** Describes the outcome of a condition that the fewest runs reached. */
 function judge(condition: Condition, runsWith: RunsWith, extremes: Extremes | null): Verdict | null {
   const { kind, text, parts: [left, operator, right] = ["", "", ""] } = condition;
-  if (REQUEST_TYPE_CHECK.test(text)) return null;
   if (kind === "modulo") return unreachedThreshold(condition, extremes);
   if (kind === "min" || kind === "max") {
     const [less, greater] = [runsWith("less"), runsWith("greater")];
@@ -171,7 +174,11 @@ function regionsOf({ outline, reached }: SourceFile, belongs: (runCount: number)
 }
 
 /** Adds a region to the entry of the condition that guards it, or else gives it an entry. */
-function addRegion(gaps: Gap[], { before, first, last, runCount, hasOtherFunction }: Region): void {
+function addRegion(
+  gaps: Gap[],
+  { before, first, last, runCount, hasOtherFunction }: Region,
+  { text }: SourceOutline,
+): void {
   const [kind, line, column, name] = first;
   // The simulator calls a policy's `variables` only for a trace.
   if (name === "variables" && !hasOtherFunction) return;
@@ -189,11 +196,9 @@ function addRegion(gaps: Gap[], { before, first, last, runCount, hasOtherFunctio
       : `ran in ${last[1] === line ? "only" : "at most"} ${counted(runCount, "run")}`;
   if (guard === undefined || kind === "function") {
     const isNamed = kind === "function" && !ANONYMOUS.test(name);
-    const start = isNamed ? quoted(name) : `the ${kind}`;
+    const start = quoted(isNamed ? name : (text.split("\n")[line - 1] ?? "").slice(column - 1).trim());
     const summary =
-      last[1] === line
-        ? `${start}${isNamed ? "" : ` at column ${column}`} ${result}`
-        : `${lines}${isNamed ? `, from ${start},` : ""} ${result}`;
+      last[1] === line ? `${start} ${result}` : `${lines}${isNamed ? `, from ${start},` : ""} ${result}`;
     gaps.push({ kind: runCount === 0 ? "never-ran" : "rare", line, column, runCount, summary });
   } else if (last[1] > guard.line) {
     const summary = `${guard.summary}, and ${lines} ${result}`;

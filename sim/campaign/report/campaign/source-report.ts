@@ -31,14 +31,14 @@ export function sourceSections(rows: readonly CampaignRow[], { isBrief, width, s
 }
 
 export const SOURCE_STYLE = `
-.gaps{margin:8px 0}.gaps li{margin:2px 0;overflow-wrap:anywhere}
-.source{font:12.5px/1.5 ui-monospace,monospace;margin:8px 0}
-.source div{display:grid;grid-template-columns:5ch 8ch minmax(0,1fr);gap:0 2ch;border-left:3px solid transparent;scroll-margin:30vh}
-.source span{color:var(--soft);text-align:right;user-select:none}
-.source code{white-space:pre-wrap;overflow-wrap:anywhere;font:inherit}
-.source .never{border-color:var(--bad);background:var(--raised)}.source .gap{border-color:var(--unknown);background:var(--raised)}
-.source p{grid-column:3;margin:0 0 4px;font:600 13px/1.5 system-ui,sans-serif;color:var(--accent)}
-.source :target{outline:2px solid var(--accent)}`;
+.gaps{margin:8px 0;padding-left:4ch}.gaps a{color:var(--accent)}.gaps li{margin:2px 0;overflow-wrap:anywhere}
+.annotated{font:12.5px/1.5 ui-monospace,monospace;margin:8px 0}
+.annotated div{display:grid;grid-template-columns:5ch 8ch minmax(0,1fr);gap:0 2ch;border-left:3px solid transparent;scroll-margin:30vh}
+.annotated span{color:var(--soft);text-align:right;user-select:none}
+.annotated code{white-space:pre-wrap;overflow-wrap:anywhere;font-size:inherit}
+.annotated .never{border-color:var(--bad);background:var(--raised)}.annotated .gap{border-color:var(--unknown);background:var(--raised)}
+.annotated p{grid-column:3;margin:0 0 4px;font:600 13px/1.5 system-ui,sans-serif;color:var(--accent)}
+.annotated :target{outline:2px solid var(--accent)}`;
 
 /** Renders each policy's list of places, with links into its annotated source files. */
 export function sourceHtml(rows: readonly CampaignRow[]): string {
@@ -73,5 +73,5 @@ function fileHtml(source: SourceFile, id: string): string {
       const numbers = `<span>${at + 1}</span><span>${runs === undefined ? "" : count(runs)}</span>`;
       return `<div id="${id}-${at + 1}"${mark}>${numbers}<code>${textHtml(text.replaceAll("\t", "  "))}</code>${gap ? `<p>${summaryHtml(gap)}</p>` : ""}</div>`;
     });
-  return `<details${gaps.size > 0 ? " open" : ""}><summary>${textHtml(file)}</summary><div class="source"><div><span>line</span><span>runs</span></div>${lines.join("\n")}</div></details>`;
+  return `<details${gaps.size > 0 ? " open" : ""}><summary>${textHtml(file)}</summary><div class="annotated"><div><span>line</span><span>runs</span></div>${lines.join("\n")}</div></details>`;
 }

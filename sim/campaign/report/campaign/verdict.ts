@@ -1,6 +1,7 @@
 import { countCases } from "../../../engine/contract/account.ts";
 import { shareText } from "../text/account-text.ts";
 import { listedAccounts } from "./accounts.ts";
+import { sourceReports } from "./source-gaps.ts";
 import { listed, shortList } from "../../../engine/check/wording.ts";
 import { groupBy, sumOf } from "../../../engine/kernel/collections.ts";
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
@@ -41,11 +42,17 @@ export function hiddenKindsText(rows: CampaignReport["rows"]): string {
     const names = trialNames(rows, list);
     return names.length === 0 ? [] : [text(shortList(names, NAMES_MAX))];
   };
+  const thresholds = sourceReports(rows).flatMap(({ gaps }) =>
+    gaps.flatMap(({ kind, file, line }) => (kind === "threshold" ? `${file}:${line}` : [])),
+  );
   const limits = [
     ...(kinds.size === 0 ? [] : [`unable to find ${[...kinds].join(" or ")}`]),
     ...about("uncaptured", (data) => `unable to see changes to ${data}`),
     ...about("untestedLimits", (routes) => `no limit was reached or tested for ${routes}`),
     ...about("unreached", (lines) => `the writes at ${lines} never ran`),
+    ...(thresholds.length === 0
+      ? []
+      : [`no run reached the limit at ${shortList([...new Set(thresholds)], NAMES_MAX)}`]),
   ];
   return limits.length === 0 ? "" : `, but ${visible(limits.join(", and "))}`;
 }
