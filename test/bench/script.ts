@@ -1,9 +1,10 @@
 /**
- * The CPU time of scripts: ten calls with default options, a seed of a failover beside one of
+ * The CPU time of scripts: ten calls with default options, a race beside `fc.scheduler`, a seed of a failover beside one of
  * `partition-heal`, and a seed with three programs, and one call of a program.
  */
 import assert from "node:assert/strict";
 import { resolve } from "node:path";
+import * as fc from "fast-check";
 import { program, type Sim, simulate, type SystemSim } from "../../sim/cli/entries/index.ts";
 import { campaignRate, scenario } from "./end-to-end.ts";
 
@@ -53,7 +54,7 @@ async function cpuMsPerSeed(work: () => Promise<unknown>): Promise<string> {
 
 async function printTenCalls(print: (line: string) => void): Promise<void> {
   print("CPU time of ten calls under paxos, with the sweep and 20 seeds. The first row includes compilation");
-  for (const name of ["partition-heal", "crash-restart", "partition-heal"]) {
+  for (const name of ["every-call", "partition-heal", "every-call"]) {
     let runCount = 0;
     const cpuMs = await cpuMsOf(() =>
       simulate({ policy: "paxos", scenario: name, onUnchecked() {} }, (sim) => {
@@ -62,6 +63,38 @@ async function printTenCalls(print: (line: string) => void): Promise<void> {
       }),
     );
     print(`  ${name}: ${(cpuMs / 1000).toFixed(1)} s for ${runCount} runs`);
+  }
+}
+
+interface Store {
+  get(key: string): Promise<unknown>;
+  set(key: string, value: number): Promise<unknown>;
+}
+
+/** Two callers add one to a counter, and the second starts after a pause. */
+async function lostUpdate(store: Store, pause: () => Promise<unknown>): Promise<void> {
+  const add = async (): Promise<unknown> => store.set("n", Number((await store.get("n")) ?? 0) + 1);
+  await Promise.all([add(), pause().then(add)]);
+  assert.equal(await store.get("n"), 2);
+}
+
+async function printRace(print: (line: string) => void): Promise<void> {
+  const onFake = fc.asyncProperty(fc.scheduler(), (scheduler) => {
+    const map = new Map<string, unknown>();
+    const turn = (): Promise<void> => scheduler.schedule(Promise.resolve());
+    const store: Store = {
+      get: (key) => turn().then(() => map.get(key)),
+      set: (key, value) => turn().then(() => void map.set(key, value)),
+    };
+    return scheduler.waitFor(lostUpdate(store, turn));
+  });
+  const script = (sim: Sim): Promise<void> => lostUpdate(sim.node("n1"), () => sim.sleep(100));
+  print("CPU time until a race of two callers is found, shrunk and reported");
+  for (let seed = 1; seed <= ROUNDS; seed++) {
+    const options = { policy: "paxos", scenario: "every-call", seed };
+    const ownMs = await cpuMsOf(() => assert.rejects(simulate(options, script), { actual: 1 }));
+    const fakeMs = await cpuMsOf(() => assert.rejects(fc.assert(onFake, { seed }), /Counterexample/));
+    print(`  round ${seed}: simulate ${ownMs.toFixed(0)} ms, fc.scheduler on a Map ${fakeMs.toFixed(0)} ms`);
   }
 }
 
@@ -90,6 +123,7 @@ async function printProgramCalls(print: (line: string) => void): Promise<void> {
 
 export async function scriptFigures(print: (line: string) => void): Promise<void> {
   await printTenCalls(print);
+  await printRace(print);
   const partitionHeal = scenario("partition-heal");
   print(`CPU time of a seed under ${POLICY}`);
   for (let round = 1; round <= ROUNDS; round++) {

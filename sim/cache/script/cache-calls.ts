@@ -14,6 +14,7 @@ import type { Mutable } from "../../engine/kernel/collections.ts";
 import { WORLD_LANE } from "../../engine/kernel/kernel.ts";
 import type { ScriptLoop } from "../../engine/run/script/script-loop.ts";
 import type { Simulation } from "../../engine/run/simulation.ts";
+import { keysAndDurations } from "./call-durations.ts";
 import {
   dataOf,
   type KeyAccess,
@@ -111,6 +112,7 @@ export class CacheCalls {
               tracked.leader = READS.has(method) ? undefined : request.leader?.();
               tracked.keysResult = failureOfKeys([...accesses.values()]);
             }
+            Object.assign(tracked, keysAndDurations(request, accesses, this.recorder.defaultTtlMs));
             done(settled);
           },
           beforeResponse,

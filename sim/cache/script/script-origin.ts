@@ -43,10 +43,11 @@ export function createScriptOrigin(run: ScriptRun): SimOrigin {
     if (typeof key !== "string") throw new RangeError(`${method}: expected a key, got ${shown(key)}`);
     const { signal } = optionsGiven(method, options, { signal: true });
     signal?.throwIfAborted();
-    const id = `script#${origin().arrivalsUs.length + 1}`;
+    const { arrivalsUs } = origin();
     const step = loop.begin(`${method}(${shown(key)})`, handle[name]);
     const details = `${method}(${[key, ...args].map(valueText).join(", ")})`;
     const progress = calls.announce(step, details, { isRead: name === "get" });
+    progress.tracked.keys = [`origin ${key}`];
     const errorOf = (code: OriginFailure): Error =>
       Object.assign(new Error(`${step.what}: ${REASONS[code]}`), { code });
     return new Promise((resolve, reject) => {
@@ -60,34 +61,40 @@ export function createScriptOrigin(run: ScriptRun): SimOrigin {
           if (!loop.isOver) fail(errorOf(code), isRejected);
         });
       }
-      function respond(value: unknown): void {
+      const respond = (value: unknown): void => progress.afterStall("response", () => deliver(value));
+      function deliver(value: unknown): void {
         loop.end(step);
         progress.ended({ value });
         const lateUs = calls.lateResultUs(step, progress);
         if (lateUs === 0) resolve();
         else loop.setTimer(step.what, handle[name], lateUs / 1000, resolve);
       }
-      const abandon = origin().submit({
-        id,
-        ...work,
-        onEnd(failure) {
-          signal?.removeEventListener("abort", abort);
-          if (loop.isOver) return;
-          if (failure !== null) return failSoon(failure, true);
-          const value = commit();
-          if (isAborted) return;
-          if (!progress.beforeResponse()) return respond(value);
-          loop.schedule(0, () => {
+      const submit = (): (() => void) =>
+        origin().submit({
+          id: `script#${arrivalsUs.length + 1}`,
+          ...work,
+          onEnd(failure) {
+            signal?.removeEventListener("abort", abort);
             if (loop.isOver) return;
-            if (isOriginDown(run)) failSoon("origin-down", false);
-            else respond(value);
-          });
-        },
-      });
+            if (failure !== null) return failSoon(failure, true);
+            const value = commit();
+            if (isAborted) return;
+            if (!progress.beforeResponse()) return respond(value);
+            loop.schedule(0, () => {
+              if (loop.isOver) return;
+              if (isOriginDown(run)) failSoon("origin-down", false);
+              else respond(value);
+            });
+          },
+        });
       let isAborted = false;
+      let abandon: (() => void) | undefined;
+      progress.afterStall("before", () => {
+        if (!isAborted) abandon = submit();
+      });
       function abort(): void {
         isAborted = true;
-        abandon();
+        abandon?.();
         fail(signal?.reason as Error, false);
       }
       signal?.addEventListener("abort", abort, { once: true });

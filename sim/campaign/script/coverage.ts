@@ -10,21 +10,21 @@ export interface UntriedFault {
   readonly call: string;
   /** Where the call is made, as `file:line`. Empty if that is unknown. */
   readonly source: string;
-  readonly outcome: "fails" | "loses its response" | "is late" | "meets a stream gap";
+  readonly outcome: "fails" | "loses its response" | "is late" | "meets a stream gap" | "is overtaken" | `outlasts ${string}`;
   readonly reason: string;
 }
 
 /** The result of `simulate()` when it has a scenario. */
 export interface SimulationCoverage {
-  /** A phrase such as "31 of 33 single faults". */
+  /** A phrase such as "31 of 33 single faults, 6 of 6 orders, 2 of 2 durations". */
   readonly summary: string;
   /**
    * How many of the faults, injected one per run, had their intended effect in a run that passed: the call
-   * failed, lost its response or was late.
+   * failed, lost its response or was late, was overtaken or outlasted a duration.
    */
   readonly covered: number;
   /**
-   * The number of faults to try, one per run: three for each call and query, and one for each timer. It
+   * The number of faults to try, one per run: three for each call and query, and one for each timer, plus the orders and durations. It
    * includes those that could not be injected.
    */
   readonly total: number;
@@ -41,12 +41,24 @@ export const NO_SWEEP: SimulationCoverage = Object.freeze({
 /** One outcome of one call. Calls with the same `place` are made by the same code. */
 export type SweptCase = CaseResult & Omit<UntriedFault, "reason"> & { readonly place: string };
 
-const NOUN = "single faults";
 const PLACES_SHOWN = 5;
+
+/** Splits the cases by their search. Orders and durations are left out if the script has none. */
+function accountsOf(all: readonly SweptCase[]): { noun: string; cases: readonly SweptCase[] }[] {
+  const byNoun = groupBy(all, ({ outcome }): string =>
+    outcome === "is overtaken" ? "orders" : outcome.startsWith("outlasts") ? "durations" : "single faults",
+  );
+  return [...new Set(["single faults", ...byNoun.keys()])].map((noun) => ({
+    noun,
+    cases: byNoun.get(noun) ?? [],
+  }));
+}
 
 export function coverageOf(cases: readonly SweptCase[]): SimulationCoverage {
   return {
-    summary: shareText({ noun: NOUN, cases }),
+    summary: accountsOf(cases)
+      .map((account) => shareText(account))
+      .join(", "),
     covered: countCases(cases, "tested"),
     total: cases.length,
     untried: cases.flatMap(({ call, source, outcome, reason }) =>
@@ -57,14 +69,14 @@ export function coverageOf(cases: readonly SweptCase[]): SimulationCoverage {
 
 /** Warns about the outcomes that no call from a place has had. Completes "simulate() did not check ...". */
 export function coverageWarnings(swept: readonly SweptCase[], status: CaseResult["status"]): string[] {
+  return accountsOf(swept).flatMap(({ noun, cases }) => warningsOf(noun, cases, status));
+}
+
+function warningsOf(noun: string, swept: readonly SweptCase[], status: CaseResult["status"]): string[] {
   const outcomes = Array.from(groupBy(swept, ({ place, outcome }) => place + outcome).values(), bestOf);
   const cases = Array.from(groupBy(outcomes, ({ place, reason }) => `${place}${reason}`).values(), (same) => {
     const name = `${same[0].source} ${same[0].call}: ${same.map(({ outcome }) => outcome).join(", ")}`;
     return { ...same[0], name: `\n  ${outputText(name.trim())}`, count: same.length };
   });
-  return reasonTexts(
-    { noun: NOUN, cases },
-    status,
-    (title, names) => title + shortList(names, PLACES_SHOWN, ""),
-  );
+  return reasonTexts({ noun, cases }, status, (title, names) => title + shortList(names, PLACES_SHOWN, ""));
 }

@@ -1,4 +1,4 @@
-/** Repeats a check of a script until it passes or its time is up. */
+/** Repeats a check of a script until it passes or its time is up. Injected stalls do not count as time. */
 import type { ScriptLoop, ScriptStep } from "../../engine/run/script/script-loop.ts";
 
 export interface Polling {
@@ -21,8 +21,7 @@ export async function pollUntilPassed<T>(
   check: () => T | Promise<T>,
   { timeoutMs, intervalMs }: Polling,
 ): Promise<T> {
-  const { kernel } = loop;
-  const untilUs = kernel.nowUs + Math.round(timeoutMs * 1000);
+  const untilUs = loop.testNowUs + Math.round(timeoutMs * 1000);
   const hangingAfterMs = Math.min(HANGING_AFTER_MS.max, Math.max(HANGING_AFTER_MS.min, timeoutMs / 4));
   let passed: { readonly result: T } | undefined;
   let failed: { readonly error: unknown } | undefined;
@@ -44,11 +43,11 @@ export async function pollUntilPassed<T>(
   function attempt(): Promise<boolean> {
     return new Promise<boolean>((resolve) => {
       const openBefore: ReadonlySet<ScriptStep> = new Set(loop.openSteps());
-      const watchdog = loop.schedule(hangingAfterMs, abandon);
+      const cancelWatchdog = loop.setTestLimit(hangingAfterMs, abandon);
       let isWaiting = true;
       function stopWaiting(hasEnded: boolean): void {
         isWaiting = false;
-        kernel.cancel(watchdog);
+        cancelWatchdog();
         if (!loop.isOver) resolve(hasEnded);
       }
       function abandon(): void {
@@ -67,12 +66,12 @@ export async function pollUntilPassed<T>(
   }
 
   for (;;) {
-    const startUs = kernel.nowUs;
+    const startUs = loop.testNowUs;
     const hasEnded = passed !== undefined || (await attempt());
     if (passed !== undefined) return passed.result;
-    if ((hasEnded ? kernel.nowUs : startUs) >= untilUs)
+    if ((hasEnded ? loop.testNowUs : startUs) >= untilUs)
       throw failed === undefined ? noAttemptEnded(loop, timeoutMs) : failed.error;
-    const pauseMs = Math.min(intervalMs, (untilUs - kernel.nowUs) / 1000);
+    const pauseMs = Math.min(intervalMs, (untilUs - loop.testNowUs) / 1000);
     if (hasEnded) await loop.sleep("sim.eventually()", pollUntilPassed, pauseMs);
   }
 }

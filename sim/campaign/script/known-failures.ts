@@ -128,7 +128,8 @@ function hitCalls({
 }: FailedRun): { call: string; result: KnownFailure["result"] }[] {
   const endsUs = outcome.record.plan.faults.map(({ endMs }) => 1000 * endMs);
   const disturbed = calls.filter(
-    ({ startUs, end }) => end?.result !== "ok" || endsUs.some((us) => startUs < us && us <= end.atUs),
+    ({ startUs, end, isTestWait }) =>
+      isTestWait !== true && (end?.result !== "ok" || endsUs.some((us) => startUs < us && us <= end.atUs)),
   );
   return [...happened, ...disturbed].flatMap(({ call, nth }) =>
     call === undefined

@@ -61,13 +61,27 @@ export async function runListedFaults(
   return isTested ? null : whyUntested(first);
 }
 
-const hasTested = ({ missed, hasFailed }: FinishedRun): boolean => missed.length === 0 && !hasFailed;
+const hasTested = (run: FinishedRun): boolean =>
+  run.missed.length === 0 && !run.hasFailed && absentUntil(run) === undefined;
 
-function whyUntested({ missed: [fault], calls }: FinishedRun): string {
+/** Finds a call that a stall waits for, but that the script no longer makes. */
+const absentUntil = ({ happened, calls }: FinishedRun): PlacedFault["until"] =>
+  happened.find(({ until }) => until !== undefined && findCall(calls, until) === undefined)?.until;
+
+function whyUntested(run: FinishedRun): string {
+  const { calls } = run;
+  const [fault] = run.missed;
+  const until = absentUntil(run);
+  if (until !== undefined)
+    return `the option faults has a stall until ${anchorText(until)}, but that call no longer happens`;
   if (fault === undefined) return "every run with the listed faults ended with a known failure";
   const anchor = fault.call === undefined ? undefined : { call: fault.call, nth: fault.nth };
   if (anchor !== undefined && findCall(calls, anchor) === undefined) {
-    const names = shortList([...new Set(calls.map(({ call }) => call))], CALLS_SHOWN_MAX) || "none";
+    const names =
+      shortList(
+        [...new Set(calls.flatMap(({ call, isTestWait }) => (isTestWait === true ? [] : call)))],
+        CALLS_SHOWN_MAX,
+      ) || "none";
     return `the option faults has a fault at ${anchorText(anchor)}, but that call no longer happens.\nThe calls that do happen: ${names}`;
   }
   const place = anchor === undefined ? "" : ` at ${anchorText(anchor)}`;

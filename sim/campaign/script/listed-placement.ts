@@ -4,7 +4,7 @@
  */
 import { groupBy } from "../../engine/kernel/collections.ts";
 import type { Outgoing } from "../../engine/world/moments.ts";
-import { keepsItsTimes, LATE, type Moment, type PlacedFault, RUN_WIDE_KINDS } from "./placed-fault.ts";
+import { keepsItsTimes, LATE, type Moment, type PlacedFault, RUN_WIDE_KINDS, STALL } from "./placed-fault.ts";
 import type { Placement, ScenarioFaults } from "./scenario-faults.ts";
 import { anchorKey, type TrackedCall } from "./tracked-call.ts";
 
@@ -27,13 +27,21 @@ export class ListedPlacement implements Placement {
 
   at(call: TrackedCall, now: Moment, message?: Outgoing): boolean {
     const listed = this.byAnchor.get(anchorKey(call)) ?? [];
-    const due = listed.filter(({ kind, moment = "before" }) => kind !== LATE && moment === now);
+    const due = listed.filter(
+      ({ kind, moment = "before" }) => kind !== LATE && kind !== STALL && moment === now,
+    );
     for (const placed of due) this.start(placed, message);
     return due.length > 0;
   }
 
   lateMs(call: TrackedCall): number {
     return this.byAnchor.get(anchorKey(call))?.find(({ kind }) => kind === LATE)?.lastsMs ?? 0;
+  }
+
+  stallAt(call: TrackedCall, now: Moment): PlacedFault | undefined {
+    return this.byAnchor
+      .get(anchorKey(call))
+      ?.find(({ kind, moment = "before" }) => kind === STALL && moment === now);
   }
 
   private start(placed: PlacedFault, message?: Outgoing): void {

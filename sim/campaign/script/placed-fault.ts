@@ -11,7 +11,7 @@ import { didYouMean, oneOf } from "../../engine/text/suggest.ts";
 import { type Fault, faultKind, faultKinds } from "../../engine/world/faults/index.ts";
 import { DURATION_MS_MAX, wholeMicros } from "../../engine/world/quantities/quantity-text.ts";
 import { startingAt } from "./movable-faults.ts";
-import type { MessageEffect } from "./tracked-call.ts";
+import type { CallAnchor, MessageEffect } from "./tracked-call.ts";
 
 const MOMENTS = ["before", "last-message", "response", "after"] as const;
 export type Moment = (typeof MOMENTS)[number];
@@ -42,10 +42,12 @@ export interface PlacedFault {
   /**
    * A kind of fault, `late` for a timer or the result of a query, or `provider-trouble` for the random
    * failures of external providers. `stream-gap` breaks the streams of `followChanges`, and `same-start`
-   * starts all programs in the same millisecond.
+   * starts all programs in the same millisecond. `stall` holds back one step.
    */
   readonly kind: string;
   readonly lastsMs?: number | undefined;
+  /** Ends a `stall` as soon as this other call has ended. */
+  readonly until?: CallAnchor | undefined;
   /**
    * The other fields of this kind of fault, as written in a plan. A fault that has `startMs` and `endMs`
    * happens at those times instead of being timed relative to a call.
@@ -56,6 +58,7 @@ export interface PlacedFault {
 export type FaultPlace = Pick<PlacedFault, "call" | "nth" | "moment" | "afterMs">;
 
 export const LATE = "late";
+export const STALL = "stall";
 export const PROVIDER_TROUBLE = "provider-trouble";
 export const SAME_START = "same-start";
 export const STREAM_GAP = "stream-gap";
@@ -145,13 +148,27 @@ function placeProblem(placed: PlacedFault): string | undefined {
   return undefined;
 }
 
+function stallProblem(placed: PlacedFault): string | undefined {
+  const { call, moment = "before", until, kind: _kind, nth: _nth, lastsMs: _lastsMs, ...others } = placed;
+  const [unknown] = Object.keys(others);
+  if (unknown !== undefined) return `${unknown}: a stall has only call, nth, moment, until and lastsMs`;
+  if (call === undefined) return "call: expected the call or timer that is stalled";
+  if (moment !== "before" && moment !== "response")
+    return `moment: expected before or response, got ${shown(moment)}`;
+  if (until === undefined) return undefined;
+  if (until?.call === undefined) return `until: expected { call, nth }, got ${shown(until)}`;
+  const problem = placeProblem({ ...until, kind: STALL, lastsMs: 0 });
+  return problem && `until.${problem}`;
+}
+
 function kindProblem(placed: PlacedFault, plan: Plan): string | undefined {
   const { kind, call, effect } = placed;
   if (RUN_WIDE_KINDS.includes(kind) || kind === STREAM_GAP) return undefined;
+  if (kind === STALL) return stallProblem(placed);
   if (kind === LATE) return call === undefined ? "call: expected the timer or query that is late" : undefined;
   const schema = faultKind(kind)?.faultSchema;
   if (schema === undefined) {
-    const kinds = [...faultKinds.map((each) => each.kind), LATE, STREAM_GAP, ...RUN_WIDE_KINDS];
+    const kinds = [...faultKinds.map((each) => each.kind), LATE, STALL, STREAM_GAP, ...RUN_WIDE_KINDS];
     const meant = typeof kind === "string" ? didYouMean(kind, kinds) : "";
     return `kind: expected ${oneOf("faults", kinds)}, got ${shown(kind)}${meant}`;
   }

@@ -1,5 +1,5 @@
 /**
- * Decides which runs a script gets: each single fault in turn and then random faults, or only the faults that
+ * Decides which runs a script gets: other orders, each single fault, each duration and then random faults, or only the faults that
  * the user has listed.
  */
 import { missingEvidence, withRequested } from "../../engine/contract/run-evidence.ts";
@@ -13,7 +13,9 @@ import {
   type SweptCase,
 } from "./coverage.ts";
 import { warnOnce } from "../testing/warn-once.ts";
+import { Durations } from "./durations.ts";
 import { runListedFaults } from "./listed-faults.ts";
+import { tryOrders } from "./orders.ts";
 import type { PlacedFault } from "./placed-fault.ts";
 import type { Script } from "./script-driver.ts";
 import { errorOfBrokenRun, errorOfFailedRun } from "./script-failure.ts";
@@ -22,11 +24,16 @@ import { type FinishedRun, ScriptRunner } from "./script-runner.ts";
 import type { RunRequest, ScriptSetup } from "./script-target.ts";
 import { shrinkFaults } from "./shrink-faults.ts";
 import { SingleFaults } from "./single-faults.ts";
+import type { StallSearch } from "./stall-search.ts";
 import { Sweep } from "./sweep.ts";
 import { anchorText } from "./tracked-call.ts";
 import { assertionFeature, neverHappened } from "../search/assertion-tally.ts";
 import { declarationsIn } from "../../engine/files/find-assertions.ts";
 import { takeTurn } from "../../engine/run/turn.ts";
+
+const STALL_MS_MAX = 3_600_000;
+/** The default limit of runs for orders, and again for durations. */
+const STALL_RUNS_MAX = 40;
 
 /**
  * @param unchecked receives a description of each thing that the runs could not check
@@ -96,26 +103,34 @@ export async function runScript<Api>(
 }
 
 /**
- * Tries each single fault in turn. All these runs use the first seed, so that the `seed` option can repeat
+ * Tries the orders, single faults and durations. All these runs use the first seed, so that the `seed` option can repeat
  * their failures.
  */
 async function sweep<Api>(runner: ScriptRunner<Api>): Promise<SweptCase[] | undefined> {
   const { setup } = runner;
-  const { sweepRunsMax } = setup.options;
+  const { sweepRunsMax, stallMsMax = STALL_MS_MAX, timerLateMsMax } = setup.options;
   if (setup.scenario.faults.length === 0 || sweepRunsMax === 0) return undefined;
   const seed = setup.seeds.first;
   const singleFaults = new SingleFaults(setup.scenario, setup.planFor(seed), timerLateMsMaxOf(setup));
-  return new Sweep(singleFaults, (faults) =>
+  const run: StallSearch["run"] = (faults, isExcused) =>
+    passingRun(runner, { seed, faults, isSweep: true }, faults, isExcused);
+  const faultFree = await run([]);
+  const search = { faultFree, run, stallMsMax, runsMax: sweepRunsMax ?? STALL_RUNS_MAX };
+  // Orders come first, because their runs are the shortest and their failures the simplest.
+  const orders = stallMsMax === 0 ? [] : await tryOrders(search);
+  const swept = await new Sweep(singleFaults, (faults) =>
     passingRun(
       runner,
       { seed, faults: faults.map(({ exact }) => exact), isSweep: true },
       faults.map(({ placed }) => placed),
     ),
-  ).cover(seed, sweepRunsMax);
+  ).cover(faultFree, sweepRunsMax);
+  const durations = stallMsMax === 0 ? [] : await new Durations(search, timerLateMsMax).cover();
+  return [...swept, ...orders, ...durations];
 }
 
 /**
- * Runs the script once, and returns the run if it passes or its failure is known.
+ * Runs the script once, and returns the run if it passes or its failure is known or excused.
  * @param listed the run's faults, in the form to show in a failure message
  * @throws SimulationFailure if the run fails
  */
@@ -123,6 +138,7 @@ async function passingRun<Api>(
   runner: ScriptRunner<Api>,
   request: RunRequest,
   listed?: readonly PlacedFault[],
+  isExcused?: (failed: FinishedRun) => boolean,
 ): Promise<FinishedRun> {
   const { setup } = runner;
   let run: FinishedRun;
@@ -133,7 +149,7 @@ async function passingRun<Api>(
     throw errorOfBrokenRun(setup, error, request.seed);
   }
   runner.known.hasPassingRun ||= !run.hasFailed;
-  if (!run.hasFailed) return run;
+  if (!run.hasFailed || isExcused?.(run) === true) return run;
   if (setup.options.faults !== undefined) {
     if (runner.known.accept(run)) return run;
     throw await errorOfFailedRun(runner, run, listed);

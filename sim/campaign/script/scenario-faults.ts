@@ -14,13 +14,15 @@ import type { Simulation } from "../../engine/run/simulation.ts";
 import { type Fault, kindOfFault } from "../../engine/world/faults/index.ts";
 import { withLeader } from "../../engine/world/faults/leader-faults.ts";
 import type { Outgoing } from "../../engine/world/moments.ts";
+import { MessageHold } from "../../engine/world/network/message-hold.ts";
 import { waitsForStep } from "../report/run/fault-times.ts";
 import { ChangeStreams } from "./change-streams.ts";
 import { LateTimers } from "./late-timers.ts";
 import { fitsBudget, isTimedByUser } from "./movable-faults.ts";
 import { faultOf, LATE, type Moment, placedAt, type PlacedFault, STREAM_GAP } from "./placed-fault.ts";
+import { Stalls } from "./stalls.ts";
 import type { Timeline } from "./timeline.ts";
-import type { CallDescription, TrackedCall } from "./tracked-call.ts";
+import type { CallDescription, PendingDuration, TrackedCall } from "./tracked-call.ts";
 
 export interface Placement {
   /**
@@ -37,6 +39,7 @@ export interface Placement {
   at(call: TrackedCall, moment: Moment, message?: Outgoing): boolean;
   /** How late a timer fires, or the result of a query arrives. */
   lateMs(call: TrackedCall): number;
+  stallAt?(call: TrackedCall, moment: Moment): PlacedFault | undefined;
 }
 
 interface FaultRun {
@@ -58,10 +61,13 @@ export class ScenarioFaults {
    * at that call, since that work may have made them.
    */
   readonly writesAfterCalm: TrackedCall[] = [];
+  /** The timers of the script and of its programs that could run out during a stall. */
+  readonly timers: PendingDuration[] = [];
   isCalm = false;
   readonly run: FaultRun;
   readonly streams: ChangeStreams;
   private readonly placement: Placement;
+  private readonly stalls: Stalls;
   private readonly started: PlacedFault[] = [];
   /** The faults that keep their planned times, and have not begun yet. */
   private readonly upcoming: Set<Fault>;
@@ -94,7 +100,19 @@ export class ScenarioFaults {
       else if (!faults.own.has(fault)) this.active.add(fault);
     };
     simulation.observed.onStopScheduled = (stop) => this.stops.push(stop);
-    loop.latenessUs = (timer) => this.timerWaitUs(timer);
+    this.stalls = new Stalls(loop, timeline);
+    loop.onTimerDue = (timer, fire) => this.timerDue(timer, fire);
+    loop.onTimerUnused = ({ step, startUs, delayMs }, isCleared) => {
+      if (WAIT_OF_TEST.test(step.what) && step.isRaced !== true) return;
+      const kind = (isCleared && step.isRepeating !== true) || step.isRaced === true ? "timeout" : "expiry";
+      this.timers.push({
+        kind,
+        name: step.what,
+        ms: delayMs,
+        fromUs: startUs,
+        untilUs: simulation.kernel.nowUs,
+      });
+    };
   }
 
   /**
@@ -124,6 +142,7 @@ export class ScenarioFaults {
     if (!this.isCalm) this.wasBusyAtCalm = [...loop.openSteps()].some(({ what }) => !WAIT_OF_TEST.test(what));
     this.isCalm = true;
     faults.stopAll();
+    this.stalls.endAll();
     for (const fault of faults.all) if (waitsForStep(fault)) fault.endMs = Math.min(fault.endMs, this.nowMs);
     for (const stop of this.stops.splice(0)) {
       if (stop.due <= kernel.nowUs) continue;
@@ -177,7 +196,21 @@ export class ScenarioFaults {
    * @returns whether a fault may begin in the next event
    */
   at(call: TrackedCall, moment: Moment, message?: Outgoing): boolean {
+    if (moment === (call.caller === undefined ? "after" : "response")) this.stalls.callEnded(call);
+    if (message?.hold !== undefined && this.stallAt(call, moment) !== undefined) {
+      const hold = new MessageHold(this.run.simulation.kernel);
+      message.hold(hold);
+      this.afterStall(call, moment, () => hold.release());
+    }
     return !this.isCalm && this.placement.at(call, moment, message);
+  }
+
+  /** Calls `resume` when the call's stall at this moment has ended, or at once if it has none. */
+  afterStall(call: TrackedCall, moment: Moment, resume: () => void): void {
+    const placed = this.stallAt(call, moment);
+    if (placed === undefined) return resume();
+    this.started.push(placed);
+    this.stalls.start(call, placed, resume);
   }
 
   /** How many microseconds a timer that is due, or the result of a query, is late. */
@@ -250,6 +283,10 @@ export class ScenarioFaults {
     return true;
   }
 
+  private stallAt(call: TrackedCall, moment: Moment): PlacedFault | undefined {
+    return this.isOpen ? this.placement.stallAt?.(call, moment) : undefined;
+  }
+
   private senderOf({ call, nth = 1, moment }: PlacedFault): string {
     const tracked = this.calls.findLast((each) => each.call === call && each.nth === nth);
     return (moment === "response" ? tracked?.machine : tracked?.caller) ?? "";
@@ -264,18 +301,28 @@ export class ScenarioFaults {
     faults.startInBackground(fault);
   }
 
-  private timerWaitUs(timer: DueTimer): number {
-    const { step, delayMs } = timer;
-    const { nowUs } = this.run.simulation.kernel;
-    if (delayMs === 0) return 0;
-    // Inject no delay into the test's own waits, such as `sim.sleep`. They fire late only if they must stay
-    // behind a delayed timer of the application.
-    const call = step.what.startsWith("sim.")
-      ? undefined
-      : this.track({ kind: "timer", call: step.what, at: step });
-    const waitUs = this.lateTimers.waitUs(timer, nowUs, call === undefined ? 0 : this.lateUs(call));
-    if (call !== undefined) call.end = { atUs: nowUs + waitUs, result: "ok" };
-    if (waitUs > 0) this.run.timeline.lateTimer(step, waitUs);
+  private timerDue(timer: DueTimer, fire: (lateUs: number) => void): void {
+    const { step, delayMs, startUs } = timer;
+    const isSleep = step.what.startsWith("sim.sleep(") && step.isRaced !== true;
+    if (delayMs === 0 && !isSleep) return fire(0);
+    const isTestWait = WAIT_OF_TEST.test(step.what);
+    if (step.what.startsWith("sim.") && !isTestWait) return fire(this.timerWaitUs(timer, 0));
+    const call = this.track({ kind: "timer", call: step.what, at: step });
+    Object.assign(call, { isSleep, isTestWait, setUs: startUs });
+    // A stall may come with another fault, such as the pause of a lock's node.
+    if (this.placement.stallAt !== undefined) this.at(call, "before");
+    this.afterStall(call, "before", () => {
+      // Apart from stalls, a wait of the test is late only if it must stay behind a timer of the application.
+      const waitUs = delayMs === 0 ? 0 : this.timerWaitUs(timer, isTestWait ? 0 : this.lateUs(call));
+      call.end = { atUs: this.run.simulation.kernel.nowUs + waitUs, result: "ok" };
+      this.stalls.callEnded(call);
+      fire(waitUs);
+    });
+  }
+
+  private timerWaitUs(timer: DueTimer, lateUs: number): number {
+    const waitUs = this.lateTimers.waitUs(timer, this.run.simulation.kernel.nowUs, lateUs);
+    if (waitUs > 0) this.run.timeline.lateTimer(timer.step, waitUs);
     return waitUs;
   }
 }

@@ -15,6 +15,8 @@ export interface CallProgress {
    * then
    */
   readonly beforeResponse: () => boolean;
+  /** Calls `resume` when a stall at this moment has ended, or at once if there is none. */
+  readonly afterStall: (moment: "before" | "response", resume: () => void) => void;
   /** @param isRejected whether the call is known to have had no effect */
   readonly ended: (settled: Settled, isRejected?: boolean) => void;
 }
@@ -63,6 +65,7 @@ export class ScriptCalls {
     return {
       tracked,
       beforeResponse: () => faults.at(tracked, "response"),
+      afterStall: (moment, resume) => faults.afterStall(tracked, moment, resume),
       ended(settled, isRejected = false) {
         const result = "value" in settled ? "ok" : isRejected ? "rejected" : "indeterminate";
         tracked.end = { atUs: loop.kernel.nowUs, result, text: record(settled) };
@@ -97,7 +100,7 @@ export class ScriptCalls {
       this.requireOpen(what);
       if (loop.isOver) return;
       const progress = this.announce(step, details, { machine, isRead });
-      request.send((settled) => {
+      const finish = (settled: Settled): void => {
         progress.ended(settled, "error" in settled && request.isRejection?.(settled.error));
         loop.end(step);
         if (loop.isOver) return;
@@ -106,7 +109,10 @@ export class ScriptCalls {
         // The error's own stack ends in the kernel, and would not show which line of the script failed.
         if (request.isSystemError(error)) error.stack = [String(error), ...framesOf(step)].join("\n");
         reject(error);
-      }, progress);
+      };
+      progress.afterStall("before", () =>
+        request.send((settled) => progress.afterStall("response", () => finish(settled)), progress),
+      );
     });
   }
 }

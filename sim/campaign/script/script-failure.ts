@@ -12,7 +12,7 @@ import { renderViolation } from "../report/run/certificate.ts";
 import { timelineLines } from "../report/run/script-timeline.ts";
 import { plainPage } from "../report/text/page.ts";
 import { type KnownFailure, knownFailuresOf } from "./known-failures.ts";
-import { faultListText, type PlacedFault, sourceText } from "./placed-fault.ts";
+import { faultListText, type PlacedFault, sourceText, STALL } from "./placed-fault.ts";
 import { type FinishedRun, SCRIPT, type ScriptRunner } from "./script-runner.ts";
 import type { ScriptSetup } from "./script-target.ts";
 import { blameText } from "./fault-blame.ts";
@@ -51,6 +51,8 @@ export async function errorOfFailedRun<Api>(
   lines.push(...timelineLines(notes.timeline?.rows() ?? []), ...(notes.failureLines?.() ?? []));
   if (faults !== undefined && faults !== options.faults)
     lines.push(await regressionText(runner, run, faults), "");
+  if (options.faults === undefined && faults?.some(({ kind }) => kind === STALL) === true)
+    lines.push("A stall holds back one caller. If your code may assume a limit on that, set stallMsMax.", "");
   const knownFailures = knownFailuresOf(run);
   if (options.faults === undefined && faults !== undefined && faults.length > 0)
     lines.push(

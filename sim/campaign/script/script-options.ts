@@ -18,9 +18,14 @@ export interface ScriptOptions extends ScriptLimits {
   readonly scenario?: ScenarioGiven | undefined;
   /**
    * The most runs to spend on trying each single fault in turn. 0 skips those runs. Default: seven for each
-   * call and timer, at least 70 and at most 150.
+   * call and timer, at least 70 and at most 150. Orders and durations each get as many runs again, by default 40.
    */
   readonly sweepRunsMax?: number | undefined;
+  /**
+   * The longest that a step is stalled, to try another order or to let a duration run out. 0 tries neither.
+   * Default: an hour.
+   */
+  readonly stallMsMax?: number | undefined;
   /**
    * The list of faults that a failure has printed. Only these faults are injected. The test fails as untested
    * if one no longer happens.
@@ -74,6 +79,7 @@ const TIMER_LATE_MS_MAX = 2000;
 const OPTIONS: Readonly<Record<keyof ScriptOptions, true>> = {
   scenario: true,
   sweepRunsMax: true,
+  stallMsMax: true,
   faults: true,
   variations: true,
   knownFailures: true,
@@ -98,7 +104,15 @@ export function checkedOptions<Options extends ScriptOptions>(
 ): Options {
   const known = { ...own, ...OPTIONS } as Record<keyof Options, true>;
   const options = optionsGiven("simulate", given, known) as Options;
-  for (const name of ["seed", "limitMs", "stepsMax", "sweepRunsMax", "variations", "timerLateMsMax"] as const)
+  for (const name of [
+    "seed",
+    "limitMs",
+    "stepsMax",
+    "sweepRunsMax",
+    "stallMsMax",
+    "variations",
+    "timerLateMsMax",
+  ] as const)
     requireWholeNumber(name, options[name]);
   const { report = false } = options;
   if (report !== false && typeof report !== "string")

@@ -66,7 +66,7 @@ const LATE_MS_MIN = 50;
 const OUTCOMES: readonly CallOutcome[] = ["fails", "loses its response", "is late"];
 const MEETS_GAP = "meets a stream gap";
 
-const LEFT = {
+export const LEFT = {
   runs: notTested("the sweep reached its limit of runs (raise sweepRunsMax)"),
   budget: notTested("the scenario's budget allows no further fault at that moment"),
   gone: notTested("the call did not happen when the script ran again (create its state inside the script)"),
@@ -105,8 +105,10 @@ export class Sweep {
     this.run = run;
   }
 
-  async cover(seed: number, givenRunsMax: number | undefined): Promise<SweptCase[]> {
-    const { calls, notes } = await this.run([]);
+  async cover(
+    { calls, notes, request: { seed } }: FinishedRun,
+    givenRunsMax: number | undefined,
+  ): Promise<SweptCase[]> {
     const listed = calls.filter((call) => this.isListed(call));
     const siteCounts = this.countSites(calls);
     const first = new Set(listed.filter((call) => this.isNewPath(this.pathOf(call))));
@@ -170,7 +172,8 @@ export class Sweep {
    * Whether to try faults on a call. Only successful calls qualify, because a failed one has no effect or
    * response to lose.
    */
-  private isListed({ kind, end, isTrackedOnWire }: TrackedCall): boolean {
+  private isListed({ kind, end, isTrackedOnWire, isTestWait }: TrackedCall): boolean {
+    if (isTestWait === true) return false;
     return end?.result === "ok" && isTrackedOnWire !== true && (kind !== "timer" || this.faults.delaysTimers);
   }
 
@@ -288,6 +291,7 @@ export class Sweep {
     const fromUs = kind === "late" || moment !== undefined ? (usual.end?.atUs ?? 0) : usual.startUs;
     const lengthsMs = new Map<string, number>();
     for (const call of calls) {
+      if (call.isTestWait === true) continue;
       const afterMs = wholeMicros(((call.end?.atUs ?? Infinity) - fromUs) / 1000 + 0.01);
       const isDuringDelay =
         call !== late && call.end?.result === "ok" && afterMs > 0 && afterMs < candidate.lastsMs;
@@ -325,7 +329,7 @@ export class Sweep {
 }
 
 /** Names a script's call by its method only, because one line may use many keys and nodes. */
-const methodOf = ({ call, caller, at }: TrackedCall): string =>
+export const methodOf = ({ call, caller, at }: TrackedCall): string =>
   caller === undefined && siteLines(at).length > 0 ? call.replace(/[( ].*/s, "") : namelessText(call);
 
 /** A call for several keys has failed if one of its keys has. */

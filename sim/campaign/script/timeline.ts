@@ -54,6 +54,12 @@ export class Timeline {
       );
   }
 
+  /** @returns a function that records the end of the stall */
+  stall(what: string, at: Entry["at"]): () => void {
+    const entry = this.add({ kind: "fault", what: `stall ${what}`, at: at ?? {} });
+    return () => void Object.assign(entry, { endUs: this.kernel.nowUs });
+  }
+
   lateTimer(at: ScriptStep, lateUs: number): void {
     this.add({ kind: "timer", what: at.what, at, endUs: this.kernel.nowUs + lateUs });
   }

@@ -65,6 +65,43 @@ export interface TrackedCall extends CallDescription {
   isTrackedOnWire?: boolean;
   /** True for a call of a program's export. */
   isExport?: boolean;
+  /** True for the timer of a `sim.sleep`. */
+  isSleep?: boolean;
+  /** True for all waits of `sim`, including the pauses of `sim.eventually`. They show that a caller is active. */
+  isTestWait?: boolean;
+  /** When a timer was set. */
+  setUs?: number;
+  /** For a call between programs, the script's call that it serves. */
+  owner?: TrackedCall | undefined;
+  /** The keys or tables that the call uses, if they are known. */
+  keys?: readonly string[] | undefined;
+  /** The keys whose earlier TTL or lease the call has ended. */
+  resetKeys?: readonly string[];
+  durations?: readonly Duration[];
+  /** Set if the call was stalled. `hasMetCall` says whether the call that it waited for ended in time. */
+  stall?: { readonly fromUs: number; readonly untilUs: number; readonly hasMetCall: boolean };
+}
+
+export interface Duration {
+  /** A `timeout` limits a wait. An `expiry` ends some state, and so does a `lease` unless it is renewed. */
+  readonly kind: "expiry" | "lease" | "timeout";
+  /** A phrase such as "a TTL of 500 ms". */
+  readonly name: string;
+  readonly ms: number;
+  readonly keys?: readonly string[] | undefined;
+}
+
+/** A duration with the period in which it was pending. */
+export interface PendingDuration extends Duration {
+  readonly fromUs: number;
+  /** When it was cancelled, replaced or released. */
+  readonly untilUs: number;
+  /** The call that started it. Undefined for a timer. */
+  readonly call?: TrackedCall;
+}
+
+export function ttlDuration(ms: number, keys: Duration["keys"]): Duration {
+  return { kind: "expiry", name: `a TTL of ${ms} ms`, ms, keys };
 }
 
 export interface CallEnd {

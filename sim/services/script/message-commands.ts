@@ -153,7 +153,11 @@ function waitCommands({
     );
     loop.expectAwait(step);
     return new Promise((resolve, reject) => {
-      const cancel = loop.startTimer(step, waitMs, () => {
+      const untilUs = loop.testNowUs + Math.round(waitMs * 1000);
+      let cancel = loop.startTimer(step, waitMs, function expire() {
+        // The time of an injected stall does not count.
+        const leftMs = (untilUs - loop.testNowUs) / 1000;
+        if (leftMs > 0) return void (cancel = loop.startTimer(loop.reopen(step), leftMs, expire));
         stop();
         reject(timeout);
       });

@@ -3,14 +3,28 @@
  * one.
  */
 import type { ScriptRun } from "../../campaign/script/script-target.ts";
-import type { CallDescription, CallEnd, TrackedCall } from "../../campaign/script/tracked-call.ts";
+import {
+  type CallDescription,
+  type CallEnd,
+  type TrackedCall,
+  ttlDuration,
+} from "../../campaign/script/tracked-call.ts";
 import type { Outgoing } from "../../engine/world/moments.ts";
 import type { ProviderSettings } from "../backends/trouble.ts";
-import type { LiveCall } from "../calls/live-call.ts";
+import { type LiveCall, operationOf } from "../calls/live-call.ts";
 import type { Definition } from "../machine-file/assemble.ts";
 import type { ServiceHost } from "../machine-file/service-host.ts";
 import { isWrite, nameOf, RESPONSE } from "../trials/faults/points.ts";
 import type { Site } from "../trials/site.ts";
+import { recordTimers, ttlMsOf } from "./program-durations.ts";
+
+function keysAndDurations({ to, request, answer }: LiveCall): Partial<TrackedCall> {
+  const { reads = [], writes = [] } = request.access ?? {};
+  const keys = [...reads, ...writes].map((key) => `${to} ${key}`);
+  if (keys.length === 0) return {};
+  const ttlMs = answer?.noChange === undefined ? ttlMsOf(request) : undefined;
+  return ttlMs === undefined ? { keys } : { keys, resetKeys: keys, durations: [ttlDuration(ttlMs, keys)] };
+}
 
 export class ProgramCalls {
   private readonly run: ScriptRun;
@@ -26,6 +40,7 @@ export class ProgramCalls {
   private readonly inTransactions: LiveCall[] = [];
   /** The calls that were rejected because of an injected fault. */
   private readonly rejected = new Set<LiveCall>();
+  private readonly stopRecordingTimers: () => void;
 
   constructor(
     run: ScriptRun,
@@ -40,6 +55,7 @@ export class ProgramCalls {
       services: new Map(definition.deployment.machines.map(({ name, service }) => [name, service])),
     };
     this.scriptCalls = scriptCalls;
+    this.stopRecordingTimers = recordTimers(run, (machine) => roleOf(machine) === "program");
   }
 
   /** Called just before a request or a response is sent. */
@@ -66,8 +82,11 @@ export class ProgramCalls {
    * correct the source line.
    */
   finish(): void {
+    this.stopRecordingTimers();
     for (const [call, tracked] of this.tracked) {
       tracked.end = this.endOf(call);
+      tracked.owner = this.scriptCalls.get(operationOf(call.origin) ?? call.activity);
+      if (this.site.roleOf(call.to) === "store") Object.assign(tracked, keysAndDurations(call));
       const [frame] = call.origin.stack;
       if (frame !== undefined && tracked.at === undefined)
         tracked.programLine = `${frame.file}:${frame.line}`;

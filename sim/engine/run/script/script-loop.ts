@@ -91,8 +91,11 @@ export class ScriptLoop {
    * machines run programs.
    */
   beginTurn: (() => void) | undefined;
-  /** Returns how many more microseconds a due timer must wait before it fires. */
-  latenessUs: ((timer: DueTimer) => number) | undefined;
+  /** Decides when a due timer fires. `fire` takes the microseconds that the timer must still wait. */
+  onTimerDue = (_timer: DueTimer, fire: (lateUs: number) => void): void => fire(0);
+  /** Called for a timer that is cleared before it is due, or is still pending when the script returns. */
+  onTimerUnused: ((timer: DueTimer, isCleared: boolean) => void) | undefined;
+  onReturn: (() => void) | undefined;
   /** How many calls of `sim.eventually` have neither passed nor failed yet. */
   openAssertions = 0;
   /**
@@ -119,6 +122,8 @@ export class ScriptLoop {
   private readonly cause = backgroundCause("script");
   private readonly open = new Set<ScriptStep>();
   private readonly timers = new Set<Scheduled>();
+  private readonly pending = new Set<DueTimer>();
+  private readonly stalls = { count: 0, sinceUs: 0, totalUs: 0 };
   private lastStep: ScriptStep | undefined;
   private lastStepUs = 0;
   private stepCount = 0;
@@ -156,6 +161,34 @@ export class ScriptLoop {
     } finally {
       for (const tearDown of teardowns) tearDown();
     }
+  }
+
+  /** The clock of the test's own time limits: virtual time, without the periods in which a step was stalled. */
+  get testNowUs(): number {
+    const { count, sinceUs, totalUs } = this.stalls;
+    return (count > 0 ? sinceUs : this.kernel.nowUs) - totalUs;
+  }
+
+  /** @returns a function that lets the clock go on */
+  stopTestClock(): () => void {
+    const { stalls, kernel } = this;
+    if (stalls.count++ === 0) stalls.sinceUs = kernel.nowUs;
+    return () => {
+      if (--stalls.count === 0) stalls.totalUs += kernel.nowUs - stalls.sinceUs;
+      this.lastStepUs = kernel.nowUs;
+    };
+  }
+
+  /** Runs `work` after a delay on the test's clock. @returns a function that cancels it */
+  setTestLimit(delayMs: number, work: () => void): () => void {
+    const untilUs = this.testNowUs + Math.round(delayMs * 1000);
+    const check = (): void => {
+      const leftMs = (untilUs - this.testNowUs) / 1000;
+      if (leftMs <= 0) work();
+      else event = this.schedule(this.stalls.count > 0 ? delayMs : leftMs, check);
+    };
+    let event = this.schedule(delayMs, check);
+    return () => this.kernel.cancel(event);
   }
 
   random(): number {
@@ -220,7 +253,10 @@ export class ScriptLoop {
   startTimer(step: ScriptStep, delayMs: number, callback: () => void): () => void {
     if (this.isOver) return () => {};
     this.longestTimerMs = Math.max(this.longestTimerMs, delayMs);
+    const due = { step, startUs: this.kernel.nowUs, delayMs };
+    this.pending.add(due);
     const cancel = (): void => {
+      if (this.pending.delete(due)) this.onTimerUnused?.(due, true);
       if (this.timers.delete(timer)) this.kernel.cancel(timer);
       this.end(step);
     };
@@ -228,13 +264,16 @@ export class ScriptLoop {
       cancel();
       this.attempt(callback);
     };
-    const startUs = this.kernel.nowUs;
     let timer = this.schedule(delayMs, () => {
-      const lateUs = this.latenessUs?.({ step, startUs, delayMs }) ?? 0;
-      if (lateUs === 0) return fire();
-      this.timers.delete(timer);
-      this.timers.add((timer = this.schedule(lateUs / 1000, fire)));
-      step.dueUs = timer.due;
+      this.pending.delete(due);
+      this.onTimerDue(due, (lateUs) => {
+        // The timer may have been cleared during a stall.
+        if (!this.timers.has(timer)) return;
+        if (lateUs === 0) return fire();
+        this.timers.delete(timer);
+        this.timers.add((timer = this.schedule(lateUs / 1000, fire)));
+        step.dueUs = timer.due;
+      });
     });
     step.dueUs = timer.due;
     this.timers.add(timer);
@@ -271,6 +310,9 @@ export class ScriptLoop {
    */
   private beginSettling(): void {
     if (this.isOver) return;
+    for (const timer of this.pending) this.onTimerUnused?.(timer, false);
+    this.pending.clear();
+    this.onReturn?.();
     const { ms, steps } = this.openAssertions > 0 ? SETTLING_ASSERTIONS : SETTLING;
     this.settling = {
       untilUs: this.kernel.nowUs + ms * 1000,
@@ -306,9 +348,12 @@ export class ScriptLoop {
   private checkProgress(startUs: number): void {
     const { nowUs } = this.kernel;
     const { limitMs = LIMIT_MS + this.longestTimerMs } = this.limits;
-    if (nowUs - startUs > limitMs * 1000)
+    if (this.testNowUs - startUs > limitMs * 1000)
       this.giveUp(`did not finish within ${limitMs} ms of virtual time. If it needs more, raise limitMs.`);
-    else if (this.timers.size === 0 && nowUs - this.lastStepUs > IDLE_MINUTES_MAX * 60_000_000)
+    else if (
+      this.timers.size + this.stalls.count === 0 &&
+      nowUs - this.lastStepUs > IDLE_MINUTES_MAX * 60_000_000
+    )
       this.giveUp(`is stuck: it has made no progress for ${IDLE_MINUTES_MAX} minutes of virtual time.`);
   }
 

@@ -18,4 +18,9 @@ export interface TappedTimer {
  */
 export type TimerTap = (instance: ProgramInstance, timer: TappedTimer, isInternal: boolean) => void;
 
-export const timerTap: Record<"active" | "ofPending", TimerTap | null> = { active: null, ofPending: null };
+interface TimerTaps extends Record<"active" | "ofPending", TimerTap | null> {
+  /** Sees only a program's own timers. Returns a function that is called if the timer is stopped. */
+  ofScript: ((instance: ProgramInstance, timer: TappedTimer) => () => void) | null;
+}
+
+export const timerTap: TimerTaps = { active: null, ofPending: null, ofScript: null };

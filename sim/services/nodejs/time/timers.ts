@@ -45,7 +45,11 @@ function timeoutHost(instance: ProgramInstance, isInternal: boolean): TimeoutHos
       timerTap.ofPending?.(instance, timeout, isInternal);
       const dueMs = instance.watch.now().monoMs + timeout._idleTimeout;
       const timer = timers.start("mono", dueMs, () => instance.enter(ring, context));
-      return () => timers.stop(timer);
+      const onStop = isInternal ? undefined : timerTap.ofScript?.(instance, timeout);
+      return () => {
+        onStop?.();
+        timers.stop(timer);
+      };
     },
   };
 }

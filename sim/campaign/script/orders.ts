@@ -1,0 +1,136 @@
+/**
+ * Tries the orders of concurrent callers, those with the fewest preemptions first. A preemption stalls one step
+ * until a conflicting step of another caller has ended. The run then shows that caller's next step, which may
+ * be a new one, and a further run extends the stall to it.
+ */
+import { type CaseResult, TESTED } from "../../engine/contract/account.ts";
+import { canStall, concurrentSteps, endUs, shareKey } from "./concurrency.ts";
+import type { SweptCase } from "./coverage.ts";
+import { placedAt, type PlacedFault, STALL } from "./placed-fault.ts";
+import { stallCase, type StallSearch, TOO_LONG } from "./stall-search.ts";
+import { LEFT, methodOf } from "./sweep.ts";
+import { siteLines } from "./timeline.ts";
+import { anchorKey, findCall, type TrackedCall } from "./tracked-call.ts";
+
+interface Preemption {
+  readonly earlier: readonly PlacedFault[];
+  readonly step: TrackedCall;
+  readonly moment: "before" | "response";
+  /** The steps that overtake `step`. The stall ends with the last of them. */
+  readonly overtakers: readonly TrackedCall[];
+}
+
+/** A run to which further preemptions can be added, from `fromUs` on. */
+interface Prefix {
+  readonly faults: readonly PlacedFault[];
+  readonly calls: readonly TrackedCall[];
+  readonly fromUs: number;
+}
+
+/** How much longer than expected a stall waits for the other caller, which may be waiting for this one. */
+const SLACK_MS = 1000;
+/** A caller that polls would never run out of steps, so only this many equal ones overtake in turn. */
+const REPEATS_MAX = 2;
+
+export async function tryOrders({ faultFree, run, runsMax, stallMsMax }: StallSearch): Promise<SweptCase[]> {
+  const cases: SweptCase[] = [];
+  const seen = new Set<string>();
+  const prefixes: Prefix[] = [{ faults: [], calls: faultFree.calls, fromUs: 0 }];
+  let runCount = 0;
+
+  /** @returns undefined if the script's own synchronization rules the order out */
+  async function attempt(preemption: Preemption, queue: Queue): Promise<CaseResult | undefined> {
+    const fault = faultOf(preemption);
+    if (fault.lastsMs - SLACK_MS > stallMsMax) return TOO_LONG;
+    if (runCount++ >= runsMax) return LEFT.runs;
+    const faults = [...preemption.earlier, { ...fault, lastsMs: Math.min(fault.lastsMs, stallMsMax) }];
+    const { calls } = await run(faults);
+    const step = findCall(calls, preemption.step);
+    if (step?.stall === undefined) return LEFT.gone;
+    if (!step.stall.hasMetCall) return undefined;
+    queue.add(extended({ ...preemption, step }, calls));
+    if (seen.size < seen.add(orderOf(calls)).size) prefixes.push({ faults, calls, fromUs: step.startUs });
+    return TESTED;
+  }
+
+  while (prefixes.length > 0 && runCount <= runsMax) {
+    const queue = new Queue();
+    for (const prefix of prefixes.splice(0)) for (const each of preemptionsOf(prefix)) queue.add(each);
+    for (let next = queue.take(); next !== undefined; next = queue.take()) {
+      const result = await attempt(next, queue);
+      // Only the run without faults records the source lines of programs.
+      const programLine = findCall(faultFree.calls, { call: next.step.call })?.programLine;
+      if (result !== undefined) cases.push(stallCase({ ...next.step, programLine }, "is overtaken", result));
+    }
+  }
+  return cases;
+}
+
+/** Gives each pair of places in the code a turn before any pair gets another, and requests before responses. */
+class Queue {
+  private readonly ranks: (Preemption[] | undefined)[] = [];
+  private readonly counts = new Map<string, number>();
+
+  add(preemption: Preemption | undefined): void {
+    if (preemption === undefined) return;
+    const { step, moment, overtakers } = preemption;
+    const places = [step, ...overtakers.slice(-1)].flatMap((call) => [methodOf(call), ...siteLines(call.at)]);
+    const pair = [moment, ...places].join();
+    const count = this.counts.get(pair) ?? 0;
+    this.counts.set(pair, count + 1);
+    (this.ranks[2 * count + (moment === "response" ? 1 : 0)] ??= []).push(preemption);
+  }
+
+  take(): Preemption | undefined {
+    return this.ranks.find((each) => each !== undefined && each.length > 0)?.shift();
+  }
+}
+
+function preemptionsOf({ faults, calls, fromUs }: Prefix): Preemption[] {
+  return calls.flatMap((step) => {
+    // The sweep delays the application's timers, within `timerLateMsMax`.
+    const isTimer = step.kind === "timer" && step.isSleep !== true;
+    if (isTimer || !canStall(step) || step.stall !== undefined || step.startUs < fromUs) return [];
+    const moments = step.kind === "timer" ? (["before"] as const) : (["before", "response"] as const);
+    return moments.flatMap(
+      (moment) => extended({ earlier: faults, step, moment, overtakers: [] }, calls) ?? [],
+    );
+  });
+}
+
+/** Lets the next conflicting step overtake too. Returns undefined if there is none. */
+function extended(preemption: Preemption, calls: readonly TrackedCall[]): Preemption | undefined {
+  const { step, moment, overtakers } = preemption;
+  const fromUs = step.stall?.untilUs ?? (moment === "response" ? endUs(step) : step.startUs);
+  const next = concurrentSteps(step, calls).find((other) => {
+    if (other.end === undefined || other.end.atUs < fromUs || !conflict(step, other)) return false;
+    const named = overtakers.filter(({ call }) => call === other.call);
+    const repeats = named.filter(({ end }) => end?.text === other.end?.text);
+    return repeats.length < REPEATS_MAX && findCall(named, other) === undefined;
+  });
+  return next && { ...preemption, overtakers: [...overtakers, next] };
+}
+
+function conflict(step: TrackedCall, other: TrackedCall): boolean {
+  // A sleep of the test uses no key, so a call waits for the calls that follow the sleep instead.
+  if (other.isTestWait === true) return step.isSleep === true && other.isSleep === true;
+  const areReads = [step, other].every(({ isRead, keys }) => isRead === true && keys !== undefined);
+  return other.isTrackedOnWire !== true && shareKey(step, other) && !areReads;
+}
+
+function faultOf({ step, moment, overtakers }: Preemption): PlacedFault & { readonly lastsMs: number } {
+  const last = overtakers.at(-1) as TrackedCall;
+  const { call, nth, durations = [] } = last;
+  // The other call may now have to wait until it gives up, as for a lock that the stalled caller holds.
+  const waitMs = Math.max(0, ...durations.map(({ kind, ms }) => (kind === "timeout" ? ms : 0)));
+  return {
+    ...placedAt({ ...step, moment }, { kind: STALL, until: { call, ...(nth > 1 && { nth }) } }),
+    lastsMs: Math.ceil((endUs(last) - step.startUs) / 1000 + waitMs) + SLACK_MS,
+  };
+}
+
+const orderOf = (calls: readonly TrackedCall[]): string =>
+  calls
+    .toSorted((a, b) => endUs(a) - endUs(b))
+    .map((call) => `${anchorKey(call)} ${call.end?.text}`)
+    .join();

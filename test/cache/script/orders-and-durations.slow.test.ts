@@ -1,0 +1,175 @@
+import assert from "node:assert/strict";
+import { describe, expect, test } from "vitest";
+import { type Sim, simulate, type SimulationFailure } from "../../../sim/cli/entries/index.ts";
+
+type Script = (sim: Sim) => Promise<unknown>;
+
+/** The scenario's only fault is harmless, so every failure comes from an order or a duration. */
+const OPTIONS = {
+  policy: "paxos",
+  scenario: {
+    name: "own",
+    story: "Duplicates.",
+    faults: [{ kind: "duplicate" as const, share: "1%", lasts: "1s" }],
+  },
+  origin: {},
+  seeds: 1,
+  report: false as const,
+  onUnchecked() {},
+};
+
+/** Returns the printed faults, after checking that they also fail under another seed. */
+async function faultsOf(script: Script): Promise<SimulationFailure["faults"]> {
+  const { faults, name } = await simulate(OPTIONS, script).then(
+    () => assert.fail("the script passed"),
+    (error: SimulationFailure) => error,
+  );
+  expect(name).toBe("AssertionError");
+  await expect(simulate({ ...OPTIONS, faults, seed: 9 }, script)).rejects.toMatchObject({ name });
+  return faults;
+}
+
+const staggered = (sim: Sim, ms: number, work: (node: string) => Promise<unknown>) =>
+  Promise.all([work("n1"), sim.sleep(ms).then(() => work("n2"))]);
+
+describe("orders", () => {
+  const lostUpdate: Script = async (sim) => {
+    await staggered(sim, 5000, async (node) =>
+      sim.node(node).set("n", Number((await sim.node(node).get("n")) ?? 0) + 1),
+    );
+    assert.equal(await sim.node("n3").get("n"), 2);
+  };
+
+  test("finds a lost update of two callers that start five seconds apart", async () => {
+    expect(await faultsOf(lostUpdate)).toMatchObject([
+      { kind: "stall", until: { call: expect.stringContaining("n2") } },
+    ]);
+    await simulate({ ...OPTIONS, stallMsMax: 1000 }, lostUpdate);
+  });
+
+  test("reaches all 20 interleavings of two callers with three writes each", async () => {
+    const seen = new Set<string>();
+    await simulate({ ...OPTIONS, timerLateMsMax: 0, sweepRunsMax: 400 }, async (sim) => {
+      let order = "";
+      await staggered(sim, 500, async (node) => {
+        for (let step = 0; step < 3; step++)
+          await sim
+            .node("n1")
+            .set("k", 1)
+            .then(() => (order += node));
+      });
+      seen.add(order);
+    });
+    expect(seen.size).toBe(20);
+  });
+
+  test("delays a sim.sleep", async () => {
+    const faults = await faultsOf(async (sim) => {
+      assert.deepEqual(
+        await Promise.all([10, 20].map((ms) => sim.sleep(ms).then(sim.now))).then(([a = 0, b = 0]) => a < b),
+        true,
+      );
+    });
+    expect(faults).toMatchObject([{ call: "sim.sleep(10)", until: { call: "sim.sleep(20)" } }]);
+  });
+
+  test("has no cases for callers that use different keys", async () => {
+    const { summary } = await simulate(OPTIONS, (sim) =>
+      Promise.all(sim.nodes.map((node) => sim.node(node).set(node, 1))),
+    );
+    expect(summary).toBe("0 of 9 single faults");
+  });
+
+  test.each([
+    [{ call: "gone" }, "a stall until gone, but that call no longer happens"],
+    ["gone" as never, "faults[0]: until: expected { call, nth }"],
+  ])("does not pass with a saved stall until %j", async (until, message) => {
+    const faults = [{ call: "sim.sleep(1)", kind: "stall", until, lastsMs: 5 }];
+    await expect(simulate({ ...OPTIONS, faults, variations: 0 }, (sim) => sim.sleep(1))).rejects.toThrow(
+      message,
+    );
+  });
+});
+
+describe("durations", () => {
+  const checkThenRead =
+    (ttlMs: number): Script =>
+    async (sim) => {
+      const cache = sim.node("n1");
+      await cache.set("k", 7, ttlMs);
+      if ((await cache.lookup("k")).status === "hit") assert.equal(await cache.get("k"), 7);
+    };
+
+  test("lets a key expire between a check and a read", async () => {
+    expect(await faultsOf(checkThenRead(60_000))).toMatchObject([{ call: 'get("k") on n1', kind: "stall" }]);
+  });
+
+  test("names a TTL that is too long to wait for", async () => {
+    const { untried } = await simulate(OPTIONS, checkThenRead(86_400_000));
+    expect(untried.at(-1)).toMatchObject({ outcome: "outlasts a TTL of 86400000 ms" });
+  });
+
+  test("names a TTL on which the test relies, without failing", async () => {
+    const { untried } = await simulate(OPTIONS, async (sim) => {
+      await sim.node("n1").set("k", 7, 9000);
+      assert.equal(await sim.node("n2").get("k"), 7);
+    });
+    expect(untried.at(-1)?.reason).toContain("seems to assume");
+  });
+
+  const withLock =
+    (acquire: (sim: Sim, node: string) => Promise<() => unknown>): Script =>
+    async (sim) => {
+      await staggered(sim, 50, async (node) => {
+        const release = await acquire(sim, node);
+        const count = Number(sim.origin.data.get("n") ?? 0);
+        await new Promise((resolve) => setTimeout(resolve, 200));
+        sim.origin.data.set("n", count + 1);
+        await release();
+      });
+      assert.equal(sim.origin.data.get("n"), 2);
+    };
+
+  test("lets the waitMs of a lock run out", async () => {
+    const script = withLock(async (sim, node) => {
+      const lock = await sim.node(node).lock("job", { waitMs: 5000 });
+      return () => lock?.release();
+    });
+    expect(await faultsOf(script)).toMatchObject([{ kind: "stall" }]);
+  });
+
+  test("lets the lease of a lock run out, by pausing its node", async () => {
+    const script = withLock(async (sim, node) => {
+      const lock = await sim.eventually(
+        async () => (await sim.node(node).lock("job", { ttlMs: 8000 })) ?? false,
+      );
+      return () => lock && lock.release();
+    });
+    expect(await faultsOf(script)).toMatchObject([{ kind: "stall" }, { kind: "pause", machine: "n1" }]);
+  });
+
+  test("lets a key that serves as a lock expire while another caller polls it", async () => {
+    const script = withLock(async (sim, node) => {
+      await sim.eventually(async () => (await sim.node(node).compareAndSet("job", null, 1, 8000)).isSet);
+      return () => sim.node(node).delete("job");
+    });
+    expect(await faultsOf(script)).toMatchObject([{ kind: "stall" }]);
+  });
+
+  test("lets a timeout fire during the query that it limits", async () => {
+    const faults = await faultsOf(async (sim) => {
+      const timer = setTimeout(() => assert.fail("timed out"), 30_000);
+      await sim.origin.set("k", 1);
+      clearTimeout(timer);
+    });
+    expect(faults).toEqual([{ call: 'sim.origin.set("k")', kind: "stall", lastsMs: 31_000 }]);
+  });
+
+  test("stops the clock of sim.eventually during a stall", async () => {
+    const faults = [{ call: 'increment("n") on n1', kind: "stall", lastsMs: 90_000 }];
+    await simulate({ ...OPTIONS, faults, variations: 0 }, async (sim) => {
+      await sim.eventually(async () => (await sim.node("n1").increment("n")) === 2, { timeoutMs: 1000 });
+      assert.ok(sim.now() > 90_000);
+    });
+  });
+});
