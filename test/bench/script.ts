@@ -1,6 +1,6 @@
 /**
- * The CPU time of scripts: ten calls with default options, a race beside `fc.scheduler`, a seed of a failover beside one of
- * `partition-heal`, and a seed with three programs, and one call of a program.
+ * The CPU time of scripts: ten calls with default options, a race beside `fc.scheduler`, a seed of a failover
+ * beside one of `partition-heal`, and a seed with three programs, and one call of a program.
  */
 import assert from "node:assert/strict";
 import { resolve } from "node:path";

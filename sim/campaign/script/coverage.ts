@@ -24,8 +24,8 @@ export interface SimulationCoverage {
    */
   readonly covered: number;
   /**
-   * The number of faults to try, one per run: three for each call and query, and one for each timer, plus the orders and durations. It
-   * includes those that could not be injected.
+   * The number of faults to try, one per run: three for each call and query, and one for each timer, plus the
+   * orders and durations. It includes those that could not be injected.
    */
   readonly total: number;
   readonly untried: readonly UntriedFault[];

@@ -111,9 +111,9 @@ export class Durations {
   }
 
   /**
-   * A test that stores a key and expects to read it back fails wherever the key expires, which shows no bug. An
-   * expiry is a race only if the script survives it at an earlier use of the key, or if another caller uses the
-   * expired key while this one is stalled.
+   * A test that stores a key and expects to read it back fails wherever the key expires, which shows no bug.
+   * An expiry is a race only if the script survives it at an earlier use of the key, or if another caller
+   * uses the expired key while this one is stalled.
    */
   private excuseOf(
     { duration, step }: Case,

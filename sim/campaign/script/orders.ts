@@ -1,7 +1,7 @@
 /**
- * Tries the orders of concurrent callers, those with the fewest preemptions first. A preemption stalls one step
- * until a conflicting step of another caller has ended. The run then shows that caller's next step, which may
- * be a new one, and a further run extends the stall to it.
+ * Tries the orders of concurrent callers, those with the fewest preemptions first. A preemption stalls one
+ * step until a conflicting step of another caller has ended. The run then shows that caller's next step,
+ * which may be a new one, and a further run extends the stall to it.
  */
 import { type CaseResult, TESTED } from "../../engine/contract/account.ts";
 import { canStall, concurrentSteps, endUs, shareKey } from "./concurrency.ts";
@@ -66,7 +66,9 @@ export async function tryOrders({ faultFree, run, runsMax, stallMsMax }: StallSe
   return cases;
 }
 
-/** Gives each pair of places in the code a turn before any pair gets another, and requests before responses. */
+/**
+ * Gives each pair of places in the code a turn before any pair gets another, and requests before responses.
+ */
 class Queue {
   private readonly ranks: (Preemption[] | undefined)[] = [];
   private readonly counts = new Map<string, number>();

@@ -1,6 +1,6 @@
 /**
- * Decides which runs a script gets: other orders, each single fault, each duration and then random faults, or only the faults that
- * the user has listed.
+ * Decides which runs a script gets: other orders, each single fault, each duration and then random faults, or
+ * only the faults that the user has listed.
  */
 import { missingEvidence, withRequested } from "../../engine/contract/run-evidence.ts";
 import { outputText } from "../../engine/files/output.ts";
@@ -103,8 +103,8 @@ export async function runScript<Api>(
 }
 
 /**
- * Tries the orders, single faults and durations. All these runs use the first seed, so that the `seed` option can repeat
- * their failures.
+ * Tries the orders, single faults and durations. All these runs use the first seed, so that the `seed` option
+ * can repeat their failures.
  */
 async function sweep<Api>(runner: ScriptRunner<Api>): Promise<SweptCase[] | undefined> {
   const { setup } = runner;

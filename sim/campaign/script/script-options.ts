@@ -18,7 +18,8 @@ export interface ScriptOptions extends ScriptLimits {
   readonly scenario?: ScenarioGiven | undefined;
   /**
    * The most runs to spend on trying each single fault in turn. 0 skips those runs. Default: seven for each
-   * call and timer, at least 70 and at most 150. Orders and durations each get as many runs again, by default 40.
+   * call and timer, at least 70 and at most 150. Orders and durations each get as many runs again, by
+   * default 40.
    */
   readonly sweepRunsMax?: number | undefined;
   /**

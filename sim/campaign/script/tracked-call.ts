@@ -67,7 +67,9 @@ export interface TrackedCall extends CallDescription {
   isExport?: boolean;
   /** True for the timer of a `sim.sleep`. */
   isSleep?: boolean;
-  /** True for all waits of `sim`, including the pauses of `sim.eventually`. They show that a caller is active. */
+  /**
+   * True for all waits of `sim`, including the pauses of `sim.eventually`. They show that a caller is active.
+   */
   isTestWait?: boolean;
   /** When a timer was set. */
   setUs?: number;

@@ -14,7 +14,7 @@ const TTL_COMMANDS = [
 
 export function ttlMsOf({ protocol, summary }: Request): number | undefined {
   if (protocol !== "redis") return undefined;
-  const [match] = TTL_COMMANDS.map((pattern) => pattern.exec(summary)).filter((each) => each !== null);
+  const match = TTL_COMMANDS.map((pattern) => pattern.exec(summary)).find((each) => each !== null);
   return match && Number(match[2]) * (match[1] === undefined ? 1000 : 1);
 }
 

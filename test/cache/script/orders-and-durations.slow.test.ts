@@ -65,10 +65,9 @@ describe("orders", () => {
 
   test("delays a sim.sleep", async () => {
     const faults = await faultsOf(async (sim) => {
-      assert.deepEqual(
-        await Promise.all([10, 20].map((ms) => sim.sleep(ms).then(sim.now))).then(([a = 0, b = 0]) => a < b),
-        true,
-      );
+      const woken: number[] = [];
+      await Promise.all([10, 20].map((ms) => sim.sleep(ms).then(() => woken.push(ms))));
+      assert.deepEqual(woken, [10, 20]);
     });
     expect(faults).toMatchObject([{ call: "sim.sleep(10)", until: { call: "sim.sleep(20)" } }]);
   });

@@ -163,7 +163,9 @@ export class ScriptLoop {
     }
   }
 
-  /** The clock of the test's own time limits: virtual time, without the periods in which a step was stalled. */
+  /**
+   * The clock of the test's own time limits: virtual time, without the periods in which a step was stalled.
+   */
   get testNowUs(): number {
     const { count, sinceUs, totalUs } = this.stalls;
     return (count > 0 ? sinceUs : this.kernel.nowUs) - totalUs;
