@@ -10,7 +10,13 @@ export interface UntriedFault {
   readonly call: string;
   /** Where the call is made, as `file:line`. Empty if that is unknown. */
   readonly source: string;
-  readonly outcome: "fails" | "loses its response" | "is late" | "meets a stream gap" | "is overtaken" | `outlasts ${string}`;
+  readonly outcome:
+    | "fails"
+    | "loses its response"
+    | "is late"
+    | "meets a stream gap"
+    | "is overtaken"
+    | `outlasts ${string}`;
   readonly reason: string;
 }
 

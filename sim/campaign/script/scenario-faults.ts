@@ -96,6 +96,7 @@ export class ScenarioFaults {
     for (const fault of this.upcoming) this.schedule(fault.startMs, () => this.startOnTime(fault));
     simulation.observed.onFault = (fault, to) => {
       timeline.fault(fault, to, faults.own.get(fault), faults.actions.get(fault)?.what);
+      if (faults.own.has(fault)) this.keepSleepsExact();
       if (to === "stop") this.active.delete(fault);
       else if (!faults.own.has(fault)) this.active.add(fault);
     };
@@ -143,6 +144,7 @@ export class ScenarioFaults {
     this.isCalm = true;
     faults.stopAll();
     this.stalls.endAll();
+    this.keepSleepsExact();
     for (const fault of faults.all) if (waitsForStep(fault)) fault.endMs = Math.min(fault.endMs, this.nowMs);
     for (const stop of this.stops.splice(0)) {
       if (stop.due <= kernel.nowUs) continue;
@@ -281,6 +283,13 @@ export class ScenarioFaults {
     this.run.timeline.streamGap(untilUs);
     this.streams.breakUntil(untilUs);
     return true;
+  }
+
+  /** A sleep after which the script starts or ends a fault chooses that fault's time, so it is not stalled. */
+  private keepSleepsExact(): void {
+    const { nowUs } = this.run.simulation.kernel;
+    for (let index = this.calls.length - 1; this.calls[index]?.startUs === nowUs; index--)
+      (this.calls[index] as TrackedCall).isSleep = false;
   }
 
   private stallAt(call: TrackedCall, moment: Moment): PlacedFault | undefined {

@@ -1,10 +1,10 @@
 /** What the searches of orders and of durations have in common. */
 import { type CaseResult, notApplicable } from "../../engine/contract/account.ts";
+import { userLines } from "../../engine/kernel/user-lines.ts";
 import type { SweptCase } from "./coverage.ts";
 import type { PlacedFault } from "./placed-fault.ts";
 import type { FinishedRun } from "./script-runner.ts";
 import { methodOf } from "./sweep.ts";
-import { userLines } from "./timeline.ts";
 import { anchorText, type TrackedCall } from "./tracked-call.ts";
 
 export interface StallSearch {

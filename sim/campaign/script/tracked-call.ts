@@ -65,7 +65,7 @@ export interface TrackedCall extends CallDescription {
   isTrackedOnWire?: boolean;
   /** True for a call of a program's export. */
   isExport?: boolean;
-  /** True for the timer of a `sim.sleep`. */
+  /** True for a `sim.sleep` that the search may stall. */
   isSleep?: boolean;
   /**
    * True for all waits of `sim`, including the pauses of `sim.eventually`. They show that a caller is active.
