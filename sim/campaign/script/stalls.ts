@@ -30,7 +30,8 @@ export class Stalls {
     const what = `${moment === "response" ? "the response to " : ""}${call.call}`;
     const recordEnd = this.timeline.stall(until ? `${what} until ${anchorText(until)}` : what, call.at);
     const restartClock = loop.stopTestClock();
-    const period = (call.stall = { fromUs: loop.kernel.nowUs, untilUs: Infinity, hasMetCall: false });
+    const period = { untilUs: Infinity, hasMetCall: false };
+    call.stall = period;
     const stall: ActiveStall = {
       call,
       until: until && anchorKey(until),

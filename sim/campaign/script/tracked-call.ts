@@ -81,7 +81,7 @@ export interface TrackedCall extends CallDescription {
   resetKeys?: readonly string[];
   durations?: readonly Duration[];
   /** Set if the call was stalled. `hasMetCall` says whether the call that it waited for ended in time. */
-  stall?: { readonly fromUs: number; readonly untilUs: number; readonly hasMetCall: boolean };
+  stall?: { readonly untilUs: number; readonly hasMetCall: boolean };
 }
 
 export interface Duration {
