@@ -1,6 +1,7 @@
 /**
- * The streams of changes that a script follows. A stream may report a gap in place of any change, as it does
- * when a node's change log overflows. Network faults rarely cause that, because a stream resumes from the log.
+ * The streams of changes that a script follows. A stream may report a gap in place of any change, as it
+ * does when a node's change log overflows. Network faults rarely cause that, because a stream resumes
+ * from the log.
  */
 import type { Kernel } from "../../engine/kernel/kernel.ts";
 

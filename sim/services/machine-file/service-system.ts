@@ -100,8 +100,8 @@ export interface ServiceProgram {
    */
   readonly commands?: Readonly<Record<string, string>>;
   /**
-   * The name of an exported function to call at each start, including restarts. It is awaited like a top-level
-   * `await`.
+   * The name of an exported function to call at each start, including restarts. It is awaited like a
+   * top-level `await`.
    */
   readonly start?: string;
   /** Whether the program is restarted after it exits. Default: `always`. */

@@ -1,6 +1,6 @@
 /**
- * Detects calls of a program that the script never awaits. An export may be synchronous, so it is easy to write
- * `assert.ok(peer.isLeader())`, which tests only a promise.
+ * Detects calls of a program that the script never awaits. An export may be synchronous, so it is easy to
+ * write `assert.ok(peer.isLeader())`, which tests only a promise.
  */
 import { isLocalCall, type TrackedCall } from "../../campaign/script/tracked-call.ts";
 import type { FaultTrigger } from "../../engine/run/script/script-faults.ts";

@@ -65,7 +65,7 @@ test("an unawaited call without a result is reported, unless it has a handler", 
     peer(sim, "n-2")
       .start()
       .catch(() => {});
-    await Promise.all([peer(sim).getId()]);
+    await Promise.all(sim.nodes.map((name) => peer(sim, name).getId()));
   });
   expect(warnings).toEqual([expect.stringContaining("start() on n-1 was never awaited")]);
 });
