@@ -1,5 +1,5 @@
 import { createRequire } from "node:module";
-import Keyv from "keyv";
+import { Keyv } from "keyv";
 import * as vitest from "vitest";
 import { simulate } from "../../sim/cli/entries/index.ts";
 import { type Cache, createCache, createInMemoryNetwork, joinCluster } from "../../src/index.ts";
@@ -27,7 +27,7 @@ describe.each([1, 3])("Keyv's adapter suite on %i nodes", (count) => {
   let storeCount = 0;
   beforeAll(() => void (caches = startNodes(count)));
   afterAll(() => stopAll(caches));
-  const store = () => new KeyvPhyxius(caches[storeCount++ % count] as Cache);
+  const store = () => new KeyvPhyxius(caches[storeCount++ % count]);
   suites.default(vitest, Keyv, store);
   suites.keyvIteratorTests(vitest, Keyv, store);
 });
