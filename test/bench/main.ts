@@ -115,6 +115,8 @@ else if (process.argv[2] === "consensus")
   await (await import("./planted.ts")).consensusFigures(print, process.argv.slice(3));
 else if (process.argv[2] === "planted")
   await (await import("./planted.ts")).plantedFigures(print, process.argv.slice(3));
+else if (process.argv[2] === "embedded")
+  await (await import("./embedded.ts")).embeddedFigures(print, process.argv.slice(3));
 else if (process.argv[2] === "gate")
   await (await import("./gate.ts")).gateFigures(print, process.argv.slice(3));
 else if (process.argv[2] === "script") await scriptFigures(print);
