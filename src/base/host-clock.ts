@@ -48,9 +48,11 @@ function createMonoMs(): () => number {
   let lastMs = PROCESS_TIME.monoMs();
   let offsetMs = 0;
   return () => {
-    const nowMs = PROCESS_TIME.monoMs();
-    if (performance.now !== source) {
-      source = performance.now;
+    // The global is a getter, so read it only once.
+    const current = performance;
+    const nowMs = current.now();
+    if (current.now !== source) {
+      source = current.now;
       offsetMs = lastMs - nowMs;
     }
     return (lastMs = nowMs + offsetMs);

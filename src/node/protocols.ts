@@ -105,6 +105,7 @@ export function createDispatcher(
 
   function retire(): void {
     policyNode.retire?.();
+    policyNode.alone?.retire?.();
     isRetired = true;
   }
   return { dispatch, retire, isRetired: () => isRetired };

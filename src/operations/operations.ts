@@ -129,7 +129,7 @@ function newOperation(
     startedMonoMs: now.monoMs,
     deadlineMs,
     untilMonoMs: now.monoMs + deadlineMs,
-    blockedBeforeMs: clock.blockedMs?.(),
+    blockedBeforeMs: clock.blockedMs?.(now),
     context: undefined,
     mayHaveHappened: false,
     waitsForGone: true,

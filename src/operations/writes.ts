@@ -238,6 +238,7 @@ function createDelete(
         completed: () => ({ type: "cache.delete.completed", ...eventFields }),
         failed: "cache.delete.error",
         run: policy.delete,
+        alone: () => (policy.alone?.delete?.(operation) === true ? DONE : undefined),
       }),
     );
   };

@@ -28,7 +28,7 @@ import type { QuorumCall, Granted } from "../replication/quorum/quorum-call.ts";
 import { HEDGE } from "../replication/quorum/hedging.ts";
 import { createRevisions, type Reason, type Revisions } from "../replication/quorum/revisions.ts";
 import { newestRecord } from "../replication/quorum/newest-answer.ts";
-import type { Operation } from "../replication/operation.ts";
+import type { Operation, PendingOperation } from "../replication/operation.ts";
 import { isLarger } from "../base/records/record-bytes.ts";
 import type { CacheRecord } from "../base/record.ts";
 import { isValue } from "../storage/store/stored-value.ts";
@@ -38,6 +38,7 @@ import type { Found, Policy, PolicyNode } from "./policy.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
 import { MAJORITY_BUDGET, REGISTER_PROMISES, STANDARD_FEATURES } from "./guarantees.ts";
 import { QUORUM_REACH } from "./reach.ts";
+import { createAbdAlone } from "./abd-alone.ts";
 import { tombstoneForMiss } from "./bury.ts";
 import { fullError, noCapacityError, requireFit } from "./capacity.ts";
 import { type Coordinator, operationsOf } from "./coordinator.ts";
@@ -63,8 +64,10 @@ export const abd: Policy = {
 };
 
 function createAbd(kit: PolicyKit): PolicyNode {
+  const coordinator = new AbdCoordinator(kit);
   return {
-    ...operationsOf(new AbdCoordinator(kit), kit.ttl),
+    ...operationsOf(coordinator, kit.ttl),
+    alone: { ...createAbdAlone(kit, coordinator), onlyFor: createAbd },
     answer(from, request) {
       if (request.type === "read") return answerRead(kit, request);
       return request.type === "store" ? answerStore(kit, from, request) : null;
@@ -84,7 +87,7 @@ class AbdCoordinator implements Coordinator {
    * True if a replica recently reported that it is full. Storing a loaded value then checks capacity first,
    * as a set does.
    */
-  private isCapacityShort = false;
+  isCapacityShort = false;
 
   constructor(kit: PolicyKit) {
     const { placement, self, incarnation } = kit;
@@ -94,23 +97,27 @@ class AbdCoordinator implements Coordinator {
   }
 
   async write(operation: Operation, value: string | null, expireAtMs: number): Promise<void> {
-    const { store, hooks, self, incarnation } = this.kit;
+    const { store, hooks } = this.kit;
     const { key, number } = operation;
     requireFit(store, operation, value);
     const versions = this.askReplicas(operation, "version");
     await versions.ended;
     assertQuorum(this.kit, operation, versions, this.majority);
     this.requireCapacity(operation, versions, value);
-    const newest = newestVersion(versions.replies);
-    const counter =
-      Math.max(this.lastCounter, newest?.counter ?? 0) + (hooks.maybe("skip-counters") ? 1001 : 1);
-    assertRises(this.kit, operation, counter, newest?.counter ?? 0);
-    assertRises(this.kit, operation, counter, this.lastCounter);
-    this.lastCounter = counter;
-    const version: Version = { counter, node: self, incarnation };
+    const version = this.versionAfter(operation, newestVersion(versions.replies)?.counter ?? 0);
     hooks.crashpoint("before-store");
     operation.mayHaveHappened = true;
     await this.storeAtMajority(operation, { key, version, value, expireAtMs, operation: number });
+  }
+
+  /** Issues the version of a write, given the highest counter that a majority has reported for its key. */
+  versionAfter(operation: PendingOperation, newest: number): Version {
+    const { hooks, self, incarnation } = this.kit;
+    const counter = Math.max(this.lastCounter, newest) + (hooks.maybe("skip-counters") ? 1001 : 1);
+    assertRises(this.kit, operation, counter, newest);
+    assertRises(this.kit, operation, counter, this.lastCounter);
+    this.lastCounter = counter;
+    return { counter, node: self, incarnation };
   }
 
   async retime(operation: Operation, endOf: EndOf): Promise<boolean> {

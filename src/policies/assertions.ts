@@ -8,7 +8,7 @@
 import { IndeterminateError, UnavailableError } from "../base/errors.ts";
 import { keyText } from "../base/key-names.ts";
 import { rises } from "../base/version.ts";
-import type { Operation } from "../replication/operation.ts";
+import type { Operation, PendingOperation } from "../replication/operation.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
 import type { QuorumCall } from "../replication/quorum/quorum-call.ts";
 import { hasQuorum } from "../replication/quorum/tally.ts";
@@ -19,7 +19,7 @@ import { hasQuorum } from "../replication/quorum/tally.ts";
  */
 export function assertDuring(
   kit: PolicyKit,
-  operation: Operation,
+  operation: PendingOperation,
   condition: boolean,
   say: () => string,
 ): void {
@@ -51,7 +51,12 @@ export function assertQuorum(kit: PolicyKit, operation: Operation, call: QuorumC
 }
 
 /** Asserts that a new version's or ballot's counter exceeds one that this node has issued or seen before. */
-export function assertRises(kit: PolicyKit, operation: Operation, counter: number, earlier: number): void {
+export function assertRises(
+  kit: PolicyKit,
+  operation: PendingOperation,
+  counter: number,
+  earlier: number,
+): void {
   assertDuring(
     kit,
     operation,

@@ -31,8 +31,10 @@ export function createGuarded(policy: Policy, kit: PolicyKit): PolicyNode {
     },
   };
   const node = policy.create({ ...kit, hooks });
+  const { onlyFor = policy.create } = node.alone ?? {};
   const guarded: PolicyNode = {
     ...node,
+    alone: onlyFor === policy.create ? node.alone : undefined,
     answer(from, request) {
       try {
         if (!isOfSession(request)) return node.answer(from, request);

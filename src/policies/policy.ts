@@ -270,6 +270,14 @@ export interface PolicyAlone {
   readonly peek: (key: string) => Found | null;
   readonly get: (operation: PendingOperation) => Found | null | undefined;
   readonly set: (operation: PendingOperation, value: string, ttlMs: number) => boolean;
+  readonly delete?: (operation: PendingOperation) => boolean;
+  /** Called when the node begins to shut down, after which it must not acknowledge writes. */
+  readonly retire?: () => void;
+  /**
+   * Limits the fast paths to policies with this `create`. A policy that wraps it then runs without them,
+   * because they would bypass its changes.
+   */
+  readonly onlyFor?: Policy["create"];
   readonly update: <Result>(
     operation: PendingOperation,
     change: ChangeValue<Result>,
@@ -343,7 +351,7 @@ export interface PolicyNode {
    * announce the expiry or eviction. If the policy has no `bury`, the server announces it after a get misses.
    */
   readonly bury?: (operation: Operation, lost: CacheRecord) => Promise<boolean>;
-  readonly alone?: PolicyAlone;
+  readonly alone?: PolicyAlone | undefined;
   /** Lets a server run pipelines and transactions in one step. Without it, each key is changed by itself. */
   readonly transactions?: PolicyTransactions;
   /** @deprecated The cache no longer calls this function. */

@@ -223,3 +223,17 @@ test("a string round-trips with or without characters that JSON escapes", async 
     expect(await cache.get("k")).toBe(value);
   }
 });
+
+test("a deeply nested value may share an object, but may not contain itself at any depth", async () => {
+  const cache = createCache();
+  const shared = {};
+  const levels = Array.from({ length: 40 }, (): unknown[] => [shared]);
+  for (let depth = 1; depth < levels.length; depth++) defined(levels[depth - 1]).push(levels[depth], shared);
+  await cache.set("k", levels[0]);
+  expect(await cache.get("k")).toEqual(levels[0]);
+  for (const level of levels) {
+    defined(levels.at(-1))[1] = level;
+    await expect(cache.set("k", levels[0])).rejects.toThrow(`value${"[1]".repeat(40)} cannot be kept`);
+  }
+  await cache.stop();
+});

@@ -160,6 +160,7 @@ const KNOWN: Readonly<Record<string, string>> = {
   "sim/engine/world/quantities/byte-quantity.ts UNIT_MEANT": "filled once, when it is made",
   "src/base/records/packing.ts float": "written before it is read, each time",
   "src/base/records/packing.ts floatBytes": "as above",
+  "src/base/records/packing.ts floatView": "as above",
   "src/server/shared-parts.ts inUse": "weak, and by the cache of a node: each run makes its own",
   "src/wire/checksum.ts table": "filled once, when it is made",
   "src/wire/frame-reader.ts scratch": "written before it is read, each time",

@@ -46,8 +46,11 @@ export interface Clock {
    * frozen. Use it to wait for a response, and never for a lease. Omitted if the clock cannot detect blocks.
    */
   readonly running?: Clock | undefined;
-  /** How far the monotonic time of `running` is behind. Omitted whenever `running` is. */
-  readonly blockedMs?: (() => number) | undefined;
+  /**
+   * How far the monotonic time of `running` is behind. Omitted whenever `running` is. A caller that has just
+   * read the time may pass it, which saves another reading.
+   */
+  readonly blockedMs?: ((now?: Instant) => number) | undefined;
   /**
    * Lets long-running work yield to the event loop. Returns null if the work can continue, and otherwise a
    * promise to await. Omitted if event loop turns take no time, as in a simulation.

@@ -92,7 +92,11 @@ export function createSystemClock(options: SystemClockOptions = {}): Clock {
 
   if (time.detectsBlocks !== true) return viewOf(null);
   const blocked = new BlockedTime(time, () => now().monoMs);
-  return { ...viewOf(null), running: viewOf(blocked), blockedMs: () => blocked.totalMsAt(shownNow().monoMs) };
+  return {
+    ...viewOf(null),
+    running: viewOf(blocked),
+    blockedMs: ({ monoMs } = shownNow()) => blocked.totalMsAt(monoMs),
+  };
 }
 
 function without(blocked: BlockedTime | null, now: () => Instant): () => Instant {

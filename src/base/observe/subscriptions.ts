@@ -24,6 +24,18 @@ export function createSubscriptions(first: EventListener | undefined): Subscript
   // The array is replaced rather than mutated, so that unsubscribing during an event skips no listener.
   let subscriptions: readonly Subscription[] = first === undefined ? [] : [{ listener: first, filters: {} }];
   let operationListeners = subscriptions.length;
+  /** Caches which subscriptions match each event type, because a type filter is a substring search. */
+  const byType = new Map<string, readonly Subscription[]>();
+
+  function candidatesFor(event: CacheEvent): readonly Subscription[] {
+    if (subscriptions.length <= 1) return subscriptions;
+    let matching = byType.get(event.type);
+    if (matching === undefined) {
+      matching = subscriptions.filter(({ filters: { type = "" } }) => event.type.includes(type));
+      byType.set(event.type, matching);
+    }
+    return matching;
+  }
 
   return {
     wantOperations: () => operationListeners > 0,
@@ -35,15 +47,17 @@ export function createSubscriptions(first: EventListener | undefined): Subscript
       requireFilters(filters);
       const subscription = { listener, filters: filters ?? {} };
       subscriptions = [...subscriptions, subscription];
+      byType.clear();
       const count = selectsOperations(filters?.type) ? 1 : 0;
       operationListeners += count;
       return () => {
         if (subscriptions.includes(subscription)) operationListeners -= count;
         subscriptions = subscriptions.filter((other) => other !== subscription);
+        byType.clear();
       };
     },
     emit(event) {
-      for (const { listener, filters } of subscriptions) {
+      for (const { listener, filters } of candidatesFor(event)) {
         if (!isOf(event, filters)) continue;
         try {
           const reported: unknown = listener(event);

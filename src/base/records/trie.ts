@@ -91,7 +91,7 @@ export function changed(
   const hasLostFirst =
     (valueEndMs === own.valueEndMs && child.valueEndMs > valueEndMs) ||
     (tombstoneEndMs === own.tombstoneEndMs && child.tombstoneEndMs > tombstoneEndMs);
-  if (hasLostFirst) findEnds(own);
+  if (hasLostFirst && !hasChildWithSameEnds(own, children)) findEnds(own);
   else noteChild(own, child);
   return own;
 }
@@ -178,6 +178,14 @@ function isEmpty(node: TrieNode): boolean {
   return node === EMPTY;
 }
 
+/** Values that were written together often expire together, so this usually saves a scan of all children. */
+function hasChildWithSameEnds(
+  { valueEndMs, tombstoneEndMs }: TrieNode,
+  children: readonly TrieNode[],
+): boolean {
+  return children.some((child) => child.valueEndMs === valueEndMs && child.tombstoneEndMs === tombstoneEndMs);
+}
+
 function findEnds(node: TrieNode): void {
   const { children, cells } = node;
   node.valueEndMs = node.tombstoneEndMs = Infinity;
@@ -186,8 +194,8 @@ function findEnds(node: TrieNode): void {
 }
 
 function noteChild(node: TrieNode, child: TrieNode): void {
-  node.valueEndMs = Math.min(node.valueEndMs, child.valueEndMs);
-  node.tombstoneEndMs = Math.min(node.tombstoneEndMs, child.tombstoneEndMs);
+  if (child.valueEndMs < node.valueEndMs) node.valueEndMs = child.valueEndMs;
+  if (child.tombstoneEndMs < node.tombstoneEndMs) node.tombstoneEndMs = child.tombstoneEndMs;
 }
 
 function noteEntry(leaf: TrieNode, entry: Entry): void {

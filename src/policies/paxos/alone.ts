@@ -9,6 +9,7 @@
 import type { CacheRecord } from "../../base/record.ts";
 import type { Operation } from "../../replication/operation.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
+import { watchOnlyMember } from "../only-member.ts";
 import type { Ballots } from "./ballots.ts";
 import type { PaxosParts } from "./parts.ts";
 import type { Promises } from "./promises.ts";
@@ -25,27 +26,17 @@ export interface Alone {
 }
 
 export function createAlone(
-  { self, catchUp, hooks, incarnation, isDurable, keep, membership, onStop, store }: PolicyKit,
+  kit: PolicyKit,
   ballots: Ballots,
   promises: Promises,
   isFree: (key: string) => boolean,
   { changesWith }: Pick<PaxosParts, "changesWith">,
 ): Alone {
-  let isAlone = look();
-  membership.onMove(() => {
-    isAlone = look();
-  });
-  onStop(() => {
-    isAlone = false;
-  });
-
-  function look(): boolean {
-    const { members, previous } = membership.configuration;
-    return !isDurable && previous === null && members.length === 1 && members[0]?.id === self;
-  }
+  const { self, hooks, incarnation, keep, store } = kit;
+  const decidesAlone = watchOnlyMember(kit);
 
   function read(key: string): CacheRecord | null | undefined {
-    if (!isAlone || !catchUp.mayVote(key)) return undefined;
+    if (!decidesAlone(key)) return undefined;
     const held = store.get(key);
     if (held === undefined) return null;
     return promises.hasVotedFor(held) ? held : undefined;

@@ -138,12 +138,13 @@ export class StoreWriter {
   apply(record: CacheRecord): boolean {
     const records = this.latest();
     const stored = records.get(record.key);
-    if (!this.isWanted(record, stored, this.ttl.nowMs())) return true;
+    const nowMs = this.ttl.nowMs();
+    if (!this.isWanted(record, stored, nowMs)) return true;
     if (!this.hasCapacityFor(records, record, stored)) return false;
     this.pending ??= { records, changes: [], written: [] };
     this.pending.written.push(record);
     this.put(this.pending, stored, record);
-    if (!this.isCollecting || this.capacity.mustEvict(this.pending.records)) this.commitPending();
+    if (!this.isCollecting || this.capacity.mustEvict(this.pending.records)) this.commitPending(nowMs);
     return true;
   }
 
@@ -157,10 +158,10 @@ export class StoreWriter {
     }
   }
 
-  commitPending(): void {
+  commitPending(nowMs?: number): void {
     const draft = this.pending;
     this.pending = null;
-    if (draft !== null) this.commitWrites(draft, draft.written, this.ttl.nowMs());
+    if (draft !== null) this.commitWrites(draft, draft.written, nowMs ?? this.ttl.nowMs());
   }
 
   /** Whether the record should replace the stored one. */

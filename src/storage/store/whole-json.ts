@@ -12,6 +12,8 @@ import { InvalidArgumentError, messageOf } from "../../base/errors.ts";
  * For longer arrays, the check would take several times as long as serializing them.
  */
 const NAMED_LIST_LENGTH_MAX = 1000;
+/** Up to this depth, a linear search for a cycle is cheaper than a `Set`. */
+const SEARCHED_DEPTH_MAX = 16;
 
 /** @throws InvalidArgumentError with the path and the kind of any data that JSON would lose */
 export function jsonOf(
@@ -46,7 +48,8 @@ interface Level {
 class Walk {
   hasNegativeZero = false;
   private level: Level | null = null;
-  private readonly around = new Set<object>();
+  /** The objects that contain the current part. Null while the value is shallow enough to search `level`. */
+  private around: Set<object> | null = null;
 
   /**
    * Describes the first part that JSON would lose, or returns null. Afterwards, `place` returns the path to
@@ -57,7 +60,7 @@ class Walk {
     while (loss === null && this.level !== null) {
       const { level } = this;
       if (level.next === level.size) {
-        this.around.delete(level.object);
+        this.around?.delete(level.object);
         this.level = level.outer;
         continue;
       }
@@ -99,8 +102,20 @@ class Walk {
     }
   }
 
+  private isInside(object: object): boolean {
+    if (this.around !== null) return this.around.has(object);
+    let depth = 0;
+    for (let { level } = this; level !== null; level = level.outer, depth++)
+      if (level.object === object) return true;
+    if (depth > SEARCHED_DEPTH_MAX) {
+      this.around = new Set();
+      for (let { level } = this; level !== null; level = level.outer) this.around.add(level.object);
+    }
+    return false;
+  }
+
   private enter(object: object): string | null {
-    if (this.around.has(object)) return "it is an object that it is a part of";
+    if (this.isInside(object)) return "it is an object that it is a part of";
     const isList = Array.isArray(object);
     if (!(isList ? isPlainList(object) : isPlainObject(object))) return `it is ${nameOf(object)}`;
     const symbols = Object.getOwnPropertySymbols(object);
@@ -110,7 +125,7 @@ class Walk {
     const size = isList ? object.length : names.length;
     // `Object.keys` lists an array's indices first, so any further key is a named property.
     if (names.length > size) return `it is a list that has the property "${names[size]}"`;
-    this.around.add(object);
+    this.around?.add(object);
     this.level = {
       object: object as Level["object"],
       names: isList ? null : names,
