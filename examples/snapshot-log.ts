@@ -4,7 +4,7 @@
  *
  *     npx cache-sim run --policy ./snapshot-log.ts --time-budget 30s
  *
- * There is no failover, and deleted and expired keys stay in the snapshot forever.
+ * There is no failover, removed keys stay in the snapshot, and a clock that is set back delays expiry.
  */
 import { defineParameters } from "cache-sim";
 import type { Json, Operation, Policy, PolicyKit, PolicyNode, PolicySession } from "cache-sim";
@@ -19,7 +19,7 @@ export const policy: Policy = {
   detours: { reconnect: "The primary replaces a healthy session." },
   probes: { "snapshot-installed": "A follower has caught up from a snapshot." },
   faultBudget: { summary: "crashes that keep the disk", ownersLost: () => 0, needs: "all" },
-  supports: { membershipChanges: false, diskLoss: false },
+  supports: { membershipChanges: false, diskLoss: false, clockFaults: false },
   background: ["health", "statistics"],
   durability: ["journal"],
   honoursDeadlines: true,
