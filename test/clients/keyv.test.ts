@@ -4,6 +4,7 @@ import * as vitest from "vitest";
 import { simulate } from "../../sim/cli/entries/index.ts";
 import { type Cache, createCache, createInMemoryNetwork, joinCluster } from "../../src/index.ts";
 import { KeyvPhyxius } from "../../src/keyv/index.ts";
+import { defined } from "../support/defined.ts";
 
 const { afterAll, beforeAll, describe, expect, onTestFinished, test } = vitest;
 
@@ -27,7 +28,7 @@ describe.each([1, 3])("Keyv's adapter suite on %i nodes", (count) => {
   let storeCount = 0;
   beforeAll(() => void (caches = startNodes(count)));
   afterAll(() => stopAll(caches));
-  const store = () => new KeyvPhyxius(caches[storeCount++ % count]);
+  const store = () => new KeyvPhyxius(defined(caches[storeCount++ % count]));
   suites.default(vitest, Keyv, store);
   suites.keyvIteratorTests(vitest, Keyv, store);
 });
