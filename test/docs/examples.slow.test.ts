@@ -305,6 +305,10 @@ describe.each(pages)("the documentation page %s", (page) => {
       join(cwd, "page.mjs"),
       transformSync(programOf(steps), { mode: "strip-only", module: true }).code,
     );
-    expect(await execute(process.execPath, ["page.mjs"], { cwd })).toMatchObject({ code: 0, stderr: "" });
+    expect(await execute(process.execPath, ["page.mjs"], { cwd })).toMatchObject({
+      code: 0,
+      // A sample that places its own faults gets this notice. Any other output is an error.
+      stderr: expect.stringMatching(/^(?:simulate\(\) tried neither faults nor .*\n)?$/),
+    });
   });
 });
