@@ -99,15 +99,14 @@ function sourceInPackage(folder, source, map) {
 
 /** Copies the package's part of `dist/types`, which must be current. */
 export function writeCacheTypes(folder) {
-  const immutable = "./dist/types/immutable.cjs";
   const files = entries.map(([, { types }]) => types);
-  for (const [file, text] of declarationsFor(files, { immutable })) write(join(folder, file), text);
-  const ofImmutable = readFileSync("node_modules/immutable/dist/immutable.d.ts", "utf8");
-  // Its global name belongs to the project's own copy.
-  write(
-    join(folder, "dist/types/immutable.d.cts"),
-    ofImmutable.replace("export as namespace Immutable;", ""),
-  );
+  for (const [file, text] of declarationsFor(files)) write(join(folder, file), text);
+  // TypeScript treats packages of the same name and version as one. Otherwise it would compare these types
+  // with those in `cache-sim` member by member, which takes minutes and gigabytes.
+  const immutable = "node_modules/immutable";
+  const { name, version, types } = JSON.parse(readFileSync(join(immutable, "package.json"), "utf8"));
+  write(join(folder, "dist/types", immutable, "package.json"), JSON.stringify({ name, version, types }));
+  cpSync(join(immutable, types), join(folder, "dist/types", immutable, types));
 }
 
 function write(file, text) {

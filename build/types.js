@@ -4,6 +4,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, posix, relative, sep } from "node:path";
+import { exportSupportingTypes } from "./supporting-types.js";
 
 const OUT = "dist/types";
 
@@ -74,6 +75,12 @@ function collectTypes(compiled) {
     });
     texts.set(target, rewritten);
   }
+  // The cache comes first, so that `phyxius-cache` needs no entry of the simulator.
+  exportSupportingTypes(
+    texts,
+    [waiting.filter(isOfCache), waiting.filter((file) => !isOfCache(file))],
+    relativeTo,
+  );
   // CommonJS may import the types of an ES module only if it says so.
   const forJest = texts.get(exports["./jest"].types).replaceAll("import { type ", "import type { ");
   texts.set(
@@ -86,21 +93,14 @@ function collectTypes(compiled) {
   return texts;
 }
 
-/**
- * Returns the files of `dist/types` that these entries need, by path.
- *
- * @param {Record<string, string>} merged for each package that is not installed, the path of its declarations
- */
-export function declarationsFor(entries, merged) {
-  const texts = new Map(entries.map((file) => [file, ""]));
-  for (const file of texts.keys()) {
-    const text = readFileSync(file, "utf8").replace(SPECIFIER, (whole, before, specifier) => {
-      if (Object.hasOwn(merged, specifier)) return `${before}"${relativeTo(file, merged[specifier])}"`;
-      const wanted = specifier && targetOf(specifier, file);
-      if (wanted !== undefined && !texts.has(wanted)) texts.set(wanted, "");
-      return whole;
-    });
-    texts.set(file, text);
+/** Returns the files of `dist/types` that these entries need, by path. */
+export function declarationsFor(entries) {
+  const texts = new Map();
+  const files = new Set(entries);
+  for (const file of files) {
+    texts.set(file, readFileSync(file, "utf8"));
+    for (const [, , specifier] of texts.get(file).matchAll(SPECIFIER))
+      if (specifier?.startsWith(".")) files.add(targetOf(specifier, file));
   }
   return texts;
 }

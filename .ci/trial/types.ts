@@ -1,5 +1,5 @@
 // Everything that has types: they must stand in strict mode, with the checks of libraries on.
-import { createCache, type Cache } from "cache-sim";
+import { createCache, type Cache, type InMemoryNetworkOptions } from "cache-sim";
 import { createAtom } from "cache-sim/atom";
 import { createSystemClock, type Clock } from "cache-sim/clock";
 import { createTimerQueue } from "cache-sim/clock/timer-queue";
@@ -7,7 +7,7 @@ import { runEffect } from "cache-sim/effect";
 import { planArbitrary } from "cache-sim/fast-check";
 import { Journal } from "cache-sim/journal";
 import { createRootSupervisor } from "cache-sim/process";
-import { type Outcome, run, type Plan } from "cache-sim/sim";
+import { type Outcome, run, type Plan, type Script } from "cache-sim/sim";
 import { defineModel, type OwnSystem } from "cache-sim/system";
 import { simTest } from "cache-sim/vitest";
 import { asyncProperty } from "fast-check";
@@ -15,6 +15,7 @@ import { expect } from "vitest";
 
 export const clock: Clock = createSystemClock();
 export type Public = [Cache, Plan, OwnSystem];
+export type Supporting = [InMemoryNetworkOptions, Script];
 export const values = [
   createCache,
   createAtom,

@@ -1,9 +1,9 @@
+import { shareClasses } from "@phyxius/clock/shared-classes";
+
 /**
  * The network interface of a node and its server: ordered byte streams, which may break at any byte.
  * Production code uses the operating system's sockets, and the simulator provides its own.
  */
-import { shareClasses } from "@phyxius/clock/shared-classes";
-
 export interface Sockets {
   /** Returns a host's addresses in any order. An IP address resolves to itself. @throws SocketError */
   resolve(host: string): Promise<readonly string[]>;
