@@ -21,7 +21,7 @@ function optionsWith(start = "start") {
 }
 
 test("the export that the option start names runs again after a restart", () =>
-  simulate(optionsWith(), async (sim) => {
+  simulate(optionsWith(), async (sim: SystemSim) => {
     const before = await peer(sim).getId();
     await sim.restart("n-1");
     assert.ok((await peer(sim).getId()) > before);
@@ -33,7 +33,7 @@ test("a misspelled start lists the exports", async () => {
 
 test("a scenario finds a tie between start times, and names it as the only fault", async () => {
   const options = { ...optionsWith(), scenario: "every-call", seeds: 10, sweepRunsMax: 0 };
-  const result = simulate(options, async (sim) => {
+  const result = simulate(options, async (sim: SystemSim) => {
     await sim.calm();
     assert.notEqual(await peer(sim).getId(), await peer(sim, "n-2").getId());
   });
@@ -44,14 +44,14 @@ test.each([
   { kind: "stale-dns", machine: "n-1", keepsDisk: true },
   { kind: "dns-failure", share: 1 },
 ])("a machine resolves its own name under $kind", (fault) =>
-  simulate({ ...optionsWith(), faults: [{ ...fault, lastsMs: 20_000 }] }, async (sim) => {
+  simulate({ ...optionsWith(), faults: [{ ...fault, lastsMs: 20_000 }] }, async (sim: SystemSim) => {
     await sim.sleep(6000);
     assert.ok(await peer(sim).findsItself());
   }),
 );
 
 test("an assertion on a call that is not awaited fails as untested", async () => {
-  const result = simulate(optionsWith(), async (sim) => {
+  const result = simulate(optionsWith(), async (sim: SystemSim) => {
     assert.notEqual(peer(sim).getId(), 0);
     await sim.sleep(100);
   });
@@ -60,7 +60,7 @@ test("an assertion on a call that is not awaited fails as untested", async () =>
 
 test("an unawaited call without a result is reported, unless it has a handler", async () => {
   const warnings: string[] = [];
-  await simulate({ ...optionsWith(), onUnchecked: (text) => warnings.push(text) }, async (sim) => {
+  await simulate({ ...optionsWith(), onUnchecked: (text) => warnings.push(text) }, async (sim: SystemSim) => {
     void peer(sim).start();
     peer(sim, "n-2")
       .start()
