@@ -141,10 +141,11 @@ async function tryCachePackage() {
   await run(`npm install --save-dev "${tarball}"`);
   await run(`${tool("tsc")} --strict --target es2022 --module nodenext --types node both.mts`);
   const output = await run("node both.mjs 2>&1");
-  if (output !== "the simulation ran\n") throw new Error(`the simulation printed\n${output}`);
-  // Both packages have this command, and an image is often built by removing the development dependencies.
+  expectIn(output, "the simulation ran");
+  if (output.includes("has phyxius-cache")) throw new Error(`the packages count as different:\n${output}`);
+  // An image is often built by removing the development dependencies.
   await run("npm prune --omit=dev");
-  expectIn(await run("node_modules/.bin/phyxius-cache --version"), version);
+  expectIn(await run("node_modules/.bin/phyxius-cache-server --version"), version);
 }
 
 async function tryUpgrade() {

@@ -21,7 +21,8 @@ const manifest = {
   license,
   type,
   engines,
-  bin: { [NAME]: bin[NAME] },
+  // Beside `cache-sim`, npm may link the first name to that package, and removes the link along with it.
+  bin: { [NAME]: bin[NAME], [`${NAME}-server`]: bin[NAME] },
   exports: { ...Object.fromEntries(entries), "./package.json": "./package.json" },
 };
 
