@@ -285,7 +285,9 @@ export class ScenarioFaults {
     return true;
   }
 
-  /** A sleep after which the script starts or ends a fault chooses that fault's time, so it is not stalled. */
+  /**
+   * A sleep after which the script starts or ends a fault chooses that fault's time, so it is not stalled.
+   */
   private keepSleepsExact(): void {
     const { nowUs } = this.run.simulation.kernel;
     for (let index = this.calls.length - 1; this.calls[index]?.startUs === nowUs; index--)
