@@ -58,8 +58,8 @@ export class Durations {
   }
 
   async cover(): Promise<SweptCase[]> {
-    const { calls, notes } = this.search.faultFree;
-    const durations = [...durationsOf(calls), ...(notes.faults?.timers ?? [])];
+    const { calls } = this.search.faultFree;
+    const durations = durationsOf(this.search.faultFree);
     const places = groupBy(durations, ({ name, call }) => (call ? name + siteOf(call) : name));
     const ranked = [...places.values()].flatMap((same) => {
       const cases = same.slice(0, LISTED_MAX).flatMap((duration) => casesOf(duration, calls, this.hasRivals));
@@ -69,8 +69,10 @@ export class Durations {
       return cases.map((each) => ({ ...each, rank: ranks.get(each) ?? 0 }));
     });
     const swept: SweptCase[] = [];
-    for (const each of ranked.sort((a, b) => a.rank - b.rank || a.duration.ms - b.duration.ms))
-      swept.push(stallCase(each.step, `outlasts ${each.duration.name}`, await this.attempt(each)));
+    for (const each of ranked.sort((a, b) => a.rank - b.rank || a.duration.ms - b.duration.ms)) {
+      const result = await this.attempt(each);
+      if (result !== undefined) swept.push(stallCase(each.step, `outlasts ${each.duration.name}`, result));
+    }
     return swept;
   }
 
@@ -78,9 +80,10 @@ export class Durations {
   private readonly hasRivals = (step: TrackedCall): boolean =>
     memoized(this.rivalCounts, step, () => concurrentSteps(step, this.search.faultFree.calls).length) > 0;
 
-  private async attempt(each: Case): Promise<CaseResult> {
+  /** @returns undefined if the run shows that the timeout does not wait for this step */
+  private async attempt(each: Case): Promise<CaseResult | undefined> {
     const { duration, step, moment } = each;
-    const { stallMsMax, run } = this.search;
+    const { faultFree, stallMsMax, run } = this.search;
     // A holder renews its lease, so the whole lease must pass while the holder's node is paused.
     const isLease = duration.kind === "lease";
     const leftMs = isLease ? duration.ms : (dueUs(duration) - step.startUs) / 1000;
@@ -97,15 +100,18 @@ export class Durations {
     const faults: PlacedFault[] = [placedAt({ ...step, moment }, { kind: STALL, lastsMs })];
     if (isLease) faults.push(placedAt(step, { kind: "pause", machine: duration.call?.machine, lastsMs }));
     let excuse: CaseResult | undefined;
-    const { calls, missed } = await run(
-      faults,
-      (failed) => (excuse = this.excuseOf(each, failed)) !== undefined,
-    );
+    const finished = await run(faults, (failed) => (excuse = this.excuseOf(each, failed)) !== undefined);
     if (excuse !== undefined) return excuse;
+    const { calls, missed } = finished;
     const stall = findCall(calls, step)?.stall;
     if (stall === undefined) return LEFT.gone;
     if (missed.length > 0) return LEFT.budget;
     if (stall.untilUs < step.startUs + leftMs * 1000) return CUT_SHORT;
+    if (
+      duration.kind === "timeout" &&
+      countTimeoutsMet(finished, duration) >= countTimeoutsMet(faultFree, duration)
+    )
+      return undefined;
     if (usesKey(step, duration)) this.survived.add(duration);
     return TESTED;
   }
@@ -136,7 +142,18 @@ const usesKey = (step: TrackedCall, duration: Duration): boolean =>
   (duration.keys === undefined || step.keys !== undefined) &&
   shareKey(step, duration);
 
-function durationsOf(calls: readonly TrackedCall[]): PendingDuration[] {
+function durationsOf({ calls, notes }: FinishedRun): PendingDuration[] {
+  return [...durationsOfCalls(calls), ...(notes.faults?.timers ?? [])];
+}
+
+/** Counts the timeouts with this name and start that ended before they ran out. */
+function countTimeoutsMet(run: FinishedRun, { name, fromUs }: PendingDuration): number {
+  return durationsOf(run).filter(
+    (each) => each.name === name && each.fromUs === fromUs && each.untilUs < dueUs(each),
+  ).length;
+}
+
+function durationsOfCalls(calls: readonly TrackedCall[]): PendingDuration[] {
   return calls.flatMap((call, index) =>
     (call.durations ?? []).map((duration) => {
       if (duration.kind === "timeout")
@@ -162,8 +179,11 @@ function casesOf(
   // Without other callers, an expiry at a step on another key is the same as one at the key's next use.
   const matters = (step: TrackedCall): boolean =>
     kind !== "expiry" || usesKey(step, duration) || hasRivals(step);
+  // A program sets its timer only after the script's call has arrived, even if no time passes.
+  const startsTimer = ({ caller, startUs }: TrackedCall): boolean =>
+    duration.isInProgram === true && caller === undefined && startUs === fromUs;
   return pending
-    .filter((step) => canStall(step) && matters(step))
+    .filter((step) => canStall(step) && !startsTimer(step) && matters(step))
     .slice(0, LISTED_MAX)
     .flatMap((step): Case[] => [
       { duration, step, moment: "before" },

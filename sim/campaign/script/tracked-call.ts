@@ -100,6 +100,7 @@ export interface PendingDuration extends Duration {
   readonly untilUs: number;
   /** The call that started it. Undefined for a timer. */
   readonly call?: TrackedCall;
+  readonly isInProgram?: boolean;
 }
 
 export function ttlDuration(ms: number, keys: Duration["keys"]): Duration {

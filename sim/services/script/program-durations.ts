@@ -27,7 +27,14 @@ export function recordTimers(
   timerTap.ofScript = ({ machine: { id } }, { _idleTimeout: ms, _repeat: repeatMs }) => {
     const name = `${repeatMs === null ? "setTimeout" : "setInterval"}(${ms} ms) on ${id}`;
     const fromUs = kernel.nowUs;
-    const timer: Mutable<PendingDuration> = { kind: "expiry", name, ms, fromUs, untilUs: Infinity };
+    const timer: Mutable<PendingDuration> = {
+      kind: "expiry",
+      name,
+      ms,
+      fromUs,
+      untilUs: Infinity,
+      isInProgram: true,
+    };
     if (!loop.isOver && id !== CLIENTS && isProgram(id)) scenarioFaults.timers.push(timer);
     return () => {
       if (loop.isOver || kernel.nowUs >= fromUs + ms * 1000) return;

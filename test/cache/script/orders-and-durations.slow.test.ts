@@ -164,6 +164,16 @@ describe("durations", () => {
     expect(faults).toEqual([{ call: 'sim.origin.set("k")', kind: "stall", lastsMs: 31_000 }]);
   });
 
+  test("counts a timeout only at the steps whose stall makes it fire", async () => {
+    let firedCount = 0;
+    const { summary } = await simulate(OPTIONS, async (sim) => {
+      const timer = setTimeout(() => firedCount++, 30_000);
+      await Promise.all([sim.origin.get("a").then(() => clearTimeout(timer)), sim.origin.get("b")]);
+    });
+    expect(firedCount).toBe(2);
+    expect(summary).toContain(", 2 of 2 durations");
+  });
+
   test("stops the clock of sim.eventually during a stall", async () => {
     const faults = [{ call: 'increment("n") on n1', kind: "stall", lastsMs: 90_000 }];
     await simulate({ ...OPTIONS, faults, variations: 0 }, async (sim) => {
