@@ -100,7 +100,7 @@ function declaredBy(statement) {
   return (declaration.declarations ?? [declaration]).filter(({ id }) => id?.name !== undefined);
 }
 
-/** The type names in a syntax tree, including base types. One of the form `import("...").Name` has a source. */
+/** The type names in a syntax tree, including base types. One like `import("...").Name` has a source. */
 function referencesIn(node) {
   if (typeof node !== "object" || node === null) return [];
   const name = (node.typeName ?? node.qualifier ?? node.superClass ?? node.expression)?.name;
