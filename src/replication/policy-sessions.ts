@@ -93,7 +93,7 @@ export class NodeSessions implements PolicySessions {
       // The token has a random part, because a node without a disk may repeat an incarnation number.
       session = {
         id,
-        token: `${rpc.incarnation}.${Math.floor(random() * 2 ** 32)}`,
+        token: `${rpc.incarnation}.${Math.floor(random() * 0x1_0000_0000)}`,
         buffered: new Map(),
         delivered: 0,
       };

@@ -51,7 +51,8 @@ function drawValue({ min, maxFor, usualFor }: SubjectParameter, replication: num
   const max = maxFor(replication);
   const count = max - min + 1;
   if (count <= LOW_SPAN) return min + Math.floor(count * draw.uniform("value"));
-  const logUniform = (span: number): number => min + Math.floor((span + 1) ** draw.uniform("value")) - 1;
+  const logUniform = (span: number): number =>
+    min + Math.floor(Math.exp(Math.log(span + 1) * draw.uniform("value"))) - 1;
   const kind = draw.uniform("kind");
   if (kind < SHARES.low) return logUniform(LOW_SPAN);
   if (kind < SHARES.low + SHARES.between) return logUniform(count);
