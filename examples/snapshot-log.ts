@@ -4,7 +4,7 @@
  *
  *     npx cache-sim run --policy ./snapshot-log.ts --time-budget 30s
  *
- * There is no failover, removed keys stay in the snapshot, and a clock that is set back delays expiry.
+ * There is no failover, and removed keys stay in the snapshot.
  */
 import { defineParameters } from "cache-sim";
 import type { Json, Operation, Policy, PolicyKit, PolicyNode, PolicySession } from "cache-sim";
@@ -19,7 +19,7 @@ export const policy: Policy = {
   detours: { reconnect: "The primary replaces a healthy session." },
   probes: { "snapshot-installed": "A follower has caught up from a snapshot." },
   faultBudget: { summary: "crashes that keep the disk", ownersLost: () => 0, needs: "all" },
-  supports: { membershipChanges: false, diskLoss: false, clockFaults: false },
+  supports: { membershipChanges: false, diskLoss: false },
   background: ["health", "statistics"],
   durability: ["journal"],
   honoursDeadlines: true,
@@ -27,26 +27,39 @@ export const policy: Policy = {
   create,
 };
 
+/** `setBackMs` is how far the named clock had been set back when its node learned of the expiry time. */
+type Expiry = { atMs: number; clock: string; setBackMs: number };
 /** `after` is the primary's applied index when the write began. */
-type Entry = { index: number; after: number; key: string; value: string | null; expireAtMs: number };
+type Entry = { index: number; after: number; key: string; value: string | null; expiry: Expiry };
 type Snapshot = { index: number; entries: Entry[] };
+
+const clockOf = (kit: PolicyKit): string => `${kit.self}/${kit.incarnation}`;
+
+function expiryAt(kit: PolicyKit, atMs: number): Expiry {
+  return { atMs, clock: clockOf(kit), setBackMs: kit.ttl.setBackMs() };
+}
 
 /** One node's copy of the data. */
 class Replica {
   readonly data = new Map<string, Entry>();
   applied = 0;
   private waiting: { index: number; resume: () => void }[] = [];
+  private readonly kit: PolicyKit;
+
+  constructor(kit: PolicyKit) {
+    this.kit = kit;
+  }
 
   /**
    * A write counts as overwritten if its key has changed since it began. So a repeated write does nothing.
    */
   apply(entry: Entry): void {
-    if (this.indexOf(entry.key) <= entry.after) this.data.set(entry.key, entry);
+    if (this.indexOf(entry.key) <= entry.after) this.put(entry);
     this.advance(entry.index);
   }
 
   restore(entry: Entry): void {
-    if (this.indexOf(entry.key) < entry.index) this.data.set(entry.key, entry);
+    if (this.indexOf(entry.key) < entry.index) this.put(entry);
   }
 
   advance(index: number): void {
@@ -57,6 +70,11 @@ class Replica {
   whenApplied(index: number, resume: () => void): void {
     if (index <= this.applied) resume();
     else this.waiting.push({ index, resume });
+  }
+
+  private put(entry: Entry): void {
+    const isOwn = entry.expiry.clock === clockOf(this.kit);
+    this.data.set(entry.key, isOwn ? entry : { ...entry, expiry: expiryAt(this.kit, entry.expiry.atMs) });
   }
 
   private indexOf(key: string): number {
@@ -119,7 +137,7 @@ function startPrimary(kit: PolicyKit, replica: Replica) {
 function create(kit: PolicyKit): PolicyNode {
   const { self, incarnation, messages, ttl } = kit;
   const [first = self] = [self, ...kit.peers].sort();
-  const replica = new Replica();
+  const replica = new Replica(kit);
   const primary = first === self ? startPrimary(kit, replica) : null;
 
   async function call(operation: Operation, to: string, kind: string, body: Json = null): Promise<Json> {
@@ -134,9 +152,10 @@ function create(kit: PolicyKit): PolicyNode {
   }
 
   async function write(operation: Operation, value: string | null, expireAtMs: number): Promise<void> {
+    const expiry = expiryAt(kit, expireAtMs);
     const after = await call(operation, first, "index");
     operation.mayHaveHappened = true;
-    await call(operation, first, "write", { after, key: operation.key, value, expireAtMs });
+    await call(operation, first, "write", { after, key: operation.key, value, expiry });
   }
 
   return {
@@ -147,12 +166,9 @@ function create(kit: PolicyKit): PolicyNode {
       await call(operation, self, "catch-up", await call(operation, first, "index"));
       const entry = replica.data.get(operation.key);
       if (entry === undefined || entry.value === null) return null;
-      const record = {
-        ...entry,
-        version: { counter: entry.index, node: first, incarnation: 1 },
-        operation: 0,
-      };
-      return ttl.isServable(record, ttl.nowMs())
+      // The kit corrects only the records in `kit.store` when the clock is set back.
+      const expireAtMs = entry.expiry.atMs - (ttl.setBackMs() - entry.expiry.setBackMs);
+      return ttl.remainingMs({ expireAtMs }) > 0
         ? { value: entry.value, source: "local", version: null }
         : null;
     },

@@ -71,3 +71,17 @@ test("a policy's log lines are in the timeline without secrets, and leave the tr
   expect(text).toMatch(/n\d reports wrote 1/);
   expect(text).not.toContain("correct-horse");
 });
+
+test("a failed console.assert fails the run", async () => {
+  const { run } = project('console.assert(true, "fine"); console.assert(false, "term %d", 7);');
+  const { code, text } = await run(`replay ${TARGET}`);
+  expect(code).toBe(1);
+  expect(text).toMatch(/failed an assertion: console\.assert.*term 7/);
+  expect(text).toContain("helper.mjs:3");
+});
+
+test("the verdict names a programming error that the policy caught", async () => {
+  const { code, text } = await project("try { kit.missing(); } catch {}").run(`run ${TARGET} --workers 1`);
+  expect(code).toBe(0);
+  expect(text).toContain("but a programming error was caught at helper.mjs:3");
+});

@@ -12,7 +12,17 @@ export const FAILURE = "failure";
 export const OUTCOME = { false: 0, true: 1, mattered: 2, less: 3, equal: 4, greater: 5, fractional: 6 };
 export const OUTCOME_COUNT = 7;
 
-export const CONDITION_KINDS = ["test", "operand", "last-else-if", "min", "max", "modulo"] as const;
+export const CONDITION_KINDS = [
+  "test",
+  "operand",
+  "last-else-if",
+  "min",
+  "max",
+  "modulo",
+  "slice",
+  "fallback",
+  "catch",
+] as const;
 
 export interface Condition {
   readonly kind: (typeof CONDITION_KINDS)[number];
@@ -56,7 +66,15 @@ export interface SourceRecorder {
 }
 
 /** In order of importance. */
-export const GAP_KINDS = ["threshold", "never-ran", "never-mattered", "rare", "boundary", "option"] as const;
+export const GAP_KINDS = [
+  "caught",
+  "threshold",
+  "never-ran",
+  "never-mattered",
+  "rare",
+  "boundary",
+  "option",
+] as const;
 
 /** A place in a policy that a campaign exercised rarely or never. */
 export interface SourceGap {

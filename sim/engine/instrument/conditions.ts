@@ -69,8 +69,44 @@ export function instrumentConditions(context: PureContext): { code: string; outl
     return wrappers;
   }
 
+  /** Records the decisions that have no written condition: `catch`, `??` and the limit of a slice. */
+  function implicitWrappers(node: Node): Wrapper[] {
+    const parent = tree.parentOf(node);
+    if (parent === undefined || isInAssertion(node, tree)) return [];
+    const passedTo = (call: string): Wrapper[] => [{ before: `${runtime}.${call},(`, after: "))" }];
+    if (parent.type === "TryStatement" && parent.block === node && parent.handler !== null) {
+      const id = add(parent.handler, "catch", { text: "catch" });
+      return [{ before: "{try", after: `catch($error){throw ${runtime}.caught(${id},$error)}}` }];
+    }
+    if (
+      parent.type === "LogicalExpression" &&
+      parent.operator === "??" &&
+      withoutParentheses(parent.left) === node
+    )
+      return passedTo(`present(${add(node, "fallback")}`);
+    if (
+      parent.type === "CallExpression" &&
+      parent.arguments[0] === node &&
+      node.type !== "SpreadElement" &&
+      calleeOf(parent, tree).endsWith(".catch")
+    )
+      return passedTo(`catching(${add(node, "catch", { text: "catch" })}`);
+    const call = tree.parentOf(parent);
+    if (parent.type !== "MemberExpression" || withoutParentheses(parent.object) !== node) return [];
+    if (call?.type !== "CallExpression" || call.callee !== parent || call.arguments.length === 0) return [];
+    const [, method] = /\.(sp?lice)$/.exec(calleeOf(call, tree)) ?? [];
+    // A wrapper inside an optional chain would end its short circuit.
+    if (method === undefined || node.type === "Super" || calleeOf(call, tree).includes("?.")) return [];
+    const id = add(call, "slice", { parts: [`${shown(call)}.length`, method, ""] });
+    return passedTo(`sliced(${id},"${method}"`);
+  }
+
   const statementName = (node: Node): string => (isFailure(node, tree) ? FAILURE : "");
-  const { code, points } = instrument(tree.text, tree.program, { runtime, statementName, wrappersOf });
+  const { code, points } = instrument(tree.text, tree.program, {
+    runtime,
+    statementName,
+    wrappersOf: (node) => [...implicitWrappers(node), ...wrappersOf(node)],
+  });
   return { code, outline: { text, points, conditions } };
 }
 

@@ -1,3 +1,4 @@
+import { AssertionError } from "node:assert";
 import {
   type Extremes,
   mergeExtremes,
@@ -22,7 +23,10 @@ const OPERATORS = {
   "%": (a, b) => a % b,
 } satisfies Record<string, (a: number, b: number) => unknown>;
 
+type Slicing = "slice" | "splice";
+
 const BUILT_IN = new Set<unknown>([Map.prototype, Set.prototype, Array.prototype, String.prototype]);
+const PROGRAMMING_ERRORS = [TypeError, ReferenceError, AssertionError];
 const UNKNOWN = new Error("the operand may have side effects");
 
 /** Records what one instrumented file does during a run. The file's code calls these methods. */
@@ -87,6 +91,39 @@ export class Recording {
   pair(id: number, left: number, right: number): number[] {
     this.compare(id, left, right);
     return [left, right];
+  }
+
+  /** Stands in for the receiver of a call, to compare the length of its result with the requested length. */
+  sliced(id: number, method: Slicing, receiver: Record<Slicing, (...values: number[]) => unknown>): unknown {
+    if (typeof receiver?.[method] !== "function") return receiver;
+    const call = (...values: number[]): unknown => {
+      const result = receiver[method](...values);
+      const [start, end = 0] = values;
+      if (Array.isArray(result) && typeof start === "number" && typeof end === "number")
+        this.compare(id, result.length, method === "splice" ? end : end - start);
+      return result;
+    };
+    return { [method]: call };
+  }
+
+  /** Records whether the left side of `??` has a value. */
+  present(id: number, value: unknown): unknown {
+    this.test(id, value !== undefined && value !== null);
+    return value;
+  }
+
+  caught(id: number, error: unknown): unknown {
+    this.test(
+      id,
+      PROGRAMMING_ERRORS.some((type) => error instanceof type),
+    );
+    return error;
+  }
+
+  /** Wraps the argument of a promise's `catch`. */
+  catching(id: number, handler: unknown): unknown {
+    if (typeof handler !== "function") return handler;
+    return (error: unknown, ...rest: unknown[]): unknown => handler(this.caught(id, error), ...rest);
   }
 
   builtIn(receiver: unknown): unknown {

@@ -1,15 +1,17 @@
 /** Loads a user's policy with instrumentation. Only the worker threads of a campaign import this file. */
 import { relative, resolve, sep } from "node:path";
+import { pathToFileURL } from "node:url";
 import type { SourceOutline, SourceRecorder } from "../contract/source-tally.ts";
 import { shortHash } from "../files/short-hash.ts";
 import { instrumentConditions } from "../instrument/conditions.ts";
 import { getterNames } from "../instrument/pure-code.ts";
 import { Recording } from "../instrument/recording.ts";
-import type { SourceTree } from "../instrument/source-tree.ts";
+import { parseSource, type SourceTree } from "../instrument/source-tree.ts";
 import { memoized } from "../kernel/collections.ts";
 import { loadSubjectModule } from "./load-module.ts";
+import { importedSources } from "./own-modules/imported-sources.ts";
+import { isOwnCode } from "./own-modules/module-hooks.ts";
 import { replaceSource } from "./own-modules/replace-source.ts";
-import { sourceFilesOf } from "./own-modules/source-files.ts";
 
 interface RecordedFile {
   readonly file: string;
@@ -32,7 +34,9 @@ export function recordPolicy(entry: string): Promise<SourceRecorder> {
 }
 
 async function loadRecorded(entry: string): Promise<SourceRecorder> {
-  const trees = sourceFilesOf(entry);
+  const trees = [...importedSources(entry)]
+    .filter(([file]) => isOwnCode(pathToFileURL(file).href))
+    .flatMap(([file, text]) => parseSource(file, text) ?? []);
   const getters = new Set(trees.flatMap(getterNames));
   const files: RecordedFile[] = [];
   for (const tree of trees) files.push(recordedFiles.get(tree.file) ?? (await recordFile(tree, getters)));

@@ -89,3 +89,9 @@ test("a default outside its range is rejected", () => {
     "min <= default <= max",
   );
 });
+
+test("the example serves no expired value after its clock is set back", async () => {
+  expect(example.supports?.clockFaults).not.toBe(false);
+  const plan = defined(plansOf("clock-set-back")[9]);
+  expect((await run(plan, optionsFor(registry, plan))).violations).toEqual([]);
+});

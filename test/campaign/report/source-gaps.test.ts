@@ -31,6 +31,7 @@ function record(body: string, runs: readonly (readonly unknown[])[]) {
 }
 
 const upTo = (length: number): number[][] => Array.from({ length }, (_, at) => [at]);
+const CAUGHT = "`catch` caught a TypeError, ReferenceError or AssertionError";
 const ADVICE = "(let the search draw it from `parameters`)";
 
 test.each<[string, number, string[]]>([
@@ -53,6 +54,16 @@ test.each<[string, number, string[]]>([
     [`1: \`a\` reached only 41, and \`MAX\` is 1,000 ${ADVICE}`],
   ],
   ["if (a % 16 === 0) b = 1;", 9, [`1: \`a\` reached only 8, and the limit is 16 ${ADVICE}`]],
+  ...["slice(0, 50)", "slice(-50)", "splice(0, 50)"].map((call): [string, number, string[]] => [
+    `return Array(a).${call};`,
+    9,
+    [`1: \`Array(a).${call}.length\` reached only 8, and the limit is 50 ${ADVICE}`],
+  ]),
+  ['return [Array(a).slice(1, 4), Array(a).slice(20), "x".slice(0, 9), b?.c.slice(0, 9)];', 9, []],
+  ["const o = { size: 0 }; return [o.size ?? 1, o.szie ?? 1];", 1, ["1: `o.szie` never had a value"]],
+  ["try { if (a) b.c(); } catch {}", 3, [`1: ${CAUGHT} in 2 runs`]],
+  ["({ catch: (f) => f(new TypeError()) }).catch(() => {});", 1, [`1: ${CAUGHT} in 1 run`]],
+  ['try { throw new Error("busy"); } catch {}', 1, []],
   ["return 1/Math.max(a, -1);", 9, ["1: `-1` in Math.max never mattered"]],
   ["return 2 * a < 5;", 9, ["1: the two sides of `2 * a < 5` were never equal"]],
   ["const nowMs = 2 * a; return nowMs < 5;", 9, []],

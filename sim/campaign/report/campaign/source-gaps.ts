@@ -64,6 +64,7 @@ export function gapsIn(source: SourceFile): SourceGap[] {
   const gaps = source.outline.conditions.flatMap((condition, id): Gap[] => {
     const runsWith: RunsWith = (outcome) => source.outcomes[id * OUTCOME_COUNT + OUTCOME[outcome]] ?? 0;
     const verdict = judge(condition, runsWith, source.extremes[id] ?? null);
+    if (verdict?.kind === "caught") return [{ ...verdict, line: condition.line, column: condition.column }];
     if (verdict === null || !isRare(verdict.runCount)) return [];
     // In code that rarely runs, every outcome is rare. The entry for that code covers them.
     const commonest = Math.max(...(["true", "false", "less", "equal", "greater"] as const).map(runsWith));
@@ -99,10 +100,20 @@ function mattered(subject: string, runCount: number): Verdict {
   return { kind: "rare", runCount, summary: `${subject} mattered ${inOnly(runCount)}` };
 }
 
+function caught(runCount: number): Verdict | null {
+  const summary = `\`catch\` caught a TypeError, ReferenceError or AssertionError in ${counted(runCount, "run")}`;
+  return runCount === 0 ? null : { kind: "caught", runCount, summary };
+}
+
 /** Describes the outcome of a condition that the fewest runs reached. */
 function judge(condition: Condition, runsWith: RunsWith, extremes: Extremes | null): Verdict | null {
   const { kind, text, parts: [left, operator, right] = ["", "", ""] } = condition;
-  if (kind === "modulo") return unreachedThreshold(condition, extremes);
+  if (kind === "modulo" || kind === "slice") return unreachedThreshold(condition, extremes);
+  if (kind === "catch") return caught(runsWith("true"));
+  if (kind === "fallback")
+    return runsWith("true") > 0
+      ? null
+      : { kind: "never-mattered", runCount: 0, summary: `${quoted(text)} never had a value` };
   if (kind === "min" || kind === "max") {
     const [less, greater] = [runsWith("less"), runsWith("greater")];
     const isLeft = kind === "min" ? less < greater : greater < less;
@@ -129,10 +140,11 @@ function unreachedThreshold({ kind, parts }: Condition, extremes: Extremes | nul
   if (extremes === null || parts === undefined) return null;
   const left = { code: parts[0], min: extremes[0], max: extremes[1] };
   const right = { code: parts[2], min: extremes[2], max: extremes[3] };
-  const [counter, limit] = kind === "modulo" || left.max < right.min ? [left, right] : [right, left];
+  const [counter, limit] =
+    kind === "modulo" || kind === "slice" || left.max < right.min ? [left, right] : [right, left];
   const isCounter = counter.min < counter.max || /^[\dA-Z_]+$/.test(limit.code);
   if (limit.min !== limit.max || counter.max >= limit.min || limit.min <= 1 || !isCounter) return null;
-  const name = /^\d/.test(limit.code) ? "the limit" : quoted(limit.code);
+  const name = kind === "slice" || /^\d/.test(limit.code) ? "the limit" : quoted(limit.code);
   const figures = `${quoted(counter.code)} reached only ${count(counter.max)}, and ${name} is ${count(limit.min)}`;
   return {
     kind: "threshold",

@@ -42,14 +42,16 @@ export function hiddenKindsText(rows: CampaignReport["rows"]): string {
     const names = trialNames(rows, list);
     return names.length === 0 ? [] : [text(shortList(names, NAMES_MAX))];
   };
-  const thresholds = sourceReports(rows).flatMap(({ gaps }) =>
-    gaps.flatMap(({ kind, file, line }) => (kind === "threshold" ? `${file}:${line}` : [])),
-  );
+  const sourceGaps = sourceReports(rows).flatMap(({ gaps }) => gaps);
+  const placesOf = (wanted: "threshold" | "caught"): string[] =>
+    sourceGaps.flatMap(({ kind, file, line }) => (kind === wanted ? `${file}:${line}` : []));
+  const [thresholds, caught] = [placesOf("threshold"), placesOf("caught")];
   const limits = [
     ...(kinds.size === 0 ? [] : [`unable to find ${[...kinds].join(" or ")}`]),
     ...about("uncaptured", (data) => `unable to see changes to ${data}`),
     ...about("untestedLimits", (routes) => `no limit was reached or tested for ${routes}`),
     ...about("unreached", (lines) => `the writes at ${lines} never ran`),
+    ...(caught.length === 0 ? [] : [`a programming error was caught at ${shortList(caught, NAMES_MAX)}`]),
     ...(thresholds.length === 0
       ? []
       : [`no run reached the limit at ${shortList([...new Set(thresholds)], NAMES_MAX)}`]),

@@ -1,23 +1,41 @@
+/** Finds the user's source files that a module imports, directly or through others, without running them. */
 import { readFileSync, realpathSync } from "node:fs";
+import { createRequire } from "node:module";
 import { fileURLToPath, pathToFileURL } from "node:url";
+import { packageFile } from "../../files/package-files.ts";
 import { tryOr } from "../../kernel/try-or.ts";
-import { writtenFile } from "./module-hooks.ts";
+import { isOwnCode, ownPackage, writtenFile } from "./module-hooks.ts";
 
-/** A pattern is used instead of a parser, because the files may have syntax errors. */
-const RELATIVE_IMPORT =
-  /^(?!\s*(?:\/\/|\*|import type\b)).*?\b(?:from|import|require)\s*\(?\s*["'](\.\.?\/[^"']+)["']/gm;
+/** Patterns are used instead of a parser, because the files may have syntax errors. */
+const IMPORT = /\b(?:from|import|require)[\s(]*(?:\/\*.*?\*\/\s*)?["']([^"'\n]+)["']/g;
+const COMMENT_OR_TYPE_IMPORT = /^[ \t]*(?:(?:\/\/|\*).*|import type\b[^"']*)/gm;
+const SIMULATOR_FOLDERS = ["dist/", "src/", "sim/", "packages/"].map((name) => packageFile(name).href);
 
-/** The text of a module and of all that it imports by relative paths, directly or not, keyed by path. */
+/**
+ * The text of a module and its imports, keyed by path. Leaves out the simulator, other installed packages,
+ * and missing files, which loading the module reports.
+ */
 export function importedSources(entry: string): Map<string, string> {
   const sources = new Map<string, string>();
-  const paths = new Set([realpathSync(entry)]);
+  const paths = new Set([tryOr(() => realpathSync(entry), null)]);
   for (const path of paths) {
-    const text = /\.[cm]?[jt]s$/.test(path) ? tryOr(() => readFileSync(path, "utf8"), null) : null;
+    if (path === null || !/\.[cm]?[jt]s$/.test(path)) continue;
+    const text = tryOr(() => readFileSync(path, "utf8").replace(/^\uFEFF/, ""), null);
     if (text === null) continue;
     sources.set(path, text);
-    const { href } = pathToFileURL(path);
-    for (const [, specifier = ""] of text.matchAll(RELATIVE_IMPORT))
-      paths.add(fileURLToPath(writtenFile(specifier, href) ?? new URL(specifier, href)));
+    for (const [, specifier = ""] of text.replaceAll(COMMENT_OR_TYPE_IMPORT, "").matchAll(IMPORT))
+      paths.add(tryOr(() => resolveUserFile(specifier, pathToFileURL(path).href), null));
   }
   return sources;
+}
+
+function resolveUserFile(specifier: string, parent: string): string | null {
+  if (ownPackage(specifier) !== undefined) return null;
+  const name = writtenFile(specifier, parent) ?? specifier;
+  const path = realpathSync(
+    name.startsWith("file:") ? fileURLToPath(name) : createRequire(parent).resolve(name),
+  );
+  const { href } = pathToFileURL(path);
+  if (SIMULATOR_FOLDERS.some((folder) => href.startsWith(folder))) return null;
+  return specifier.startsWith(".") || isOwnCode(href) ? path : null;
 }

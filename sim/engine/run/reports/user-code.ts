@@ -21,6 +21,8 @@ export const assertionsByFile = new Map<string, readonly Assertion[]>();
 
 const STREAMS = { log: "stdout", info: "stdout", debug: "stdout", warn: "stderr", error: "stderr" } as const;
 
+const formatted = (values: unknown[]): string => unguarded(() => formatWithOptions({ breakLength: Infinity }, ...values));
+
 /** @returns a function that stops listening */
 export function listenToUserCode(simulation: Simulation, { isScript }: { readonly isScript: boolean }): () => void {
   const { plan, host, kernel, world, observed } = simulation;
@@ -60,12 +62,20 @@ export function listenToUserCode(simulation: Simulation, { isScript }: { readonl
 
   const restoreConsole = divertConsole((type, values) => {
     if (runningMachine() === null) return false;
-    const text = unguarded(() => formatWithOptions({ breakLength: Infinity }, ...values));
+    const text = formatted(values);
     if (!isCrashed()) record({ type, operation: null, edge: null, data: { text } });
     // A script's callbacks run on nodes too, and its author expects their output in the terminal.
     return !isScript || isSubjectFile(subject);
   });
+  const target = globalThis.console;
+  const originalAssert = Reflect.get(target, "assert");
+  target.assert = function assert(condition?: unknown, ...values: unknown[]): void {
+    if (runningMachine() === null) Reflect.apply(originalAssert, target, [condition, ...values]);
+    else if (!condition && !isCrashed())
+      reporter.assert("always", false, "console.assert", formatted(values) || undefined, assert);
+  };
   return () => {
+    target.assert = originalAssert;
     restoreSink();
     restoreConsole();
   };
