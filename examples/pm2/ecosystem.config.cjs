@@ -12,7 +12,7 @@ module.exports = {
       instances: 3,
       // By default PM2 kills a worker 1.6 s after its signal, which may be too soon for `leave`.
       kill_timeout: 30_000,
-restart_delay: 1000,
+      restart_delay: 1000,
     },
   ],
 };

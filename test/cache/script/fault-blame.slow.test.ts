@@ -11,7 +11,7 @@ const OPTIONS = {
 } as const;
 
 test("a fault that makes a call fail is named as the cause", async () => {
-  await expect(simulate(OPTIONS, async (sim) =>  (await sim.node("n1").set("k", 1)))).rejects.toThrow(
+  await expect(simulate(OPTIONS, async (sim) => await sim.node("n1").set("k", 1))).rejects.toThrow(
     "One fault causes the failure.",
   );
 });

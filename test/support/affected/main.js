@@ -39,7 +39,9 @@ function main() {
   const affected = selectTests({ files, read, bundled: modules, shared: SHARED }, changed);
   if (list) return console.log(affected.join("\n"));
 
-  console.log(`Files changed since ${since}: ${changed.length}. Test files affected: ${affected.length}.`);
+  console.log(
+    `Files changed since ${String(since)}: ${changed.length}. Test files affected: ${affected.length}.`,
+  );
   if (affected.length === 0) return;
   console.log(`Running the ${slow ? "short and slow" : "short"} ones. --list names them all.`);
   const projects = ["together", "apart", ...(slow ? ["slow*"] : [])].map((name) => `--project=${name}`);
