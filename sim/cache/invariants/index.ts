@@ -43,7 +43,7 @@ import { singleFlight } from "./single-flight.ts";
 import { replicationFactor } from "../../engine/check/invariants/replication-factor.ts";
 import { statisticsAddUp } from "../../engine/check/invariants/statistics-add-up.ts";
 import { onKeySample } from "../../engine/check/key-sample.ts";
-import { unlistedAssertionsHold } from "../../engine/run/reports/assertions-hold.ts";
+import { unlistedAssertionsHold } from "../../engine/run/assertions/assertions-hold.ts";
 
 /** A retired invariant, kept because saved plans and scenarios name it. */
 const noEarlyFailures: Invariant = {

@@ -12,7 +12,7 @@ import { shown } from "../../engine/plan/load/load-problem.ts";
 import { type PlacedFault, sourceText } from "./placed-fault.ts";
 import { findCall, type TrackedCall, withoutNode } from "./tracked-call.ts";
 import { userLines } from "../../engine/kernel/user-lines.ts";
-import { checkNameOf } from "../../engine/run/reports/assertions-hold.ts";
+import { checkNameOf } from "../../engine/run/assertions/assertions-hold.ts";
 
 /** One entry of the option `knownFailures`. Copy it from the message of a failure. */
 export interface KnownFailure {

@@ -5,7 +5,7 @@ import { namelessText } from "../../engine/shrink/signature.ts";
 import type { PlacedFault } from "./placed-fault.ts";
 import type { FinishedRun, ScriptRunner } from "./script-runner.ts";
 import { userLines } from "../../engine/kernel/user-lines.ts";
-import { checkNameOf } from "../../engine/run/reports/assertions-hold.ts";
+import { checkNameOf } from "../../engine/run/assertions/assertions-hold.ts";
 
 export interface ListedFailure {
   readonly faults: readonly PlacedFault[];

@@ -11,7 +11,7 @@ import { OVER_BUDGET } from "../run/over-budget.ts";
 import { REAL_TIME } from "../run/real-time.ts";
 import { findSubject, type Registry } from "./registry.ts";
 import { promisesFor } from "../contract/conditional-promises.ts";
-import { assertionsHold } from "../run/reports/assertions-hold.ts";
+import { assertionsHold } from "../run/assertions/assertions-hold.ts";
 
 /** Returns whether a policy may violate an invariant without failing the campaign. */
 export type IsExpected = (

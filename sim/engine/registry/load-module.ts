@@ -7,8 +7,8 @@ import { SubjectFileError } from "../contract/subject-file.ts";
 import { builtModule } from "../files/package-files.ts";
 import * as hooks from "./own-modules/module-hooks.ts";
 import { ENTRY, findDeclarations } from "../files/find-assertions.ts";
-import { Reporter, useSink } from "../run/reports/reporter.ts";
-import { assertionsByFile } from "../run/reports/user-code.ts";
+import { Reporter, useSink } from "../run/assertions/reporter.ts";
+import { assertionsByFile } from "../run/assertions/user-code.ts";
 import { importedSources } from "./own-modules/imported-sources.ts";
 import { explainImport } from "./own-modules/explain-import.ts";
 

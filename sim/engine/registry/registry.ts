@@ -16,7 +16,7 @@ import { isOfPolicyFile } from "./policy-scenarios.ts";
 import { type LoadedReleases, withLoaded } from "./loaded-releases.ts";
 import type { Opaque } from "../contract/opaque.ts";
 import { preparePlan } from "./prepare-plan.ts";
-import { unlistedAssertionsHold } from "../run/reports/assertions-hold.ts";
+import { unlistedAssertionsHold } from "../run/assertions/assertions-hold.ts";
 
 /**
  * The systems and invariants that commands and campaigns know. Each worker thread loads them from a module,

@@ -10,7 +10,7 @@ import { savedFailureOf } from "../shrink/failure.ts";
 import type { Fault } from "../world/faults/index.ts";
 import { stepOf } from "../world/faults/when.ts";
 import { rejectedOperations, SMALL, unfinishedOperations } from "./unfinished-operations.ts";
-import { assertionsHold } from "../run/reports/assertions-hold.ts";
+import { assertionsHold } from "../run/assertions/assertions-hold.ts";
 
 export interface Gaps {
   readonly phrases: readonly string[];

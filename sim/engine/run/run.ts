@@ -16,7 +16,7 @@ import { planDriver } from "./plan-driver.ts";
 import type { RunOptions } from "./run-options.ts";
 import { buildSimulation, type Simulation } from "./simulation.ts";
 import { takeTurn } from "./turn.ts";
-import { listenToUserCode, unreportedAssertions } from "./reports/user-code.ts";
+import { listenToUserCode, unreportedAssertions } from "./assertions/user-code.ts";
 
 /**
  * Runs a plan. The outcome is a pure function of the plan and of the system's code. Only one run at a time is

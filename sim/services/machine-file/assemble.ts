@@ -1,5 +1,5 @@
 /** Builds a runnable `System` from a deployment and its operations. */
-import { assertionsHold } from "../../engine/run/reports/assertions-hold.ts";
+import { assertionsHold } from "../../engine/run/assertions/assertions-hold.ts";
 import type { Invariant } from "../../engine/contract/invariant.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { hasQuorums } from "../../engine/contract/system.ts";

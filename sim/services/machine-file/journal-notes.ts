@@ -11,7 +11,7 @@ import type { JournalNote, MachineEnv } from "../../engine/world/machines/machin
 import { fromHere, portablePath } from "../nodejs/host/paths.ts";
 import type { Ending } from "../nodejs/process/ending.ts";
 import { ownPlace } from "../nodejs/program/places.ts";
-import { reportText } from "../../engine/run/reports/user-code.ts";
+import { reportText } from "../../engine/run/assertions/user-code.ts";
 
 export function note(machine: MachineEnv, type: string, data: object, survived?: string): void {
   machine.journal({ type, operation: null, edge: null, data, survived });

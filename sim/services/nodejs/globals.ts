@@ -1,7 +1,7 @@
 /** Creates the global variables of a simulated program. */
 import realConsole from "node:console";
 import { declarationsOf } from "./assertions/declarations.ts";
-import { SINK_KEY } from "../../engine/run/reports/reporter.ts";
+import { SINK_KEY } from "../../engine/run/assertions/reporter.ts";
 import { createBuiltIns } from "./built-ins.ts";
 import { afterHold } from "./work/held-work.ts";
 import { createRandomness, createMath } from "./random/random.ts";

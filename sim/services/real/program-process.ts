@@ -17,7 +17,7 @@ import type { ServiceSystem } from "../machine-file/service-system.ts";
 import { joinNetwork } from "./network.ts";
 import { serveBackend } from "./backend.ts";
 import { serveClients } from "./serve-clients.ts";
-import { useSink } from "../../engine/run/reports/reporter.ts";
+import { useSink } from "../../engine/run/assertions/reporter.ts";
 
 const GIVEN = ["cache-sim/node", "cache-sim/system"];
 /**

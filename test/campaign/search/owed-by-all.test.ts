@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { knownInvariants as invariants } from "../../../sim/cache/invariants/index.ts";
 import { UNIVERSAL_CHECKS } from "../../../sim/campaign/search/finding-causes.ts";
-import { assertionsHold } from "../../../sim/engine/run/reports/assertions-hold.ts";
+import { assertionsHold } from "../../../sim/engine/run/assertions/assertions-hold.ts";
 
 test("the list of checks that apply to every policy has exactly the invariants declared as unconditional", () => {
   const unconditional = [...invariants, assertionsHold].filter(

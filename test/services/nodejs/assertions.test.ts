@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { createCapture } from "../../../sim/services/nodejs/assertions/antithesis.ts";
 import { findDeclarations } from "../../../sim/engine/files/find-assertions.ts";
-import { Reporter } from "../../../sim/engine/run/reports/reporter.ts";
+import { Reporter } from "../../../sim/engine/run/assertions/reporter.ts";
 import { ReportCollector } from "../../../sim/engine/run/report-collector.ts";
 
 function listening() {

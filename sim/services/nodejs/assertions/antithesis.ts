@@ -5,7 +5,7 @@
 import { StringDecoder } from "node:string_decoder";
 import { z } from "zod";
 import { tryJson } from "../../../engine/text/try-json.ts";
-import { statusOf } from "../../../engine/run/reports/reporter.ts";
+import { statusOf } from "../../../engine/run/assertions/reporter.ts";
 import type { ReportSink } from "../program-instance.ts";
 
 export const OUTPUT_VARIABLE = "ANTITHESIS_OUTPUT_DIR";

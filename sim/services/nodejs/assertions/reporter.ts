@@ -1,4 +1,4 @@
-import { Reporter } from "../../../engine/run/reports/reporter.ts";
+import { Reporter } from "../../../engine/run/assertions/reporter.ts";
 import { portablePath, withoutPortablePaths } from "../host/paths.ts";
 import { ownPlace } from "../program/places.ts";
 

@@ -21,17 +21,23 @@ export const assertionsByFile = new Map<string, readonly Assertion[]>();
 
 const STREAMS = { log: "stdout", info: "stdout", debug: "stdout", warn: "stderr", error: "stderr" } as const;
 
-const formatted = (values: unknown[]): string => unguarded(() => formatWithOptions({ breakLength: Infinity }, ...values));
+const formatted = (values: unknown[]): string =>
+  unguarded(() => formatWithOptions({ breakLength: Infinity }, ...values));
 
 /** @returns a function that stops listening */
-export function listenToUserCode(simulation: Simulation, { isScript }: { readonly isScript: boolean }): () => void {
+export function listenToUserCode(
+  simulation: Simulation,
+  { isScript }: { readonly isScript: boolean },
+): () => void {
   const { plan, host, kernel, world, observed } = simulation;
   const subject = subjectBaseName(plan.policy);
   let machineAt: ((lane: number) => string | null) | undefined;
   let secrets: Secrets | undefined;
   const hide = <T>(data: T): T => unguarded(() => (secrets ??= environmentSecrets()).hideIn(data));
   const runningMachine = (): string | null =>
-    host === undefined && isAlarmSet() ? (machineAt ??= machinesByLane(plan.cluster.machines))(kernel.lane) : null;
+    host === undefined && isAlarmSet()
+      ? (machineAt ??= machinesByLane(plan.cluster.machines))(kernel.lane)
+      : null;
   // A crash cannot stop promise callbacks that are already due, but in production they would never run.
   const isCrashed = (): boolean => {
     const machine = runningMachine();

@@ -7,7 +7,7 @@ import type { Invariant, Violation } from "../../contract/invariant.ts";
  */
 export const assertionsHold: Invariant = {
   name: "assertions-hold",
-holdsAfterDataLoss: true,
+  holdsAfterDataLoss: true,
   isUnconditional: true,
   isPrefixClosed: true,
   summary: "No `always` is false, and no `unreachable` is reached.",
@@ -15,7 +15,9 @@ holdsAfterDataLoss: true,
     assertions
       .filter(({ status }) => status === "failed")
       .map(({ kind, message, machine, atUs, place, details }) => ({
-invariant: assertionsHold.name, key: null, operations: [],
+        invariant: assertionsHold.name,
+        key: null,
+        operations: [],
         summary: `${machine} ${kind === "unreachable" ? "reached the unreachable" : "failed an assertion"}: ${message}${place === undefined ? "" : ` (${place})`}`,
         notes: [`First at ${time(atUs)}${details === undefined ? "" : `, with ${details}`}.`],
       })),
@@ -27,7 +29,10 @@ export const unlistedAssertionsHold: Invariant = { ...assertionsHold, isOptIn: t
 /**
  * The invariant's name and, for a failed assertion, its message, since each assertion is a check of its own.
  */
-export function checkNameOf({ invariant, summary = "" }: Pick<Violation, "invariant"> & Partial<Violation>): string {
+export function checkNameOf({
+  invariant,
+  summary = "",
+}: Pick<Violation, "invariant"> & Partial<Violation>): string {
   if (invariant !== assertionsHold.name) return invariant;
   return invariant + summary.slice(summary.indexOf(": ")).replace(/(.*) \(.*:\d+\)$/, "$1");
 }
