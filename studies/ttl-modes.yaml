@@ -23,4 +23,5 @@ faults:
   jumps: [{ kind: clock-jump, by: 50ms..200ms, count: 1..3 }]
 measures: [hit-ratio, expired-keys, read-p99, availability, broken-keys, messages]
 seeds: 20
-bounds: ["expired-keys = 0", "hit-ratio > 60%"]
+# At least two of three reads should be hits.
+bounds: ["expired-keys = 0", "hit-ratio > 67%"]

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { studyCsv, studyJson, studyMarkdown } from "../../experiments/report/study/exports.ts";
 import { chartFile } from "../../campaign/report/html/charts/draw-chart.ts";
 import { linkedTimePlotsOf, plotsOf } from "../../experiments/report/study/plots.ts";
+import { decisionPlots } from "../../experiments/report/study/decision-plot.ts";
 import { seriesOf } from "../../experiments/report/study/series.ts";
 import { studyPage } from "../../experiments/report/study/page.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -60,7 +61,7 @@ export async function writeStudyReports(
   const write = (extension: string, text: string): Promise<boolean> =>
     writeText(`${study.name}.${extension}`, text);
   const timePlots = report.conditions.flatMap((condition) => linkedTimePlotsOf(report, condition));
-  for (const plot of [...seriesOf(report).flatMap(plotsOf), ...timePlots]) {
+  for (const plot of [...decisionPlots(report), ...seriesOf(report).flatMap(plotsOf), ...timePlots]) {
     await writeText(`${study.name}-plots/${plot.file}`, chartFile(plot));
   }
   await write("md", studyMarkdown(report, studyFile));

@@ -164,6 +164,11 @@ export function judgeCandidate(study: Study, rows: readonly StudyRow[]): BoundsJ
   return { eliminatedBy: exclusion ?? failureIn(rows) ?? eliminationOf(bounds), bounds };
 }
 
+/** A candidate's verdicts, taken from the fresh seeds if those refuted it. */
+export function standingBounds({ bounds = [], confirmation }: JudgedCandidate): readonly JudgedBound[] {
+  return confirmation?.result === "refuted" ? confirmation.bounds : bounds;
+}
+
 function costOf(study: Study, measure: string, rows: readonly StudyRow[]): number | null {
   const costs = estimatesOf(study, measure, rows).map(({ estimate: { value, endlessCount } }) =>
     endlessCount === undefined ? (value ?? Infinity) : Infinity,
@@ -235,9 +240,9 @@ function judgeBound(study: Study, bound: Bound, rows: readonly StudyRow[]): Judg
   const [worst] = judged.sort(
     (a, b) =>
       byVerdict(a, b) ||
-      failedCount(b) - failedCount(a) ||
       (b.seedsNeeded ?? Infinity) - (a.seedsNeeded ?? Infinity) ||
       excess(b) - excess(a) ||
+      failedCount(b) - failedCount(a) ||
       b.estimate.high - a.estimate.high,
   );
   return (

@@ -4,6 +4,7 @@ import { plainPage } from "../../../sim/campaign/report/text/page.ts";
 import { knownNames } from "../../../sim/cli/known.ts";
 import { renderProblem } from "../../../sim/engine/plan/load/load-problem.ts";
 import { studyMarkdown } from "../../../sim/experiments/report/study/exports.ts";
+import { decisionPlots } from "../../../sim/experiments/report/study/decision-plot.ts";
 import { studyPage } from "../../../sim/experiments/report/study/page.ts";
 import { plotsOf, timePlotsOf } from "../../../sim/experiments/report/study/plots.ts";
 import { renderStudy, verdictLines } from "../../../sim/experiments/report/study/screen.ts";
@@ -67,8 +68,8 @@ describe("the summary of a policy comparison", () => {
     expect(lines[0]).toBe(
       "Undecided: abd and quorum may meet all bounds, but 2 seeds are too few to show it.",
     );
-    expect(lines).toContainEqual(expect.stringMatching(/^abd +none seen +undecided +3$/));
-    expect(lines).toContainEqual(expect.stringMatching(/^naive +missed: 30% +undecided +5$/));
+    expect(lines).toContainEqual(expect.stringMatching(/^abd +none seen +undecided: 100% +3$/));
+    expect(lines).toContainEqual(expect.stringMatching(/^naive +missed: 30% +undecided: 100% +5$/));
     // 200 successes leave a rate of 0.025^(1/200) = 98.2% possible.
     expect(flat(lines)).toContain(
       'Each of abd and quorum is undecided on "availability >= 99.9%": with 2 seeds, it could still be as low as 98.2%.',
@@ -86,9 +87,14 @@ describe("the summary of a policy comparison", () => {
       "Verdict: undecided. Run the whole study: npx cache-sim explore s.yaml",
     ],
     [
-      { bounds: ["messages < 1"], seeds: 20 },
+      { bounds: ["messages < 1"], seeds: 5 },
       { hasReports: true },
-      "Verdict: no recommendation. Print every table: npx cache-sim explore s.yaml --full",
+      "Verdict: no recommendation. Every candidate is ruled out: change the design or the bounds, and run: npx cache-sim explore s.yaml",
+    ],
+    [
+      { bounds: ["messages < 4"], seeds: 20 },
+      { hasReports: true },
+      "Verdict: choose abd. Print every table: npx cache-sim explore s.yaml --full",
     ],
     [
       { bounds: ["lost-writes = 0"] },
@@ -205,4 +211,22 @@ test("a measure without values gets no plot", async () => {
       .flatMap(plotsOf)
       .map(({ file }) => file),
   ).toEqual(["load-messages.svg"]);
+});
+
+test("the page opens with a chart of the bound that most candidates miss", async () => {
+  const report = await reportOn({ bounds: ["lost-writes = 0", "messages < 4"] });
+  // The policies send 5, 3 and 6 messages, so the axis ends at 6.
+  const [plot] = decisionPlots(report);
+  expect(plot?.limits).toEqual([[4 / 6, "messages < 4"]]);
+  expect(plot?.lines.map(({ points }, place) => points[place]?.[1])).toEqual([5 / 6, 3 / 6, 1]);
+  const page = studyPage(report, { studyFile: "s.yaml", pageOf: () => null });
+  expect(page).toMatch(/id="answer"><h2>[^<]*<\/h2>\s*<div class="decision"><figure/);
+  expect(page).toContain("<details><summary>Assumptions");
+});
+
+test("the story stays text in Markdown", async () => {
+  const report = await reportOn({ story: "<img src=x> [a](b)\n# *c*" });
+  expect(studyMarkdown(report, "s.yaml")).toContain(
+    String.raw`Question: &lt;img src=x&gt; \[a\](b) \# \*c\*`,
+  );
 });

@@ -215,3 +215,13 @@ test("a bound on tolerated failures is met without a share of runs, because it i
   }));
   expect(textOf(report)).toContain('"write-node-tolerance >= 1" is met: 1 (faults: crash).\n');
 });
+
+test("the worst case is that of all conditions, even if another condition fails more often", async () => {
+  const report = await reportOn(
+    { ...GAP, faults: { often: CRASH, badly: [...CRASH, ...CRASH] } },
+    (seed, { scenario }) => ({
+      "failover-gap": value(scenario.faults.length === 1 ? 200 : seed === 4 ? 900 : 10),
+    }),
+  );
+  expect(textOf(report)).toContain("at worst 900ms with seed 4 (faults: badly)");
+});

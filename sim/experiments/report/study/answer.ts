@@ -148,10 +148,18 @@ function winnerText(
   { cost, ties = [] }: BoundVerdict,
   chosen: JudgedCandidate,
 ): string {
-  const price = `${measured(cost, chosen.cost)} ${cost}${cost === "messages" ? " per operation" : ""}${conditions.length > 1 ? ", the mean over the conditions" : ""}`;
+  const price = `${costText(cost, chosen.cost)}${conditions.length > 1 ? ", the mean over the conditions" : ""}`;
   if (ties.length === 0) return `${chosen.policy} is the cheapest that meets all bounds: ${price}.`;
   const tied = listed(ties.map(({ policy }) => policy));
   return `${chosen.policy} meets all bounds at a cost of ${price}, but ${ties.some(({ seedsNeeded }) => seedsNeeded !== null) ? counted(seeds, "seed") : "the study"} cannot show that it is cheaper than ${tied}.`;
+}
+
+function costText(cost: string, value: number | null): string {
+  const figure = measured(cost, value);
+  if (value === null) return `an unmeasured ${cost}`;
+  if (cost === "price") return `$${figure} per billion operations`;
+  if (cost === "cpu-time") return `${figure} of CPU time per operation`;
+  return cost === "messages" ? `${figure} messages per operation` : `${figure} (${cost})`;
 }
 
 function tieText({ policy, seedsNeeded }: Tie): string {
@@ -181,6 +189,8 @@ function freshText(report: StudyReport, { firstSeed, lastSeed, bounds, eliminate
 
 function metText(report: StudyReport, { bound, measure, condition, estimate }: JudgedBound): string {
   const where = whereText(report, condition);
+  if (estimate.value === 0 && estimate.high > 0 && measureByName(measure)?.unit === "per thousand")
+    return `"${bound}" is met: no run showed any${where}. With 95% confidence, the true rate is at most ${percent(estimate.high / 1000)}.`;
   if (estimate.perRun === undefined || measureByName(measure)?.unit === "failures")
     return `"${bound}" is met: ${withInterval(measure, estimate).replace(", at most", ", and with 95% confidence at most")}${where}.`;
   const { runCount, worst } = estimate.perRun;

@@ -1,7 +1,9 @@
+import { cell as escaped } from "../../../campaign/report/campaign/markdown.ts";
 import { conductsOf } from "../../study/conduct.ts";
 import type { StudyReport } from "../../study/explore.ts";
 import { conditionTable, legend } from "./condition-table.ts";
 import { cellText, filledColumns, type NotedTable } from "./noted-table.ts";
+import { decisionPlots } from "./decision-plot.ts";
 import { promiseTable } from "./promises.ts";
 import { safeLoadTables } from "./safe-loads.ts";
 import { yearlyTables } from "./yearly-tables.ts";
@@ -28,10 +30,14 @@ export function studyMarkdown(report: StudyReport, studyFile: string): string {
     "",
     `**${review.headline}**`,
     "",
+    ...decisionPlots(report).flatMap(image),
     ...list([], review.reasons),
     ...section(review.table),
     ...list([], review.others),
-    ...list(["## Assumptions", ""], [`Question: ${report.story}`, ...review.assumptions]),
+    ...list(
+      ["## Assumptions", ""],
+      [`Question: ${escaped(report.story.replaceAll(/\s+/g, " "))}`, ...review.assumptions],
+    ),
     ...list(["## Limits", ""], review.limits),
     ...(review.listings.length === 0 ? [] : ["## Configuration", ""]),
     ...review.listings.flatMap(({ title, text }) => [title, "", "```", text, "```", ""]),

@@ -7,12 +7,13 @@ import { chartsOf } from "./charts.ts";
 import { CHARTS_PAGE_STYLE, chartFigure } from "../../../campaign/report/html/charts/draw-chart.ts";
 import { safeLoadTables } from "./safe-loads.ts";
 import { yearlyTables } from "./yearly-tables.ts";
+import { decisionPlots } from "./decision-plot.ts";
 import { plotsOf } from "./plots.ts";
 import { type Series, seriesOf, tablesOf } from "./series.ts";
 import { conditionTable, legend } from "./condition-table.ts";
 import { filledColumns, type NotedTable } from "./noted-table.ts";
 import { promiseTable, shortPromise } from "./promises.ts";
-import { type Review, reviewOf } from "./review.ts";
+import { reviewOf } from "./review.ts";
 import { summaryOf } from "./summary.ts";
 import { type BrokenRun, violationTable } from "./violations.ts";
 
@@ -37,7 +38,7 @@ export function studyPage(report: StudyReport, shown: ShownRuns): string {
     style: STYLE,
     data: dataOf(report, conducts),
     main: `<p>${escapeHtml(report.story)}</p>
-${reviewSections(reviewOf(report))}
+${reviewSections(report)}
 ${[...yearlyTables(report), ...safeLoadTables(report)].map((table) => notedSection(table)).join("")}${notedSection(promiseTable(conducts), ' id="promises"')}
 ${seriesOf(report).map(seriesSection).join("\n")}${conclusions === "" ? "" : `<section class="card"><h2>Conclusions</h2>${conclusions}</section>`}
 ${frontSection(report)}
@@ -47,14 +48,17 @@ ${notedSection(violationTable(report, shown.studyFile, shown.pageOf), ' id="brok
   });
 }
 
-function reviewSections({ headline, reasons, table, others, listings, assumptions, limits }: Review): string {
+function reviewSections(report: StudyReport): string {
+  const { headline, reasons, table, others, listings, assumptions, limits } = reviewOf(report);
   const code = listings
     .map(({ title, text }) => `<p>${escapeHtml(title)}</p><pre>${escapeHtml(text)}</pre>`)
     .join("");
-  return `<section class="card" id="answer"><h2>${escapeHtml(headline)}</h2>${listHtml(reasons)}
+  return `<section class="card" id="answer"><h2>${escapeHtml(headline)}</h2>
+<div class="decision">${decisionPlots(report).map(chartFigure).join("")}${listHtml(reasons)}</div>
 <h3>${table.title}</h3>${tableHtml(table)}${listHtml(others)}</section>
-<section class="card" id="assumptions"><h2>Assumptions</h2>${listHtml(assumptions)}<h3>Limits</h3>${listHtml(limits)}</section>
-${code && `<section class="card" id="configuration"><h2>Configuration</h2>${code}</section>`}`;
+<section class="card" id="assumptions"><h2>Limits</h2>${listHtml(limits)}
+<details><summary>Assumptions</summary>${listHtml(assumptions)}</details></section>
+${code && `<section class="card" id="configuration"><details><summary>Configuration</summary>${code}</details></section>`}`;
 }
 
 function listHtml(sentences: readonly string[]): string {
@@ -125,7 +129,9 @@ function dataOf({ measures, rows }: StudyReport, conducts: readonly Conduct[]): 
 }
 
 const STYLE = `
-#answer{border-left:4px solid var(--accent)}#answer h2{font-size:19px;overflow-wrap:anywhere}#answer h3,#answer p,#assumptions h3{margin-top:14px}
+#answer{border-left:4px solid var(--accent)}#answer h2{font-size:19px;overflow-wrap:anywhere}#answer h3,#answer p,#assumptions details{margin-top:14px}
+.decision{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(100%,480px),1fr));gap:16px;align-items:start}.decision .limit{stroke:var(--ink);stroke-width:1.5}
+@media (min-width:900px){#answer tbody th{min-width:220px}}
 .summary{margin-top:10px;padding-left:20px;overflow-wrap:anywhere;display:grid;gap:4px}
 @media (min-width:641px){.sortable td .quiet{display:block;font-size:12px}.sortable td,.sortable th{padding:4px 7px}.sortable td,.sortable thead th{white-space:normal}.sortable thead button{text-align:left}.sortable td.text{min-width:110px}}
 #configuration pre{margin:6px 0 12px;white-space:pre-wrap;overflow-wrap:anywhere}section.card>h2+*{margin-top:8px}.card>.scroll+.quiet{margin-top:8px}

@@ -1,7 +1,7 @@
 /** The first page of a study's report, which the terminal, Markdown and HTML all open with. */
 import { counted } from "../../../campaign/report/text/units.ts";
 import { measureByName } from "../../../engine/check/measures/index.ts";
-import type { JudgedBound, JudgedCandidate } from "../../study/cheapest.ts";
+import { type JudgedBound, type JudgedCandidate, standingBounds } from "../../study/cheapest.ts";
 import { conductsOf } from "../../study/conduct.ts";
 import type { StudyReport } from "../../study/explore.ts";
 import { type Estimate, withFailures } from "../../study/statistics.ts";
@@ -87,9 +87,10 @@ function candidateTable({ search, policies, measures, rows, conditions }: StudyR
   return {
     title,
     head: ["policy", ...boundTitles, costTitle, "failures tolerated"],
-    rows: ranked.map(({ policy, cost, bounds, confirmation }) => {
-      const judged = confirmation?.result === "refuted" ? confirmation.bounds : bounds;
-      const cells = texts.map((text) => boundCell(judged?.find(({ bound }) => bound === text)));
+    rows: ranked.map((candidate) => {
+      const { policy, cost } = candidate;
+      const judged = standingBounds(candidate);
+      const cells = texts.map((text) => boundCell(judged.find(({ bound }) => bound === text)));
       return [
         policy,
         ...cells,
@@ -120,7 +121,8 @@ function toleranceText(rows: StudyReport["rows"], policy: string): string {
 function boundCell(judged: JudgedBound | undefined): TableCell {
   if (judged === undefined) return "excluded";
   const { verdict, measure, estimate } = judged;
-  if (verdict === "undecided" || verdict === "no-evidence") return verdict.replace("-", " ");
+  if (verdict === "no-evidence") return "no evidence";
+  if (verdict === "undecided") return `undecided: ${worstText(measure, [estimate])}`;
   if (estimate.shortRun?.isAboveZero === true && !estimate.value) return { text: verdict, means: "bad" };
   // No number of runs can prove a bound of zero.
   if (verdict === "met" && /(?<!>)=\s*0(?![.\d])/.test(judged.bound))

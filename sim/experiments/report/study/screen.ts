@@ -103,6 +103,8 @@ function nextStep(
   if (run) return [`${verdict}. Replay a failing run:`, replayOf(file, run)];
   if (open.length > 0 && open.every(({ bounds = [] }) => bounds.some(isBeyondSeeds)))
     return [`${verdict}. More seeds cannot help: change the design or the study, and run:`, explore()];
+  if (open.length > 0 && open.every(({ eliminatedBy }) => eliminatedBy?.isCertain === true))
+    return [`${verdict}. Every candidate is ruled out: change the design or the bounds, and run:`, explore()];
   if (isQuick === true) return [`${verdict}. Run the whole study:`, explore()];
   // A percentile with too few samples has no estimate of the seeds that it needs, so try four times as many.
   const needed = open
