@@ -221,7 +221,10 @@ function programOf(steps: readonly Step[]): string {
  */
 function scenariosOf(steps: readonly Step[]): string[] {
   return steps.flatMap((step, index) => {
-    if (step.kind !== "yaml" || /^(?:max-memory|tls-cert|settings|nodeFailures|- uses):/m.test(step.text))
+    if (
+      step.kind !== "yaml" ||
+      /^(?:max-memory|tls-cert|settings|nodeFailures|prices|guarantees|- uses):/m.test(step.text)
+    )
       return [];
     return /^name:/m.test(step.text)
       ? step.text

@@ -4,6 +4,7 @@ import { measureByName } from "../../engine/check/measures/index.ts";
 import { sumOf } from "../../engine/kernel/collections.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { type Estimate, NO_ESTIMATE, seedsToSeparate, withFailures } from "./statistics.ts";
+import { cheapestFirst, type Rank, ranksOf } from "./ranking.ts";
 import { failureOf, type StudyRow } from "./study-row.ts";
 import { isAbout, scenariosOf, type Study } from "./study.ts";
 import { allowsNoException, dependsOnSpeed, seedsToDecide, type BoundOutcome, verdictOf } from "./verdict.ts";
@@ -52,7 +53,7 @@ export interface Tie {
   readonly seedsNeeded: number | null;
 }
 
-export interface JudgedCandidate {
+export interface JudgedCandidate extends Rank {
   readonly policy: string;
   /** The mean cost over the conditions. Null if it is not finite in one of them. */
   readonly cost: number | null;
@@ -124,11 +125,13 @@ export function searchCheapest(
   confirmations: ReadonlyMap<string, Confirmation> = new Map(),
 ): BoundVerdict {
   const rowsOf = (name: string | null): StudyRow[] => rows.filter(({ policy }) => policy === name);
-  const judged = study.candidates.map(({ name }): Omit<JudgedCandidate, "cost"> => {
+  const ranks = ranksOf(study);
+  const judged = study.candidates.map(({ name }, index): Omit<JudgedCandidate, "cost"> => {
     const { eliminatedBy, bounds } = judgeCandidate(study, rowsOf(name));
     const confirmation = confirmations.get(name);
     return {
       policy: name,
+      ...ranks[index],
       eliminatedBy: confirmation?.result === "refuted" ? confirmation.eliminatedBy : eliminatedBy,
       bounds,
       ...(confirmation && { confirmation }),
@@ -143,10 +146,11 @@ export function searchCheapest(
   const basis = { cost, ...(study.defaultCosts && { isCostDefault: true as const }), candidates };
   const [first, ...others] = candidates
     .filter((each) => each.eliminatedBy === null && (each.cost !== null || basis.isCostDefault))
-    .sort((a, b) => (a.cost ?? Number.MAX_VALUE) - (b.cost ?? Number.MAX_VALUE));
+    .sort(cheapestFirst);
   if (first === undefined) return { ...basis, cheapest: null, unseen: [], ties: [] };
   const cheapest = first.policy;
-  const ties = others.flatMap(({ policy }): Tie[] => {
+  const ties = others.flatMap(({ policy, tier }): Tie[] => {
+    if (tier !== first.tier) return [];
     const { value, low, isWithinError } = costDifference(policy, cheapest, cost);
     if (value === null || isWithinError === true) return [{ policy, seedsNeeded: null }];
     if (low > 0) return [];

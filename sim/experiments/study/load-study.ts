@@ -21,6 +21,7 @@ import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import { isSameSubject, subjectBaseName, subjectProblem } from "../../engine/contract/subject-text.ts";
 import { assumptionsOf } from "./assumptions.ts";
 import { composeConditions } from "./compose-conditions.ts";
+import { hardwareOf } from "./hardware.ts";
 import { composeYears } from "./frequencies.ts";
 import {
   type StudyCandidate,
@@ -91,6 +92,7 @@ export function loadStudy(text: string, file: string, known: KnownNames): Loaded
     ...(baseline === undefined ? checkBaseline(input, candidates) : []),
     ...checkMeasures({ ...input, measures: wanted }, conditions),
     ...checkSafeLoad(input, conditions, known),
+    ...checkPrices(input, conditions),
     ...bounds.findings,
     ...(input.precision === 0 ? [problem(["precision"], "expected more than 0%")] : []),
   ];
@@ -127,6 +129,7 @@ export function loadStudy(text: string, file: string, known: KnownNames): Loaded
       precision: input.precision ?? null,
       cost,
       ...(input.cost === undefined && { defaultCosts }),
+      prices: input.prices,
       bounds: bounds.bounds,
     },
   };
@@ -187,6 +190,12 @@ function checkSafeLoad(
     if (tooLow !== undefined) return [problem(["safeLoad", "from"], tooLow.message)];
   }
   return [];
+}
+
+function checkPrices({ prices }: StudyInput, conditions: readonly StudyCondition[]): ContentProblem[] {
+  if (!prices?.gigabyte || hardwareOf([...scenariosOf({ conditions }).values()]).bytes < Infinity) return [];
+  const message = "not every node has a memory limit to price: set one, such as config: { max-memory: 4gb }";
+  return [problem(["prices", "gigabyte"], message)];
 }
 
 function checkBaseline(

@@ -4,6 +4,7 @@ import { nameSchema } from "../../engine/contract/plan.ts";
 import { duration, share } from "../../engine/world/quantities/quantity.ts";
 import type { Bound } from "../../engine/check/measures/bounds.ts";
 import { type SafeLoadOptions, safeLoadSchema } from "./safe-load.ts";
+import { type Prices, pricesSchema } from "./hardware.ts";
 import { SEEDS_MAX } from "./statistics.ts";
 import { type Sweep, sweepSchema } from "./sweep.ts";
 import { storyText, textUpTo, wholeNumber, nonEmptyList } from "../../engine/plan/scenario/bounded-values.ts";
@@ -113,7 +114,10 @@ export const studySchema = z.strictObject({
     ),
   cost: textUpTo(64)
     .optional()
-    .describe("The measure that ranks the policies that meet all bounds. Default: cpu-time or price."),
+    .describe(
+      "The measure that ranks the policies that meet all bounds. Default: their hardware, and then cpu-time or price.",
+    ),
+  prices: pricesSchema.optional().describe("Dollars a month for a machine, a core and a gigabyte of memory."),
   bounds: z
     .array(textUpTo(200))
     .max(50)
@@ -177,6 +181,7 @@ export interface Study {
   readonly cost: string;
   /** Set if the file names no cost. The first of these measures that has a value replaces `cost`. */
   readonly defaultCosts?: readonly string[];
+  readonly prices?: Prices | undefined;
   readonly bounds: readonly Bound[];
 }
 

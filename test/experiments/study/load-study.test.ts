@@ -195,12 +195,12 @@ test("the example policy comparisons and workloads in the documentation are vali
   const blocks = [...pages.join("\n").matchAll(/^```yaml\n([^]*?)^```/gm)].map((block) => block[1] as string);
   const studies = blocks.map((block) => {
     if (/^name: /m.test(block)) return block;
-    if (/^(?:settings|nodeFailures):/.test(block))
-      return `name: s\nstory: Why.\npolicies: [abd]\nscenario: { cluster: { machines: 5 } }\n${block}`;
+    if (/^(?:settings|nodeFailures|prices|guarantees):/.test(block))
+      return `name: s\nstory: Why.\npolicies: [abd]\nscenario: { cluster: { machines: 5 }, config: { max-memory: 1gb } }\n${block}`;
     const inside = block.replaceAll(/^/gm, "  ");
     return `name: s\nstory: Why.\npolicies: [abd]\nscenario:\n${inside}`;
   });
-  expect(studies).toHaveLength(7);
+  expect(studies).toHaveLength(8);
   expect(studies.flatMap(problemsOf)).toEqual([]);
 });
 

@@ -1,59 +1,15 @@
 import { describe, expect, test } from "vitest";
-import { knownNames } from "../../../sim/cli/known.ts";
 import { type Figure, ratio, value } from "../../../sim/engine/check/measures/measure.ts";
-import { renderProblem } from "../../../sim/engine/plan/load/load-problem.ts";
-import { studyCsv, studyMarkdown } from "../../../sim/experiments/report/study/exports.ts";
+import { studyCsv } from "../../../sim/experiments/report/study/exports.ts";
 import { plotsOf } from "../../../sim/experiments/report/study/plots.ts";
 import { seriesOf } from "../../../sim/experiments/report/study/series.ts";
-import { type CellResult, type CellTask, NOTHING } from "../../../sim/experiments/study/cell.ts";
-import { explore, type StudyReport } from "../../../sim/experiments/study/explore.ts";
-import { loadStudy } from "../../../sim/experiments/study/load-study.ts";
+import { type CellTask, NOTHING } from "../../../sim/experiments/study/cell.ts";
+import { CRASH, reportOn, textOf } from "./given-figures.ts";
 import { confirmRate } from "../../../sim/experiments/study/safe-load.ts";
 import { verdictOf } from "../../../sim/experiments/study/verdict.ts";
 
 const NEVER: Figure = { kind: "value", value: null, isEndless: true };
-const CURVES = { hits: [], staleHits: [], called: [], answered: [], found: [], foundStale: [], faulty: [] };
-const CRASH = [{ kind: "crash" }];
 
-/** Runs a study on given figures. `quorum` is always cheaper than `abd`. */
-async function reportOn(
-  fields: object,
-  figuresOf: (seed: number, task: CellTask) => Record<string, Figure>,
-  windowSeconds = 10,
-): Promise<StudyReport> {
-  const input = {
-    name: "s",
-    story: "Why.",
-    policies: ["abd", "quorum"],
-    faults: { crash: CRASH },
-    measures: ["messages"],
-    seeds: 20,
-    ...fields,
-  };
-  const loaded = loadStudy(JSON.stringify(input), "s.json", knownNames);
-  if (!loaded.ok) throw new Error(loaded.problems.map(renderProblem).join("\n"));
-  const perform = async (task: CellTask): Promise<CellResult> => ({
-    promises: [],
-    runs: Array.from({ length: task.lastSeed - task.firstSeed + 1 }, (_, index) => {
-      const seed = task.firstSeed + index;
-      const given: Record<string, Figure> = {
-        messages: ratio(task.policy === "abd" ? 9 : 5, 1),
-        ...figuresOf(seed, task),
-      };
-      return {
-        seed,
-        figures: task.measures.map((name) => given[name] ?? NOTHING),
-        broken: [],
-        curves: CURVES,
-        windowSeconds,
-        error: null,
-      };
-    }),
-  });
-  return explore(loaded.value, { pool: { slotCount: 1, perform, close: async () => undefined } });
-}
-
-const textOf = (report: StudyReport): string => studyMarkdown(JSON.parse(JSON.stringify(report)), "s.json");
 const GAP = { bounds: ["failover-gap < 150ms"] };
 const slowIn =
   (...seeds: number[]) =>

@@ -14,7 +14,8 @@ import { type Conduct, risksOf } from "../../study/conduct.ts";
 import type { StudyReport } from "../../study/explore.ts";
 import { SEEDS_ENOUGH, unseenOf, withFailures } from "../../study/statistics.ts";
 import { ONLY } from "../../study/study.ts";
-import { endlessText, measured, percent, valueText, withInterval } from "./figures.ts";
+import { cheapestFirst } from "../../study/ranking.ts";
+import { dollars, endlessText, measured, percent, valueText, withInterval } from "./figures.ts";
 import { riskText } from "./risks.ts";
 import { measureByName } from "../../../engine/check/measures/index.ts";
 
@@ -35,7 +36,7 @@ export function answerOf(report: StudyReport, conducts: readonly Conduct[]): Stu
     if (confirmation?.result === "refuted")
       return `met all bounds on seeds 1 to ${seeds}, but is not recommended. ${freshText(report, confirmation)}`;
     if (eliminatedBy !== null) return eliminatedText(report, candidate, eliminatedBy);
-    if (candidate.cost === null)
+    if (candidate.cost === null && candidate.tier === undefined)
       return `cannot be ranked: its ${cost} has no finite value in some condition.`;
     return risks(policy) === "" ? null : `also meets all bounds. ${risks(policy)}`;
   };
@@ -44,7 +45,7 @@ export function answerOf(report: StudyReport, conducts: readonly Conduct[]): Stu
   const chosen = candidates.find(({ policy }) => policy === cheapest);
   if (chosen === undefined) return { headline: noWinnerText(search, seeds), reasons: [], others };
   const cheaper = candidates
-    .filter((each) => isUndecided(each) && (each.cost ?? Infinity) < (chosen.cost ?? 0))
+    .filter((each) => isUndecided(each) && cheapestFirst(each, chosen) < 0)
     .map(({ policy }) => policy);
   const reasons = [
     report.rows.some((row) => row.policy === cheapest && needsEveryZone(row)) ? NO_ZONE_TOLERANCE : "",
@@ -145,10 +146,18 @@ function noWinnerText({ candidates, cost }: BoundVerdict, seeds: number): string
 
 function winnerText(
   { conditions, seeds }: StudyReport,
-  { cost, ties = [] }: BoundVerdict,
+  { cost, candidates, ties = [] }: BoundVerdict,
   chosen: JudgedCandidate,
 ): string {
-  const price = `${costText(cost, chosen.cost)}${conditions.length > 1 ? ", the mean over the conditions" : ""}`;
+  const usage = `${costText(cost, chosen.cost)}${conditions.length > 1 ? ", the mean over the conditions" : ""}`;
+  const { monthlyDollars, tier } = chosen;
+  const price =
+    monthlyDollars === undefined
+      ? usage
+      : `${dollars(monthlyDollars)} a month for its hardware, and ${usage}`;
+  const hasLargerRival = candidates.some((each) => each.eliminatedBy === null && each.tier !== tier);
+  if (ties.length === 0 && hasLargerRival && monthlyDollars === undefined)
+    return `${chosen.policy} is the cheapest that meets all bounds, going by machines first and then by memory.`;
   if (ties.length === 0) return `${chosen.policy} is the cheapest that meets all bounds: ${price}.`;
   const tied = listed(ties.map(({ policy }) => policy));
   return `${chosen.policy} meets all bounds at a cost of ${price}, but ${ties.some(({ seedsNeeded }) => seedsNeeded !== null) ? counted(seeds, "seed") : "the study"} cannot show that it is cheaper than ${tied}.`;

@@ -108,3 +108,7 @@ function digits(value: number): string {
 export function percent(share: number): string {
   return `${digits(share * 100)}%`;
 }
+
+export function dollars(amount: number): string {
+  return amount.toLocaleString("en-US", { style: "currency", currency: "USD" });
+}

@@ -6,7 +6,8 @@ import { conductsOf } from "../../study/conduct.ts";
 import type { StudyReport } from "../../study/explore.ts";
 import { type Estimate, withFailures } from "../../study/statistics.ts";
 import { answerOf, isUndecided, type StudyConclusion } from "./answer.ts";
-import { measured } from "./figures.ts";
+import { cheapestFirst } from "../../study/ranking.ts";
+import { dollars, measured } from "./figures.ts";
 import type { NotedTable, TableCell } from "./noted-table.ts";
 import { capacityTexts, limitsOf } from "./summary.ts";
 
@@ -72,9 +73,7 @@ function candidateTable({ search, policies, measures, rows, conditions }: StudyR
   ];
   const rank = (each: JudgedCandidate): number =>
     each.eliminatedBy === null ? 0 : isUndecided(each) ? 1 : 2;
-  const ranked = search.candidates.toSorted(
-    (a, b) => rank(a) - rank(b) || (a.cost ?? Infinity) - (b.cost ?? Infinity),
-  );
+  const ranked = search.candidates.toSorted((a, b) => rank(a) - rank(b) || cheapestFirst(a, b));
   const isCalm = rows.some(({ parts, curves }) => parts.faults === "none" && !curves.faulty.some(Boolean));
   const scope = (_: string, name: string): string =>
     name === "none" && isCalm ? ", no faults" : ` in "${name}"`;
@@ -86,14 +85,15 @@ function candidateTable({ search, policies, measures, rows, conditions }: StudyR
   );
   return {
     title,
-    head: ["policy", ...boundTitles, costTitle, "failures tolerated"],
+    head: ["policy", ...boundTitles, "per month", costTitle, "failures tolerated"],
     rows: ranked.map((candidate) => {
-      const { policy, cost } = candidate;
+      const { policy, cost, monthlyDollars } = candidate;
       const judged = standingBounds(candidate);
       const cells = texts.map((text) => boundCell(judged.find(({ bound }) => bound === text)));
       return [
         policy,
         ...cells,
+        monthlyDollars === undefined ? "" : dollars(monthlyDollars),
         measured(search.cost, cost),
         tolerances.size > 1 ? toleranceText(rows, policy) : "",
       ];

@@ -1,0 +1,36 @@
+/** Orders a study's candidates by what is known before any run, and then by their measured cost. */
+import { hardwareOf, monthlyDollarsOf } from "./hardware.ts";
+import type { Study } from "./study.ts";
+
+export interface Rank {
+  /** A lower tier is cheaper, whatever its measured cost. Omitted for the lowest tier, which is 0. */
+  readonly tier?: number;
+  /** The price of the machines and their memory. Set only if the study has `prices`. */
+  readonly monthlyDollars?: number;
+}
+
+/** The rank of each candidate, in the study's order. Hardware counts unless the study names its `cost`. */
+export function ranksOf({ candidates, conditions, prices, defaultCosts }: Study): Rank[] {
+  const all = candidates.map(({ setting }) => {
+    const hardware = hardwareOf(conditions.flatMap(({ scenarios }) => scenarios.get(setting) ?? []));
+    const { machines, cores, bytes, records } = hardware;
+    const monthlyDollars = prices && monthlyDollarsOf(hardware, prices);
+    const key = defaultCosts === undefined ? [] : [monthlyDollars ?? 0, machines, cores, bytes, records];
+    return { key, monthlyDollars };
+  });
+  return all.map(({ key, monthlyDollars }) => {
+    const tier = all.filter((other) => isBefore(other.key, key)).length;
+    return { ...(tier > 0 && { tier }), ...(monthlyDollars !== undefined && { monthlyDollars }) };
+  });
+}
+
+function isBefore(a: readonly number[], b: readonly number[]): boolean {
+  const index = a.findIndex((each, place) => each !== b[place]);
+  return (a[index] ?? 0) < (b[index] ?? 0);
+}
+
+type Costed = Rank & { readonly cost: number | null };
+
+export function cheapestFirst(a: Costed, b: Costed): number {
+  return (a.tier ?? 0) - (b.tier ?? 0) || (a.cost ?? Number.MAX_VALUE) - (b.cost ?? Number.MAX_VALUE);
+}
