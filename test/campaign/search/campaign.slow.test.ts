@@ -76,7 +76,13 @@ describe("a campaign", () => {
     const report = await campaign(["throwing"]);
     const { tally } = report.rows[0] as CampaignRow;
     expect(tally.errors).toEqual([
-      { name: "RangeError", shape: ["no owners for #"], seedCount: 4, seed: 3, example: "no owners for 3" },
+      {
+        name: "RangeError",
+        shape: ["no owners for #"],
+        seedCount: 4,
+        seed: 3,
+        example: expect.stringMatching(/^no owners for 3, thrown at .*toy-harness\.ts:\d+$/),
+      },
     ]);
     expect(tally.seedCount).toBe(12);
     expect(verdictOf(findingsOf(report, expectedViolations(registry, false)))).toBe("failed");
