@@ -56,6 +56,7 @@ export function assumptionsOf(input: StudyInput, conditions: readonly StudyCondi
       ? `; expected ${Number(frequencies[name]?.toPrecision(3))} times a year`
       : "";
   return [
+    ...quoted("Required guarantees", fieldsText(input.guarantees)),
     ...named("Setting", settings, (part) => fieldsText(part) || "no change"),
     ...Object.keys(SECTIONS).flatMap((section) => variants(section, conditions)),
     ...named("Faults", faults, (part, name) => faultsText(part) + howOften(name)),

@@ -1,6 +1,7 @@
 import type { Bound } from "../../engine/check/measures/bounds.ts";
 import { whyUnmeasurable } from "../../engine/check/measures/expectations.ts";
 import { measureByName } from "../../engine/check/measures/index.ts";
+import { isImpliedBy } from "../../engine/check/implied.ts";
 import { sumOf } from "../../engine/kernel/collections.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { type Estimate, NO_ESTIMATE, seedsToSeparate, withFailures } from "./statistics.ts";
@@ -93,7 +94,7 @@ export interface JudgedBound {
 export interface Elimination {
   /**
    * The text of the requirement that eliminated the candidate. Null if it was eliminated because runs did not
-   * finish, or for a reason in `unsupported` or `failure`.
+   * finish, or for a reason that the study does not state.
    */
   readonly bound: string | null;
   readonly condition: string;
@@ -165,7 +166,10 @@ export function searchCheapest(
 export function judgeCandidate(study: Study, rows: readonly StudyRow[]): BoundsJudgement {
   const exclusion = exclusionOf(rows);
   const bounds = exclusion === null ? study.bounds.map((bound) => judgeBound(study, bound, rows)) : [];
-  return { eliminatedBy: exclusion ?? failureIn(rows) ?? eliminationOf(bounds), bounds };
+  return {
+    eliminatedBy: exclusion ?? failureIn(rows) ?? missingGuarantee(study, rows) ?? eliminationOf(bounds),
+    bounds,
+  };
 }
 
 /** A candidate's verdicts, taken from the fresh seeds if those refuted it. */
@@ -210,6 +214,30 @@ function failureIn(rows: readonly StudyRow[]): Elimination | null {
   const [first] = rows;
   const failure = first && failureOf(rows, first.policy);
   return failure ? { bound: null, condition: first.condition, value: null, failure, isCertain: true } : null;
+}
+
+/** A required guarantee must be declared without exceptions, and hold even beyond the fault budget. */
+function missingGuarantee({ guarantees = [] }: Study, rows: readonly StudyRow[]): Elimination | null {
+  for (const name of guarantees) {
+    for (const { condition, promises, broken } of rows) {
+      const excluded = (failure: string): Elimination => ({
+        bound: name,
+        condition,
+        value: null,
+        failure,
+        isCertain: true,
+      });
+      const given = promises.filter(({ invariant }) => invariant === name || isImpliedBy(name, invariant));
+      if (!given.some(({ until }) => until.length === 0))
+        return excluded(
+          `does not ${given.length === 0 ? "" : "always "}guarantee ${name}, which the study requires`,
+        );
+      const violation = broken.find(({ invariant }) => invariant === name || isImpliedBy(invariant, name));
+      if (violation !== undefined)
+        return excluded(`violates the required ${name} with seed ${violation.firstSeed} (${condition})`);
+    }
+  }
+  return null;
 }
 
 function eliminationOf(bounds: readonly JudgedBound[]): Elimination | null {

@@ -105,7 +105,10 @@ export async function explore(study: Study, options: ExploreOptions): Promise<St
     const isCutShort = seeds < next;
     if (!isCutShort && seeds < study.seeds && precision?.isReached !== true) continue;
     const ran = { ...study, seeds, ...(isCutShort && { confirmSeeds: 0 }) };
-    const search = study.bounds.length === 0 ? null : await searchAndConfirm(ran, table, runSeeds);
+    const search =
+      study.bounds.length === 0 && study.guarantees === undefined
+        ? null
+        : await searchAndConfirm(ran, table, runSeeds);
     const report: StudyReport = {
       name: study.name,
       story: study.story,

@@ -93,6 +93,7 @@ export function loadStudy(text: string, file: string, known: KnownNames): Loaded
     ...checkMeasures({ ...input, measures: wanted }, conditions),
     ...checkSafeLoad(input, conditions, known),
     ...checkPrices(input, conditions),
+    ...checkGuarantees(input, conditions, known),
     ...bounds.findings,
     ...(input.precision === 0 ? [problem(["precision"], "expected more than 0%")] : []),
   ];
@@ -130,6 +131,7 @@ export function loadStudy(text: string, file: string, known: KnownNames): Loaded
       cost,
       ...(input.cost === undefined && { defaultCosts }),
       prices: input.prices,
+      guarantees: input.guarantees,
       bounds: bounds.bounds,
     },
   };
@@ -190,6 +192,21 @@ function checkSafeLoad(
     if (tooLow !== undefined) return [problem(["safeLoad", "from"], tooLow.message)];
   }
   return [];
+}
+
+function checkGuarantees(
+  { guarantees = [] }: StudyInput,
+  conditions: readonly StudyCondition[],
+  { cards = [] }: KnownNames,
+): ContentProblem[] {
+  const names = [...new Set(cards.flatMap(({ promises }) => promises))];
+  const scenarios = [...scenariosOf({ conditions }).values()];
+  return checkNames(["guarantees"], guarantees, (path, name) => {
+    if (scenarios.every(({ invariants }) => invariants?.includes(name))) return [];
+    if (scenarios.every(({ invariants }) => invariants?.includes(name) ?? true))
+      return checkName(path, "guarantees", name, names);
+    return [problem(path, `no run would check ${name}: add it to the scenario's invariants`)];
+  });
 }
 
 function checkPrices({ prices }: StudyInput, conditions: readonly StudyCondition[]): ContentProblem[] {

@@ -118,6 +118,9 @@ export const studySchema = z.strictObject({
       "The measure that ranks the policies that meet all bounds. Default: their hardware, and then cpu-time or price.",
     ),
   prices: pricesSchema.optional().describe("Dollars a month for a machine, a core and a gigabyte of memory."),
+  guarantees: nonEmptyList(textUpTo(64), 50)
+    .optional()
+    .describe("The invariants that a policy must guarantee, such as linearizable."),
   bounds: z
     .array(textUpTo(200))
     .max(50)
@@ -182,6 +185,7 @@ export interface Study {
   /** Set if the file names no cost. The first of these measures that has a value replaces `cost`. */
   readonly defaultCosts?: readonly string[];
   readonly prices?: Prices | undefined;
+  readonly guarantees?: readonly string[] | undefined;
   readonly bounds: readonly Bound[];
 }
 

@@ -28,3 +28,23 @@ describe("hardware", () => {
     await expect(sized({ settings: undefined, prices: { gigabyte: 3 } })).rejects.toThrow("memory limit");
   });
 });
+
+describe("required guarantees", () => {
+  const policies = ["quorum(read=1,write=1)", "async-primary", "quorum", "abd"];
+  const requiring = (name: string, scenario = {}) =>
+    reportOn({ policies, scenario, guarantees: [name], seeds: 2 }, () => ({}));
+
+  test.each([
+    ["linearizable", "abd"],
+    ["acknowledged-writes-survive", "quorum"],
+  ])("%s selects %s, although no run shows a violation", async (name, winner) => {
+    const report = await requiring(name);
+    expect(report.search?.cheapest).toBe(winner);
+    expect(textOf(report)).toContain(`is excluded: it does not guarantee ${name}`);
+  });
+
+  test("must be known and checked", async () => {
+    await expect(requiring("linearisable")).rejects.toThrow("linearizable");
+    await expect(requiring("regular", { invariants: ["no-thin-air"] })).rejects.toThrow("no run would check");
+  });
+});

@@ -1,8 +1,8 @@
-import { knownNames } from "../../../sim/cli/known.ts";
+import { knownNames, registry } from "../../../sim/cli/known.ts";
 import { type Figure, ratio } from "../../../sim/engine/check/measures/measure.ts";
 import { renderProblem } from "../../../sim/engine/plan/load/load-problem.ts";
 import { studyMarkdown } from "../../../sim/experiments/report/study/exports.ts";
-import { type CellResult, type CellTask, NOTHING } from "../../../sim/experiments/study/cell.ts";
+import { type CellResult, type CellTask, NOTHING, runCell } from "../../../sim/experiments/study/cell.ts";
 import { explore, type StudyReport } from "../../../sim/experiments/study/explore.ts";
 import { loadStudy } from "../../../sim/experiments/study/load-study.ts";
 
@@ -27,7 +27,8 @@ export async function reportOn(
   const loaded = loadStudy(JSON.stringify(input), "s.json", knownNames);
   if (!loaded.ok) throw new Error(loaded.problems.map(renderProblem).join("\n"));
   const perform = async (task: CellTask): Promise<CellResult> => ({
-    promises: [],
+    // Without seeds, this only looks up the guarantees that the policy declares.
+    ...(await runCell({ ...task, lastSeed: 0 }, registry)),
     runs: Array.from({ length: task.lastSeed - task.firstSeed + 1 }, (_, index) => {
       const seed = task.firstSeed + index;
       const given: Record<string, Figure> = {

@@ -91,7 +91,7 @@ function candidateTable({ search, policies, measures, rows, conditions }: StudyR
       const judged = standingBounds(candidate);
       const cells = texts.map((text) => boundCell(judged.find(({ bound }) => bound === text)));
       return [
-        policy,
+        candidate.eliminatedBy?.failure === undefined ? policy : `${policy}, excluded`,
         ...cells,
         monthlyDollars === undefined ? "" : dollars(monthlyDollars),
         measured(search.cost, cost),
