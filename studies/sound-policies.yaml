@@ -29,7 +29,7 @@ measures:
   - broken-keys
   - messages
   - convergence
-seeds: 30
+seeds: 30..240
 bounds:
   - lost-writes = 0
   - availability >= 99.9%

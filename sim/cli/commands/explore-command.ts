@@ -146,8 +146,13 @@ async function withRecordings(study: Study, file: string, recordings: RecordingR
 }
 
 function withFlags(study: Study, { seeds, precision, quick }: ExploreFlags): Study {
-  const base = quick ? { ...study, seeds: 2, confirmSeeds: 0, safeLoad: undefined } : study;
-  return { ...base, seeds: seeds ?? base.seeds, precision: precision ?? study.precision };
+  const base = quick
+    ? { ...study, seeds: 2, seedsMax: undefined, isQuick: true, confirmSeeds: 0, safeLoad: undefined }
+    : study;
+  const most = seeds ?? base.seedsMax ?? base.seeds;
+  const counts =
+    base.seedsMax === undefined ? { seeds: most } : { seeds: Math.min(base.seeds, most), seedsMax: most };
+  return { ...base, ...counts, precision: precision ?? study.precision };
 }
 
 export default toAction(exploreStudies);

@@ -155,9 +155,8 @@ export function searchCheapest(
     const { value, low, isWithinError } = costDifference(policy, cheapest, cost);
     if (value === null || isWithinError === true) return [{ policy, seedsNeeded: null }];
     if (low > 0) return [];
-    return [
-      { policy, seedsNeeded: seedsToSeparate({ gap: value, margin: value - low, seeds: study.seeds }) },
-    ];
+    const seeds = Math.min(...[policy, cheapest].map((name) => rowsOf(name)[0]?.seeds ?? study.seeds));
+    return [{ policy, seedsNeeded: seedsToSeparate({ gap: value, margin: value - low, seeds }) }];
   });
   const isConfirmed = confirmations.get(cheapest)?.result === "confirmed";
   return { ...basis, cheapest, isConfirmed, unseen: unseenOf(study, rowsOf(cheapest)), ties };
@@ -175,6 +174,18 @@ export function judgeCandidate(study: Study, rows: readonly StudyRow[]): BoundsJ
 /** A candidate's verdicts, taken from the fresh seeds if those refuted it. */
 export function standingBounds({ bounds = [], confirmation }: JudgedCandidate): readonly JudgedBound[] {
   return confirmation?.result === "refuted" ? confirmation.bounds : bounds;
+}
+
+/** Whether a candidate has missed no bound, and only needs more seeds. */
+export function isUndecided({ eliminatedBy, confirmation, bounds = [] }: JudgedCandidate): boolean {
+  return (
+    confirmation?.result !== "refuted" &&
+    eliminatedBy?.isCertain === false &&
+    bounds.every(
+      ({ verdict, estimate }) =>
+        verdict === "met" || (verdict !== "no-evidence" && estimate.shortRun === undefined),
+    )
+  );
 }
 
 function costOf(study: Study, measure: string, rows: readonly StudyRow[]): number | null {
@@ -259,7 +270,8 @@ function judgeBound(study: Study, bound: Bound, rows: readonly StudyRow[]): Judg
   const judged = boundedEstimates(study, bound, rows).map(({ condition, estimate: own }): JudgedBound => {
     const estimate = dependsOnSpeed(bound, own) ? { ...own, shortRun: NEAR_SATURATION } : own;
     const verdict = verdictOf(bound, estimate);
-    const seedsNeeded = verdict === "undecided" ? seedsToDecide(bound, estimate, study.seeds) : null;
+    const seedsNeeded =
+      verdict === "undecided" ? seedsToDecide(bound, estimate, rows[0]?.seeds ?? study.seeds) : null;
     const remedy = verdict === "missed" ? remedyOf(bound, estimate) : undefined;
     return { bound: text, measure, condition, verdict, estimate, seedsNeeded, ...(remedy && { remedy }) };
   });

@@ -62,7 +62,7 @@ export function conductsOf(report: StudyReport): Conduct[] {
     return {
       policy,
       rows,
-      runCount: rows.reduce((sum, { failed }) => sum + report.seeds - failed.count, 0),
+      runCount: rows.reduce((sum, { failed, seeds = report.seeds }) => sum + seeds - failed.count, 0),
       commitments: all.filter((each) => !all.some((other) => other !== each && covers(other, each))),
       breaches: withoutImplied(breaches),
       others: withoutImplied(brokenOf(false)),

@@ -1,14 +1,14 @@
 import type { Measure } from "../../engine/check/measures/measure.ts";
 import { measureByName } from "../../engine/check/measures/index.ts";
 import type { CellResult, CellTask } from "./cell.ts";
-import { type BoundVerdict, type Confirmation, searchCheapest } from "./cheapest.ts";
+import type { BoundVerdict } from "./cheapest.ts";
 import { performAll, type WorkerThreads } from "../../engine/threads/worker-threads.ts";
 import { withFailures } from "./statistics.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
-import { type StudyCandidate, conditionName, scenariosOf, type Study, type Year } from "./study.ts";
+import { conditionName, scenariosOf, type Study, type Year } from "./study.ts";
 import { type SafeLoadOptions, searchSafeLoads, type SearchContext } from "./safe-load.ts";
-import { confirmationOf } from "./confirmation.ts";
-import { type StudyCell, measuresToTake, tabulate } from "./tabulate.ts";
+import { decide, emptyCells, type SeedRunner, SEEDS_MIN } from "./decide.ts";
+import { measuresToTake, tabulate } from "./tabulate.ts";
 import type { Sweep } from "./sweep.ts";
 import type { StudyRow } from "./study-row.ts";
 
@@ -22,8 +22,10 @@ export interface StudyReport {
   /** A sentence for each input of the study. Older reports lack this field. */
   readonly assumptions?: readonly string[] | undefined;
   readonly baseline: string;
-  /** The number of seeds that ran, from seed 1 on. */
+  /** The number of seeds that every candidate ran, from seed 1 on. A row says if it has more. */
   readonly seeds: number;
+  /** Set if the study was only tried out with `--quick`. */
+  readonly isQuick?: true;
   /** Whether the study was stopped before it had run all seeds. */
   readonly isInterrupted: boolean;
   readonly policies: readonly string[];
@@ -65,8 +67,6 @@ export interface ReachedPrecision {
 
 const FIRST_ROUND = 25;
 const SEEDS_PER_TASK = 5;
-/** At least two seeds are needed for a confidence interval. */
-const SEEDS_MIN = 2;
 
 export interface ExploreOptions {
   readonly pool: WorkerThreads<CellTask, CellResult>;
@@ -104,24 +104,24 @@ export async function explore(study: Study, options: ExploreOptions): Promise<St
     const precision = study.precision === null ? null : precisionOf(study, table.rows, study.precision);
     const isCutShort = seeds < next;
     if (!isCutShort && seeds < study.seeds && precision?.isReached !== true) continue;
-    const ran = { ...study, seeds, ...(isCutShort && { confirmSeeds: 0 }) };
-    const search =
-      study.bounds.length === 0 && study.guarantees === undefined
-        ? null
-        : await searchAndConfirm(ran, table, runSeeds);
+    const hasRequirements = study.bounds.length > 0 || study.guarantees !== undefined;
+    const { search, rows } = hasRequirements
+      ? await decide({ ...study, seeds }, { ...table, cells }, runSeeds, signal)
+      : { search: null, rows: table.rows };
     const report: StudyReport = {
       name: study.name,
       story: study.story,
       assumptions: study.assumptions,
       baseline: study.baseline,
       seeds,
+      ...(study.isQuick && { isQuick: true }),
       isInterrupted: isCutShort || signal?.aborted === true,
       policies: study.candidates.map(({ name }) => name),
       conditions: study.conditions.map(conditionName),
       measures: study.measures,
       ...(study.sweeps !== undefined && { sweeps: study.sweeps }),
       ...(study.years !== undefined && { years: study.years }),
-      rows: table.rows,
+      rows,
       precision,
       search,
     };
@@ -130,18 +130,6 @@ export async function explore(study: Study, options: ExploreOptions): Promise<St
       : withSafeLoads(study, report, { pool, signal, onProgress: onSearchProgress });
   }
 }
-
-function emptyCells({ conditions }: Study, candidates: readonly StudyCandidate[]): StudyCell[] {
-  return conditions.flatMap((condition) =>
-    candidates.map((candidate) => ({ condition, candidate, promises: [], runs: [] })),
-  );
-}
-
-/**
- * Runs the seeds `first` to `last` for each cell (one candidate under one condition), and adds the runs to
- * it. If interrupted, it adds only the seeds that all cells have finished.
- */
-type SeedRunner = (cells: readonly StudyCell[], first: number, last: number) => Promise<StudyCell[]>;
 
 function createSeedRunner(study: Study, { pool, onProgress, signal }: ExploreOptions): SeedRunner {
   const measures = measuresToTake(study);
@@ -173,32 +161,6 @@ function createSeedRunner(study: Study, { pool, onProgress, signal }: ExploreOpt
       return { ...cell, ...own[0], runs: [...cell.runs, ...own.flatMap(({ runs }) => runs)] };
     });
   };
-}
-
-/**
- * Finds the winner and re-tests it on fresh seeds. If they refute it, the next cheapest candidate must pass
- * the same test.
- */
-async function searchAndConfirm(
-  study: Study,
-  { rows, costDifference }: ReturnType<typeof tabulate>,
-  runSeeds: SeedRunner,
-): Promise<BoundVerdict> {
-  const { seeds, confirmSeeds = seeds } = study;
-  const confirmations = new Map<string, Confirmation>();
-  for (;;) {
-    const search = searchCheapest(study, rows, costDifference, confirmations);
-    const winner = study.candidates.find(({ name }) => name === search.cheapest);
-    if (winner === undefined || confirmations.has(winner.name) || confirmSeeds === 0) return search;
-    const cells = await runSeeds(emptyCells(study, [winner]), seeds + 1, seeds + confirmSeeds);
-    const freshCount = cells[0]?.runs.length ?? 0;
-    if (freshCount < SEEDS_MIN) return search;
-    const fresh = tabulate({ ...study, baseline: winner.name }, cells).rows;
-    confirmations.set(
-      winner.name,
-      confirmationOf(study, fresh, { firstSeed: seeds + 1, lastSeed: seeds + freshCount }),
-    );
-  }
 }
 
 async function withSafeLoads(

@@ -111,7 +111,7 @@ export function loadStudy(text: string, file: string, known: KnownNames): Loaded
     ...(input.cost === undefined ? defaultCosts : [input.cost]),
     ...bounds.bounds.map(({ measure }) => measure),
   ]);
-  const { name, story, seeds, cost = "messages" } = input;
+  const { name, story, seeds = { min: 100, max: 100 }, cost = "messages" } = input;
   return {
     ok: true,
     value: {
@@ -124,7 +124,8 @@ export function loadStudy(text: string, file: string, known: KnownNames): Loaded
       ...(input.safeLoad !== undefined && { safeLoad: input.safeLoad }),
       measures: [...needed],
       baseline: (baseline as StudyCandidate).name,
-      seeds,
+      seeds: seeds.min,
+      ...(seeds.max > seeds.min && { seedsMax: seeds.max }),
       ...(input.confirmSeeds !== undefined && { confirmSeeds: input.confirmSeeds }),
       ...(years.length > 0 && { years, nodeFailures: input.nodeFailures }),
       precision: input.precision ?? null,

@@ -16,6 +16,8 @@ export interface StudyRow {
   readonly condition: string;
   readonly parts: ConditionParts;
   readonly policy: string;
+  /** The number of seeds, if this candidate ran more than the report's `seeds`. */
+  readonly seeds?: number;
   /** The arguments that select this row's runs on the command line. */
   readonly ranAs: RanAs;
   /** The candidate's guarantees, strongest first. */
@@ -117,4 +119,12 @@ export function failureOf(all: readonly StudyRow[], candidate: string): string |
   }
   const [missing] = missingEvidence(rows.map(({ evidence }) => evidence).reduce(mergeEvidence, undefined));
   return missing === undefined ? null : `is untested. ${missing.summary}`;
+}
+
+/** The number of seeds that a candidate ran. */
+export function seedCountOf(
+  { rows, seeds }: { readonly rows: readonly StudyRow[]; readonly seeds: number },
+  candidate: string | null,
+): number {
+  return rows.find(({ policy }) => policy === candidate)?.seeds ?? seeds;
 }

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { nameSchema } from "../../engine/contract/plan.ts";
-import { duration, share } from "../../engine/world/quantities/quantity.ts";
+import { countRangeBetween, duration, share } from "../../engine/world/quantities/quantity.ts";
 import type { Bound } from "../../engine/check/measures/bounds.ts";
 import { type SafeLoadOptions, safeLoadSchema } from "./safe-load.ts";
 import { type Prices, pricesSchema } from "./hardware.ts";
@@ -88,7 +88,12 @@ export const studySchema = z.strictObject({
     ])
     .describe("What is measured; `cache-sim explore --measures` lists them all."),
   baseline: policyText.optional().describe("The policy that the others are compared to. Default: the first."),
-  seeds: wholeNumber(2, SEEDS_MAX).default(100).describe("The maximum number of seeds, starting at seed 1."),
+  seeds: countRangeBetween(1, SEEDS_MAX)
+    .refine(({ min }) => min >= 2, "expected at least 2")
+    .optional()
+    .describe(
+      "The number of seeds, starting at seed 1. With a range such as 20..200, a candidate gets more than the first number only while it can change the decision. Default: 100.",
+    ),
   confirmSeeds: wholeNumber(0, SEEDS_MAX)
     .refine((count) => count !== 1, "expected 0, or at least 2")
     .optional()
@@ -173,6 +178,9 @@ export interface Study {
   readonly measures: readonly string[];
   readonly baseline: string;
   readonly seeds: number;
+  /** The most seeds for a candidate that can still change the decision. Default: `seeds`. */
+  readonly seedsMax?: number | undefined;
+  readonly isQuick?: boolean;
   /** The number of fresh seeds for confirming the winner. Default: as many as the study ran. */
   readonly confirmSeeds?: number | undefined;
   /**

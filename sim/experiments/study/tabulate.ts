@@ -12,7 +12,7 @@ import {
   scenarioName,
   type Study,
 } from "./study.ts";
-import { countEach, sumOf } from "../../engine/kernel/collections.ts";
+import { countEach, memoized, sumOf } from "../../engine/kernel/collections.ts";
 import { dataLossOf } from "./data-loss.ts";
 import { findDrifts } from "./drift.ts";
 import { arrivalsOf } from "./arrivals.ts";
@@ -37,8 +37,8 @@ export function measuresToTake({ measures }: Study): string[] {
 }
 
 /**
- * The runs of one candidate policy under one study condition. All cells of a study use the same consecutive
- * seeds.
+ * The runs of one candidate policy under one study condition. All cells of a study start with the same
+ * seed, and two cells are compared on the seeds that both have.
  */
 export interface StudyCell extends CellResult {
   readonly condition: StudyCondition;
@@ -50,7 +50,7 @@ export function tabulate(
   cells: readonly StudyCell[],
 ): { rows: StudyRow[]; costDifference: CostDifference } {
   const names = measuresToTake(study);
-  const sampler = createSampler(cells[0]?.runs.length ?? 0);
+  const samplerOf = createSamplers();
   const measures = names.map((name) => measureByName(name) as Measure);
   const shown = measures.slice(0, study.measures.length);
   const figuresOf = new Map(
@@ -71,7 +71,7 @@ export function tabulate(
       const scenario = cell.condition.scenarios.get(cell.candidate.setting) as Scenario;
       const cpu = valueOf(cell, "cpu-utilisation") === null ? undefined : scenario.cpu;
       const own = figuresOf.get(cell) ?? [];
-      return [cell, estimatesIn(study, { ...scenario, cpu }, cell, sampler, own, toleranceOf(cell))];
+      return [cell, estimatesIn(study, { ...scenario, cpu }, cell, samplerOf(cell), own, toleranceOf(cell))];
     }),
   );
   const estimateOf = (cell: StudyCell, index: number): Estimate => estimatesOf.get(cell)?.[index] as Estimate;
@@ -96,12 +96,13 @@ export function tabulate(
       condition: conditionName(cell.condition),
       parts,
       policy: name,
+      ...(cell.runs.length > study.seeds && { seeds: cell.runs.length }),
       ranAs: { policy, setting, under: scenarioName(setting, cell.condition) },
       promises: cell.promises,
       ...(cell.forgone?.[0] !== undefined && { forgone: cell.forgone }),
       estimates: shown.map((_, index) => estimateOf(cell, index)),
       differences: shown.map((measure, index) => ({
-        ...sampler.difference(measure, ours(index), theirs(index)),
+        ...samplerOf(cell, base).difference(measure, ours(index), theirs(index)),
         ...(isClose(index) && { isWithinError: true as const }),
       })),
       ...yearlyOf(study, cell, estimatesOf, tolerance),
@@ -135,9 +136,9 @@ export function tabulate(
       .filter((pair) => pair.every((cell) => estimateOf(cell, index).value !== null));
     const isWithinError = areMeansClose(pairs.map(([a, b]) => [estimateOf(a, index), estimateOf(b, index)]));
     return {
-      ...sampler.meanDifference(
+      ...samplerOf(...(pairs[0] ?? theirs)).meanDifference(
         measures[index] as Measure,
-        pairs.map(([a, b]) => [figures(a, index), figures(b, index)]),
+        pairs.map(([a, b]) => [onSameSeeds(figures(a, index), b), onSameSeeds(figures(b, index), a)]),
       ),
       ...(isWithinError && { isWithinError }),
     };
@@ -152,6 +153,15 @@ export function tabulate(
 function areMeansClose(pairs: readonly (readonly [Estimate, Estimate])[]): boolean {
   const total = (side: 0 | 1): number => sumOf(pairs, (pair) => pair[side].value ?? 0);
   return pairs.every(([a, b]) => areWithinError({ ...a, value: total(0) }, { ...b, value: total(1) }));
+}
+
+/** Returns a function that gives the sampler for the seeds that some cells share. */
+function createSamplers(): (...compared: StudyCell[]) => Sampler {
+  const samplers = new Map<number, Sampler>();
+  return (...compared) => {
+    const runCount = Math.min(...compared.map(({ runs }) => runs.length));
+    return memoized(samplers, runCount, () => createSampler(runCount));
+  };
 }
 
 function estimatesIn(
@@ -192,8 +202,8 @@ function estimatesIn(
  * the same seeds.
  */
 function onSameSeeds(figures: readonly Figure[], { runs }: StudyCell): readonly Figure[] {
-  if (runs.every(({ error }) => error === null)) return figures;
-  return figures.map((figure, run) => (runs[run]?.error === null ? figure : NOTHING));
+  if (runs.length >= figures.length && runs.every(({ error }) => error === null)) return figures;
+  return figures.slice(0, runs.length).map((figure, run) => (runs[run]?.error === null ? figure : NOTHING));
 }
 
 function yearlyOf(

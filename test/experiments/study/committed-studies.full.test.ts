@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { registry, knownNames } from "../../../sim/cli/known.ts";
 import { createRecordingReader } from "../../../sim/engine/files/recordings.ts";
 import { explore, type StudyReport } from "../../../sim/experiments/study/explore.ts";
-import type { StudyRow } from "../../../sim/experiments/study/study-row.ts";
+import { seedCountOf, type StudyRow } from "../../../sim/experiments/study/study-row.ts";
 import { loadStudy } from "../../../sim/experiments/study/load-study.ts";
 import type { StudyCandidate } from "../../../sim/experiments/study/study.ts";
 import { type CellTask, runCell } from "../../../sim/experiments/study/cell.ts";
@@ -38,6 +38,8 @@ test.each(names.map((name, index) => ({ name, index })))(
       ...study,
       baseline: policy,
       candidates: [candidate],
+      seeds: seedCountOf(committed, policy),
+      seedsMax: undefined,
       confirmSeeds: 0,
       safeLoad: undefined,
       conditions: [{ ...last, scenarios }],

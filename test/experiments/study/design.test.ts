@@ -48,3 +48,27 @@ describe("required guarantees", () => {
     await expect(requiring("regular", { invariants: ["no-thin-air"] })).rejects.toThrow("no run would check");
   });
 });
+
+describe("a range of seeds", () => {
+  const upTo = (seeds: string) =>
+    reportOn(
+      { policies: ["naive", "quorum"], bounds: ["availability >= 99.9%"], seeds },
+      (_, { policy }) => ({
+        availability: ratio(policy === "naive" ? 50 : 100, 100),
+      }),
+    );
+
+  test("goes only to open candidates, and only until they are decided", async () => {
+    // 0.999^n falls below 2.5% at 3,688 requests, which is 37 seeds.
+    const report = await upTo("5..1000");
+    expect(report.rows.map(({ seeds = report.seeds }) => seeds)).toEqual([5, 40]);
+    expect(report.search?.candidates[1]?.confirmation).toMatchObject({ firstSeed: 41, result: "confirmed" });
+    expect(report.rows[1]?.differences[report.measures.indexOf("availability")]?.value).toBe(0.5);
+  });
+
+  test("ends undecided at its maximum, and estimates the seeds needed unless the run was quick", async () => {
+    const report = await upTo("5..12");
+    expect(textOf(report)).toMatch(/12 seeds are too few.*About (?:3[7-9]|4\d) seeds/s);
+    expect(textOf({ ...report, isQuick: true })).not.toContain("About");
+  });
+});

@@ -1,14 +1,15 @@
-import { failureOf, type StudyRow } from "../../study/study-row.ts";
+import { failureOf, seedCountOf, type StudyRow } from "../../study/study-row.ts";
 import { count, counted } from "../../../campaign/report/text/units.ts";
 import { listed } from "../../../engine/check/wording.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
-import type {
-  BoundVerdict,
-  Confirmation,
-  Elimination,
-  JudgedBound,
-  JudgedCandidate,
-  Tie,
+import {
+  type BoundVerdict,
+  type Confirmation,
+  type Elimination,
+  isUndecided,
+  type JudgedBound,
+  type JudgedCandidate,
+  type Tie,
 } from "../../study/cheapest.ts";
 import { type Conduct, risksOf } from "../../study/conduct.ts";
 import type { StudyReport } from "../../study/explore.ts";
@@ -27,15 +28,16 @@ export interface StudyConclusion {
 }
 
 export function answerOf(report: StudyReport, conducts: readonly Conduct[]): StudyConclusion {
-  const { search, seeds } = report;
+  const { search } = report;
   const risks = (policy: string): string => riskText(risksOf(report, conducts, policy));
   if (search === null) return withoutBounds(report, risks);
   const { cheapest, candidates, cost, ties = [] } = search;
   const remarkOn = (candidate: JudgedCandidate): string | null => {
     const { policy, eliminatedBy, confirmation } = candidate;
+    const seeds = seedCountOf(report, policy);
     if (confirmation?.result === "refuted")
       return `met all bounds on seeds 1 to ${seeds}, but is not recommended. ${freshText(report, confirmation)}`;
-    if (eliminatedBy !== null) return eliminatedText(report, candidate, eliminatedBy);
+    if (eliminatedBy !== null) return eliminatedText({ ...report, seeds }, candidate, eliminatedBy);
     if (candidate.cost === null && candidate.tier === undefined)
       return `cannot be ranked: its ${cost} has no finite value in some condition.`;
     return risks(policy) === "" ? null : `also meets all bounds. ${risks(policy)}`;
@@ -43,6 +45,7 @@ export function answerOf(report: StudyReport, conducts: readonly Conduct[]): Stu
   const rivals = candidates.filter(({ policy }) => policy !== cheapest);
   const others = sentencesOf(rivals.map((each) => [each.policy, remarkOn(each)]));
   const chosen = candidates.find(({ policy }) => policy === cheapest);
+  const seeds = seedCountOf(report, cheapest ?? candidates.find(isUndecided)?.policy ?? null);
   if (chosen === undefined) return { headline: noWinnerText(search, seeds), reasons: [], others };
   const cheaper = candidates
     .filter((each) => isUndecided(each) && cheapestFirst(each, chosen) < 0)
@@ -51,13 +54,14 @@ export function answerOf(report: StudyReport, conducts: readonly Conduct[]): Stu
     report.rows.some((row) => row.policy === cheapest && needsEveryZone(row)) ? NO_ZONE_TOLERANCE : "",
     risks(chosen.policy) ||
       (candidates.length > 1 ? "It has every guarantee of the other policies in this study." : ""),
-    ...ties.map(tieText),
+    ...(report.isQuick ? [] : ties.map(tieText)),
     cheaper.length === 0 ? "" : `More seeds may change this answer: ${listed(cheaper)} would be cheaper.`,
     confirmationText(report, chosen.confirmation),
     ...(chosen.bounds ?? []).map((bound) => metText(report, bound)),
   ];
   return {
-    headline: (search.isConfirmed === true ? "" : "Provisional: ") + winnerText(report, search, chosen),
+    headline:
+      (search.isConfirmed === true ? "" : "Provisional: ") + winnerText({ ...report, seeds }, search, chosen),
     reasons: reasons.filter((text) => text !== ""),
     others,
   };
@@ -120,18 +124,6 @@ function whereText({ rows }: StudyReport, condition: string): string {
     .filter(([, entry]) => entry !== ONLY)
     .map(([axis, entry]) => `${axis}: ${entry}`);
   return ` (${[...texts, ...(isYear ? ["over a year"] : [])].join(", ")})`;
-}
-
-/** Whether a candidate has missed no bound, and only needs more seeds. */
-export function isUndecided({ eliminatedBy, confirmation, bounds = [] }: JudgedCandidate): boolean {
-  return (
-    confirmation?.result !== "refuted" &&
-    eliminatedBy?.isCertain === false &&
-    bounds.every(
-      ({ verdict, estimate }) =>
-        verdict === "met" || (verdict !== "no-evidence" && estimate.shortRun === undefined),
-    )
-  );
 }
 
 function noWinnerText({ candidates, cost }: BoundVerdict, seeds: number): string {
@@ -247,6 +239,8 @@ function eliminatedText(
       ? "it could still be a failed request"
       : `it could still be as ${word} as ${measured(name, end)}`;
   const why = isOpen === true ? "there are too few samples" : doubt;
-  const advice = seedsNeeded === null ? "" : ` About ${count(seedsNeeded)} seeds would decide it.`;
+  // The spread of two seeds says too little about the number that a decision needs.
+  const advice =
+    seedsNeeded === null || report.isQuick ? "" : ` About ${count(seedsNeeded)} seeds would decide it.`;
   return `is undecided on "${bound}": with ${counted(report.seeds, "seed")}, ${why}${where}.${advice}`;
 }

@@ -36,9 +36,12 @@ export function conditionTable(
   };
 }
 
-export function legend({ baseline, seeds }: StudyReport): string {
+export function legend({ baseline, seeds, rows }: StudyReport): string {
+  const longer = new Set(
+    rows.map((row) => (row.seeds === undefined ? "" : `; ${row.policy} ran ${row.seeds}`)),
+  );
   return (
-    `Every policy ran seeds 1 to ${seeds}. Brackets show 95% confidence intervals (bootstrap over seeds). After each value comes its ` +
+    `Every policy ran seeds 1 to ${seeds}${[...longer].join("")}. Brackets show 95% confidence intervals (bootstrap over seeds). After each value comes its ` +
     `paired difference from ${baseline}, or "=" if that may be chance or is within the error of the CPU costs. "-" means that nothing was measured. ` +
     '"0%, at most 4%": no run showed the event, so its rate is at most 4% with 95% confidence if operations are independent. ' +
     '"failed": the percentile falls among the failed operations, which rank above every latency.'

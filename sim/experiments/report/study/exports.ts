@@ -110,7 +110,7 @@ export function studyCsv(report: StudyReport): string {
       return [
         ...where,
         ...figures.map((figure) => figure ?? null),
-        report.seeds,
+        row.seeds ?? report.seeds,
         row.failed.count,
         ...swept,
         ...model,

@@ -1,11 +1,11 @@
 /** The first page of a study's report, which the terminal, Markdown and HTML all open with. */
 import { counted } from "../../../campaign/report/text/units.ts";
 import { measureByName } from "../../../engine/check/measures/index.ts";
-import { type JudgedBound, type JudgedCandidate, standingBounds } from "../../study/cheapest.ts";
+import { isUndecided, type JudgedBound, type JudgedCandidate, standingBounds } from "../../study/cheapest.ts";
 import { conductsOf } from "../../study/conduct.ts";
 import type { StudyReport } from "../../study/explore.ts";
 import { type Estimate, withFailures } from "../../study/statistics.ts";
-import { answerOf, isUndecided, type StudyConclusion } from "./answer.ts";
+import { answerOf, type StudyConclusion } from "./answer.ts";
 import { cheapestFirst } from "../../study/ranking.ts";
 import { dollars, measured } from "./figures.ts";
 import type { NotedTable, TableCell } from "./noted-table.ts";

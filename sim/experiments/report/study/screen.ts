@@ -7,10 +7,10 @@ import type { Page } from "../../../campaign/report/text/page.ts";
 import { fitted, SCREEN, section } from "../../../campaign/report/text/screen.ts";
 import { visible } from "../../../campaign/report/text/visible.ts";
 import { hanging, paragraph, wrap } from "../../../campaign/report/text/wrap.ts";
-import type { JudgedBound } from "../../study/cheapest.ts";
+import { isUndecided, type JudgedBound } from "../../study/cheapest.ts";
 import type { StudyReport } from "../../study/explore.ts";
 import { SEEDS_ENOUGH, SEEDS_MAX } from "../../study/statistics.ts";
-import { failureText, isUndecided } from "./answer.ts";
+import { failureText } from "./answer.ts";
 import { type Review, reviewOf } from "./review.ts";
 import { detailLines, tableLines } from "./table.ts";
 import { brokenRunOf, replayOf } from "./violations.ts";
@@ -88,7 +88,8 @@ function nextStep(
 ): [verdict: string, command: string] {
   const explore = (...flags: string[]): string =>
     commandLine(["npx", "cache-sim", "explore", file, ...flags]);
-  const { search, rows, seeds } = report;
+  const { search, rows } = report;
+  const seeds = Math.max(report.seeds, ...rows.map((row) => row.seeds ?? 0));
   const winner = search?.cheapest ?? null;
   const open = winner === null ? (search?.candidates ?? []) : [];
   const none = open.some(({ eliminatedBy }) => eliminatedBy?.isCertain === false)

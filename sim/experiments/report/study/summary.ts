@@ -9,13 +9,15 @@ import { groupBy, sumOf } from "../../../engine/kernel/collections.ts";
 import { dropReasonText } from "../../../campaign/report/campaign/dropped-faults.ts";
 import { count, counted } from "../../../campaign/report/text/units.ts";
 import { SEEDS_ENOUGH } from "../../study/statistics.ts";
+import { seedCountOf } from "../../study/study-row.ts";
 import { dominatedTexts } from "./dominated.ts";
 import { percent } from "./figures.ts";
 import { saturationTexts, seriesOf } from "./series.ts";
 
 /** Says what the study leaves out, and how reliable its figures are. */
 export function limitsOf(report: StudyReport): string[] {
-  const seeds = counted(report.seeds, "seed");
+  const seedCount = seedCountOf(report, report.search?.cheapest ?? null);
+  const seeds = counted(seedCount, "seed");
   const few = `Results from ${seeds} can overlook rare events: run ${SEEDS_ENOUGH} or more before you rely on them.`;
   const hasFaults = report.rows.some(({ curves }) => curves.faulty.some((runCount) => runCount > 0));
   return [
@@ -25,7 +27,7 @@ export function limitsOf(report: StudyReport): string[] {
     ...(report.years?.some(({ incidents }) => incidents.length === 0) === true
       ? ["The yearly availability counts overlapping node failures, but not the time that failovers take."]
       : []),
-    ...(report.seeds < SEEDS_ENOUGH ? [few] : []),
+    ...(seedCount < SEEDS_ENOUGH ? [few] : []),
     ...driftTexts(report),
     ...samplingTexts(report),
     ...faultTexts(report),
@@ -70,7 +72,11 @@ function samplingTexts({ rows }: StudyReport): string[] {
 }
 
 function faultTexts({ rows, seeds }: StudyReport): string[] {
-  const ofAll = (runCount: number): string => `${count(runCount)} of ${counted(rows.length * seeds, "run")}`;
+  const ofAll = (runCount: number): string =>
+    `${count(runCount)} of ${counted(
+      sumOf(rows, (row) => row.seeds ?? seeds),
+      "run",
+    )}`;
   const overBudget = sumOf(rows, ({ overBudgetCount = 0 }) => overBudgetCount);
   const dropped = groupBy(
     rows.flatMap(({ droppedFaults = [] }) => droppedFaults),
