@@ -44,6 +44,22 @@ export function mayHaveSuspectedAt({ plan, longJourneys }: RunRecord, atUs: numb
 }
 
 /**
+ * Whether CPU load can have made a ping time out shortly before this time. A ping and its response each wait
+ * in one machine's queue, so one of the two machines must have been busy for half of the timeout.
+ */
+export function wasOverloadedAt(run: RunRecord, atUs: number): boolean {
+  const { plan } = run;
+  if (plan.cpu === undefined) return false;
+  const timeoutUs = 1000 * healthMsOf(plan);
+  const busyUs = Math.max(1, Math.round(timeoutUs / 2));
+  const sinceUs = Math.max(0, atUs - LINGERING_ROUNDS * timeoutUs);
+  for (let fromUs = atUs - busyUs; fromUs >= sinceUs; fromUs -= Math.ceil(busyUs / 10)) {
+    if (plan.cluster.machines.some((id) => run.ownTimeUs(id, fromUs, fromUs + busyUs) === 0)) return true;
+  }
+  return false;
+}
+
+/**
  * Whether the fault can still have effects after it ends. A clock may stay wrong, and a connection that one
  * side has lost stays open until the other side notices.
  */

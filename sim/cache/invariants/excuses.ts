@@ -4,7 +4,7 @@ import { time } from "../../engine/text/time-text.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { Excuse, RunRecord } from "../../engine/contract/invariant.ts";
 import { subjectBaseName } from "../../engine/contract/subject-text.ts";
-import { mayHaveSuspectedAt } from "../adapter/silence-causes.ts";
+import { mayHaveSuspectedAt, wasOverloadedAt } from "../adapter/silence-causes.ts";
 import { type Counterexample, defineInvariant } from "../../engine/check/counterexample.ts";
 
 /**
@@ -12,7 +12,7 @@ import { type Counterexample, defineInvariant } from "../../engine/check/counter
  * Otherwise a policy could waive them in a healthy cluster, and escape every check.
  *
  * Reports each waiver that precedes the first fault, and a first waiver that no earlier fault can have
- * caused.
+ * caused. A machine that is too busy to respond to pings counts as a fault.
  */
 export const excuses = defineInvariant({
   name: "excuses",
@@ -23,8 +23,9 @@ export const excuses = defineInvariant({
   check(run) {
     const { excuses: given = [], plan } = run;
     if (given.length === 0) return [];
-    const firstUs = firstFaultUs(plan);
     const earliestUs = Math.min(...given.map(({ atUs }) => atUs));
+    const overloads = given.filter(({ atUs }) => wasOverloadedAt(run, atUs));
+    const firstUs = Math.min(firstFaultUs(plan), ...overloads.map(({ atUs }) => atUs));
     return given.flatMap((excuse): Counterexample[] => {
       const { probe, atUs } = excuse;
       if (atUs < startingUs(plan)) return [];

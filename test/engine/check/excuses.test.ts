@@ -48,3 +48,21 @@ test("lost memory is not accepted as an excuse for a node with a write-ahead log
   expect(excuses.check(lost)).toHaveLength(1);
   expect(excuses.check({ ...lost, crashedAtUs: new Map([["n1@1", 450_000]]) })).toEqual([]);
 });
+
+test.each([
+  ["for the last three seconds", 17, 20, 0],
+  ["only briefly", 19.9, 20, 1],
+  ["long before", 1, 4, 1],
+  ["only afterwards", 20, 23, 1],
+])("judges a failover without faults when a machine was saturated %s", (_, fromS, untilS, violations) => {
+  const run = record(history());
+  const cpu = { operationUs: 1000, messageUs: 1000, kilobyteUs: 0, syncUs: 0 };
+  const found = excuses.check({
+    ...run,
+    plan: { ...run.plan, policy: "async-primary", cpu },
+    excuses: [{ probe: "took-over-part", atUs: 20e6 }],
+    ownTimeUs: (_machine, fromUs, untilUs) =>
+      untilUs - fromUs - Math.max(0, Math.min(untilUs, 1e6 * untilS) - Math.max(fromUs, 1e6 * fromS)),
+  });
+  expect(found).toHaveLength(violations);
+});
