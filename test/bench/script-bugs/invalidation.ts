@@ -21,7 +21,7 @@ export const INVALIDATION_BUGS: ApplicationBug[] = [
     async test(sim, isFixed) {
       sim.origin.data.set("price", 10);
       await sim.eventually(() => readThrough(sim));
-      await sim.origin.set("price", 12);
+      await sim.eventually(() => sim.origin.set("price", 12));
       const invalidate = (): Promise<boolean> => succeeds(anyNode(sim).delete("price"));
       await (isFixed ? sim.eventually(invalidate) : invalidate());
       assert.equal(await sim.eventually(() => readThrough(sim)), 12);
@@ -35,7 +35,7 @@ export const INVALIDATION_BUGS: ApplicationBug[] = [
       sim.origin.data.set("price", 10);
       const reader = succeeds(read(sim));
       await sim.sleep(100);
-      await sim.origin.set("price", 12);
+      await sim.eventually(() => sim.origin.set("price", 12));
       await sim.eventually(() => succeeds(anyNode(sim).delete("price")));
       await reader;
       assert.equal(await sim.eventually(() => read(sim)), 12);
