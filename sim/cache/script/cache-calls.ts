@@ -2,7 +2,7 @@
 // oxlint-disable-next-line no-restricted-imports -- AsyncResource only carries the script's async context.
 import { AsyncResource } from "node:async_hooks";
 import { CacheError, DEFAULT_LIMITS, IndeterminateError } from "../../../src/index.ts";
-import { DEFAULT_TTL_MS } from "../../../src/base/options.ts";
+import { DEFAULT_TIMING, DEFAULT_TTL_MS } from "../../../src/base/options.ts";
 import { LOCK_TTL_MS } from "../../../src/operations/locks/locks.ts";
 import type { ScriptCall, ScriptCalls, Settled } from "../../campaign/script/script-calls.ts";
 import type { ScriptRun } from "../../campaign/script/script-target.ts";
@@ -14,7 +14,7 @@ import type { Mutable } from "../../engine/kernel/collections.ts";
 import { WORLD_LANE } from "../../engine/kernel/kernel.ts";
 import type { ScriptLoop } from "../../engine/run/script/script-loop.ts";
 import type { Simulation } from "../../engine/run/simulation.ts";
-import { keysAndDurations } from "./call-durations.ts";
+import { type DefaultDurations, keysAndDurations } from "./call-durations.ts";
 import {
   dataOf,
   type KeyAccess,
@@ -82,14 +82,18 @@ export class CacheCalls {
    */
   private readonly finalReader = { id: "final", callCount: 0, isBusy: false };
   private readonly open = new Map<Operation, (settled: Settled) => void>();
-  private readonly recorder: Omit<Recorder, "accesses">;
+  private readonly recorder: Omit<Recorder, "accesses"> & DefaultDurations;
 
-  constructor({ simulation, loop, calls }: ScriptRun, { limits, defaultTtlMs, ttlJitter = 0 }: NodeOptions) {
+  constructor(
+    { simulation, loop, calls }: ScriptRun,
+    { limits, timing, defaultTtlMs, ttlJitter = 0 }: NodeOptions,
+  ) {
     const ttlMsMax = limits?.ttlMsMax ?? DEFAULT_LIMITS.ttlMsMax;
     this.recorder = {
       nowUs: () => simulation.kernel.nowUs,
       defaultTtlMs: defaultTtlMs ?? Math.min(DEFAULT_TTL_MS, ttlMsMax),
       lockTtlMs: Math.min(LOCK_TTL_MS, ttlMsMax),
+      deadlineMs: timing?.deadlineMs ?? DEFAULT_TIMING.deadlineMs,
       ttlJitter,
     };
     this.simulation = simulation;
@@ -112,7 +116,7 @@ export class CacheCalls {
               tracked.leader = READS.has(method) ? undefined : request.leader?.();
               tracked.keysResult = failureOfKeys([...accesses.values()]);
             }
-            Object.assign(tracked, keysAndDurations(request, accesses, this.recorder.defaultTtlMs));
+            Object.assign(tracked, keysAndDurations(request, accesses, this.recorder));
             done(settled);
           },
           beforeResponse,

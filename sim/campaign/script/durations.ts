@@ -4,6 +4,7 @@
  */
 import { type CaseResult, notApplicable, notTested, TESTED } from "../../engine/contract/account.ts";
 import { groupBy, memoized } from "../../engine/kernel/collections.ts";
+import { userLines } from "../../engine/kernel/user-lines.ts";
 import { canStall, concurrentSteps, endUs, shareKey } from "./concurrency.ts";
 import type { SweptCase } from "./coverage.ts";
 import { placedAt, type PlacedFault, STALL } from "./placed-fault.ts";
@@ -32,6 +33,9 @@ const LISTED_MAX = 100;
 
 const RELIED_ON = notApplicable(
   "the script fails even if the expiry comes before the first use, so it seems to assume that there is none",
+);
+const NEEDED_LATER = notApplicable(
+  "the script fails only after it uses the expired key again, so it seems to assume that the key lasts",
 );
 const OUT_OF_TIME = notTested("the stalls reached their limit of virtual time (raise stallMsMax)");
 const CUT_SHORT = notApplicable("the script ended or called sim.calm() before the duration ran out");
@@ -69,8 +73,14 @@ export class Durations {
       return cases.map((each) => ({ ...each, rank: ranks.get(each) ?? 0 }));
     });
     const swept: SweptCase[] = [];
-    for (const each of ranked.sort((a, b) => a.rank - b.rank || a.duration.ms - b.duration.ms)) {
-      const result = await this.attempt(each);
+    // Nearly every call has a default duration, so those only get the runs that the others leave.
+    const turnOf = ({ duration }: Case): number => (duration.isDefault === true ? 1 : 0);
+    ranked.sort((a, b) => turnOf(a) - turnOf(b) || a.rank - b.rank || a.duration.ms - b.duration.ms);
+    for (const each of ranked) {
+      let result = await this.attempt(each);
+      // A default that is left over is listed, but does not fail a test through `onUnchecked`.
+      if (each.duration.isDefault === true && result?.status === "not tested")
+        result = notApplicable(result.reason);
       if (result !== undefined) swept.push(stallCase(each.step, `outlasts ${each.duration.name}`, result));
     }
     return swept;
@@ -101,6 +111,11 @@ export class Durations {
     if (isLease) faults.push(placedAt(step, { kind: "pause", machine: duration.call?.machine, lastsMs }));
     let excuse: CaseResult | undefined;
     const finished = await run(faults, (failed) => (excuse = this.excuseOf(each, failed)) !== undefined);
+    if (excuse === RELIED_ON && (await this.survivesExpiryAfter(each, lastsMs))) {
+      // Without the excuse this run throws, unless its failure is a known one.
+      await run(faults);
+      return TESTED;
+    }
     if (excuse !== undefined) return excuse;
     const { calls, missed } = finished;
     const stall = findCall(calls, step)?.stall;
@@ -117,19 +132,44 @@ export class Durations {
   }
 
   /**
+   * A change in place, such as a decrement, recreates a key that has expired. If the script passes when the
+   * key expires just after the change instead, and reads the key then, it does not rely on the TTL.
+   */
+  private async survivesExpiryAfter({ duration, step }: Case, lastsMs: number): Promise<boolean> {
+    const { faultFree, run } = this.search;
+    const uses = allCallsOf(faultFree).filter(
+      (call) => call.startUs >= duration.fromUs && call.startUs < dueUs(duration) && usesKey(call, duration),
+    );
+    const isChange = step.isRead !== true && step.resetKeys?.length === 0;
+    // The line that created the key merely starts over, as a rate limiter does in its next window.
+    const isCreator = userLines(step.at)[0] === userLines(duration.call?.at)[0];
+    if (!isChange || isCreator || uses[0] !== step || uses[1]?.isRead !== true) return false;
+    this.runsLeft--;
+    this.msLeft -= lastsMs;
+    const stall = placedAt({ ...step, moment: "response" }, { kind: STALL, lastsMs });
+    const finished = await run([stall], ({ violations }) => violations.length === 0);
+    const read = findCall(allCallsOf(finished), uses[1]);
+    return !finished.hasFailed && read !== undefined && read.startUs >= dueUs(duration);
+  }
+
+  /**
    * A test that stores a key and expects to read it back fails wherever the key expires, which shows no bug.
    * An expiry is a race only if the script survives it at an earlier use of the key, or if another caller
    * uses the expired key while this one is stalled.
    */
-  private excuseOf(
-    { duration, step }: Case,
-    { calls, notes, violations }: FinishedRun,
-  ): CaseResult | undefined {
+  private excuseOf({ duration, step }: Case, failed: FinishedRun): CaseResult | undefined {
+    const { calls, notes, violations } = failed;
     const stalled = findCall(calls, step);
     if (violations.length > 0 || stalled?.stall === undefined) return undefined;
     const { untilUs } = stalled.stall;
     if (notes.failure?.isTooLong === true && untilUs === Infinity) return TOO_BUSY;
-    if (duration.kind !== "expiry" || this.survived.has(duration)) return undefined;
+    if (duration.kind !== "expiry") return undefined;
+    const isBetweenUses =
+      !usesKey(step, duration) &&
+      !this.hasRivals(step) &&
+      allCallsOf(failed).some((call) => usesKey(call, duration) && call.startUs >= untilUs);
+    if (isBetweenUses) return NEEDED_LATER;
+    if (this.survived.has(duration)) return undefined;
     const isContended = calls.some(
       (call) => usesKey(call, duration) && call.startUs < untilUs && call.startUs >= dueUs(duration),
     );
@@ -141,6 +181,11 @@ const usesKey = (step: TrackedCall, duration: Duration): boolean =>
   step.kind !== "timer" &&
   (duration.keys === undefined || step.keys !== undefined) &&
   shareKey(step, duration);
+
+const allCallsOf = ({ calls, notes }: FinishedRun): TrackedCall[] => [
+  ...calls,
+  ...(notes.faults?.callsAfterCalm ?? []),
+];
 
 function durationsOf({ calls, notes }: FinishedRun): PendingDuration[] {
   return [...durationsOfCalls(calls), ...(notes.faults?.timers ?? [])];
@@ -176,9 +221,12 @@ function casesOf(
   const untilUs = Math.min(duration.untilUs, kind === "lease" ? Infinity : dueUs(duration));
   // A timeout is often set just after the call that it limits, at the same instant.
   const pending = calls.filter((step) => step !== call && step.startUs >= fromUs && step.startUs < untilUs);
-  // Without other callers, an expiry at a step on another key is the same as one at the key's next use.
+  // The step after a use of the key may act on a value that has expired since, such as an access token.
+  // Without other callers, an expiry at any other step is the same as one at the key's next use.
+  const useEndsUs = new Set(pending.filter((step) => usesKey(step, duration)).map(endUs));
+  const followsUse = (step: TrackedCall): boolean => step.kind !== "timer" && useEndsUs.has(step.startUs);
   const matters = (step: TrackedCall): boolean =>
-    kind !== "expiry" || usesKey(step, duration) || hasRivals(step);
+    kind !== "expiry" || usesKey(step, duration) || followsUse(step) || hasRivals(step);
   // A program sets its timer only after the script's call has arrived, even if no time passes.
   const startsTimer = ({ caller, startUs }: TrackedCall): boolean =>
     duration.isInProgram === true && caller === undefined && startUs === fromUs;

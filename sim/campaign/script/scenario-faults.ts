@@ -61,6 +61,7 @@ export class ScenarioFaults {
    * at that call, since that work may have made them.
    */
   readonly writesAfterCalm: TrackedCall[] = [];
+  readonly callsAfterCalm: TrackedCall[] = [];
   /** The timers of the script and of its programs that could run out during a stall. */
   readonly timers: PendingDuration[] = [];
   isCalm = false;
@@ -187,8 +188,8 @@ export class ScenarioFaults {
       hasStream: this.streams.open.size > 0,
       startUs: this.run.simulation.kernel.nowUs,
     };
-    if (this.isOpen) this.calls.push(call);
-    else if (this.wasBusyAtCalm && call.kind !== "timer" && call.isRead !== true)
+    (this.isOpen ? this.calls : this.callsAfterCalm).push(call);
+    if (!this.isOpen && this.wasBusyAtCalm && call.kind !== "timer" && call.isRead !== true)
       this.writesAfterCalm.push(call);
     return call;
   }

@@ -90,6 +90,8 @@ export interface Duration {
   /** A phrase such as "a TTL of 500 ms". */
   readonly name: string;
   readonly ms: number;
+  /** Whether the length is the system's default, even if the script spells it out. */
+  readonly isDefault?: boolean;
   readonly keys?: readonly string[] | undefined;
 }
 

@@ -92,15 +92,15 @@ describe("orders", () => {
 
 describe("durations", () => {
   const checkThenRead =
-    (ttlMs: number): Script =>
+    (ttlMs?: number): Script =>
     async (sim) => {
       const cache = sim.node("n1");
       await cache.set("k", 7, ttlMs);
       if ((await cache.lookup("k")).status === "hit") assert.equal(await cache.get("k"), 7);
     };
 
-  test("lets a key expire between a check and a read", async () => {
-    expect(await faultsOf(checkThenRead(60_000))).toMatchObject([{ call: 'get("k") on n1', kind: "stall" }]);
+  test.each([60_000, undefined])("lets a TTL of %s run out between a check and a read", async (ttlMs) => {
+    expect(await faultsOf(checkThenRead(ttlMs))).toMatchObject([{ call: 'get("k") on n1', kind: "stall" }]);
   });
 
   test("names a TTL that is too long to wait for", async () => {
@@ -114,6 +114,67 @@ describe("durations", () => {
       assert.equal(await sim.node("n2").get("k"), 7);
     });
     expect(untried.at(-1)?.reason).toContain("seems to assume");
+  });
+
+  test("lets a value expire between its read and its use elsewhere", async () => {
+    const faults = await faultsOf(async (sim) => {
+      for (const page of ["a", "b"]) {
+        const expiresAt = await sim
+          .node("n1")
+          .getOrLoad("token", () => sim.now() + 60_000, { ttlMs: 60_000 });
+        await sim.origin.get(page);
+        assert.ok(sim.now() < Number(expiresAt));
+      }
+    });
+    expect(faults).toMatchObject([{ call: 'sim.origin.get("b")', kind: "stall" }]);
+  });
+
+  test("passes a test that refills a key, and relies on its TTL only in the final check", async () => {
+    await simulate(OPTIONS, async (sim) => {
+      for (const page of ["a", "b"]) {
+        await sim.node("n1").getOrLoad("k", () => 1);
+        await sim.origin.get(page);
+      }
+      await sim.calm();
+      assert.equal(await sim.node("n1").get("k"), 1);
+    });
+  });
+
+  test.each(["increment", "update"])("tries the default TTL of a key that %s creates", async (method) => {
+    const { summary } = await simulate(OPTIONS, async (sim) => {
+      await (method === "update" ? sim.node("n1").update("n", () => 1) : sim.node("n1").increment("n"));
+      await sim.node("n1").get("n");
+    });
+    expect(summary).toContain("1 of 1 durations");
+  });
+
+  const refund =
+    (isExpected: (count: unknown) => boolean): Script =>
+    async (sim) => {
+      await sim.node("n1").increment("n", 1, 60_000);
+      await sim.node("n1").increment("n", -1);
+      await sim.calm();
+      assert.ok(isExpected(await sim.node("n1").get("n")));
+    };
+
+  test("finds a change that recreates an expired key, if the test accepts a missing key", async () => {
+    expect(await faultsOf(refund((count) => !count))).toMatchObject([{ kind: "stall", nth: 2 }]);
+    await simulate(
+      OPTIONS,
+      refund((count) => count === 0),
+    );
+  });
+
+  test("passes a test that relies on a TTL, and never reads the key that it changes", async () => {
+    await simulate(OPTIONS, async (sim) => {
+      await sim.node("n1").set("n", 5);
+      assert.equal(await sim.node("n1").increment("n"), 6);
+    });
+  });
+
+  test("lets the default loadMs run out", async () => {
+    const result = simulate(OPTIONS, (sim) => sim.node("n1").getOrLoad("k", (key) => sim.origin.get(key)));
+    await expect(result).rejects.toMatchObject({ faults: [{ call: 'sim.origin.get("k")', kind: "stall" }] });
   });
 
   const withLock =
@@ -137,11 +198,9 @@ describe("durations", () => {
     expect(await faultsOf(script)).toMatchObject([{ kind: "stall" }]);
   });
 
-  test("lets the lease of a lock run out, by pausing its node", async () => {
+  test.each([{ ttlMs: 8000 }, {}])("lets the lease of a lock with %j run out", async (options) => {
     const script = withLock(async (sim, node) => {
-      const lock = await sim.eventually(
-        async () => (await sim.node(node).lock("job", { ttlMs: 8000 })) ?? false,
-      );
+      const lock = await sim.eventually(async () => (await sim.node(node).lock("job", options)) ?? false);
       return () => lock && lock.release();
     });
     expect(await faultsOf(script)).toMatchObject([{ kind: "stall" }, { kind: "pause", machine: "n1" }]);
