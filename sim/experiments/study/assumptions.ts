@@ -9,6 +9,7 @@ import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { isSecret, isSecretName } from "../../engine/text/secret-names.ts";
 import { HIDDEN } from "../../engine/text/secrets.ts";
 import { type ArrivalKind, arrivalsOf } from "./arrivals.ts";
+import { isOfPolicy } from "./range.ts";
 import { scenarioName, type StudyCondition, type StudyInput } from "./study.ts";
 
 /** These sections are described from the loaded scenarios, which include the defaults. */
@@ -51,14 +52,21 @@ export function assumptionsOf(input: StudyInput, conditions: readonly StudyCondi
   ): string[] =>
     Object.entries(axis ?? {}).flatMap(([name, part]) => quoted(`${label} "${name}"`, textOf(part, name)));
   const rest = (prefix: string) => (part: unknown) => fieldsText(part, prefix, UNQUOTED);
+  const valueCount = input.find && !isOfPolicy(input.find) ? input.find.values.length : 1;
   const howOften = (name: string): string =>
     Object.hasOwn(frequencies, name)
       ? `; expected ${Number(frequencies[name]?.toPrecision(3))} times a year`
       : "";
   return [
     ...quoted("Required guarantees", fieldsText(input.guarantees)),
+    ...quoted(
+      "Range",
+      input.find
+        ? `${input.find.setting} takes the values ${input.find.values.join(", ")}. The lines below describe the first`
+        : "",
+    ),
     ...named("Setting", settings, (part) => fieldsText(part) || "no change"),
-    ...Object.keys(SECTIONS).flatMap((section) => variants(section, conditions)),
+    ...Object.keys(SECTIONS).flatMap((section) => variants(section, conditions, valueCount)),
     ...named("Faults", faults, (part, name) => faultsText(part) + howOften(name)),
     ...quoted("Faults", faults === undefined ? faultsText(scenario["faults"]) : ""),
     ...quoted(
@@ -82,12 +90,14 @@ export function assumptionsOf(input: StudyInput, conditions: readonly StudyCondi
  * Describes a section once if all runs share it. Otherwise describes each variant, with the names that only
  * its runs have.
  */
-function variants(section: string, conditions: readonly StudyCondition[]): string[] {
+function variants(section: string, conditions: readonly StudyCondition[], valueCount: number): string[] {
   const cells = conditions.flatMap((condition) =>
-    [...condition.scenarios].map(([setting, scenario]) => ({
-      text: SECTIONS[section]?.(scenario) ?? "",
-      names: scenarioName(setting, condition).split(", "),
-    })),
+    [...condition.scenarios]
+      .filter((_, index) => index % valueCount === 0)
+      .map(([setting, scenario]) => ({
+        text: SECTIONS[section]?.(scenario) ?? "",
+        names: scenarioName(setting, condition).split(", "),
+      })),
   );
   return [...groupBy(cells, ({ text }) => text)].map(([text, own]) => {
     const foreign = new Set(cells.flatMap((cell) => (cell.text === text ? [] : cell.names)));

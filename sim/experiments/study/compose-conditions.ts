@@ -1,8 +1,9 @@
 import { type KnownNames, problem } from "../../engine/plan/load/load-names.ts";
 import type { ContentProblem, Path } from "../../engine/plan/load/load-problem.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
-import { type StudyCondition, namesOf, ONLY, type StudyInput } from "./study.ts";
+import { type StudyCondition, namesOf, ONLY, settingWith, type StudyInput } from "./study.ts";
 import { shippedCpu } from "./model-error.ts";
+import { isOfPolicy, valueName } from "./range.ts";
 import { pointsOf } from "./sweep.ts";
 import { membersAtFirst } from "../../engine/contract/members.ts";
 import { regionNames } from "../../engine/plan/scenario/scenario-regions.ts";
@@ -28,7 +29,16 @@ export function composeConditions(
     }
   }
   const shipped = shippedCpu();
-  const settings = entries(axes.settings);
+  const range = axes.find && !isOfPolicy(axes.find) ? axes.find : undefined;
+  const varied = range?.setting.split(".") ?? [];
+  const settings = entries(axes.settings).flatMap<{ entry: Entry; setting: string; value?: unknown }>(
+    (entry) =>
+      range?.values.map((value) => ({
+        entry,
+        value,
+        setting: settingWith(entry[0], valueName(range, value)),
+      })) ?? { entry, setting: entry[0] },
+  );
   // Build all combinations of one entry from each axis. The last axis varies fastest.
   const combined = entries(axes.clusters)
     .flatMap((cluster) => entries(axes.networks).map((network) => ({ cluster, network })))
@@ -41,7 +51,7 @@ export function composeConditions(
     const [faults, faultsPart] = chosen.faults;
     const [workload, workloadPart] = chosen.workload;
     const scenarios = new Map<string, Scenario>();
-    for (const [setting, settingPart] of settings) {
+    for (const { entry, setting, value } of settings) {
       const unswept = {
         measure: true,
         // Turn off swarm testing and detours, because omitted faults and forced rare paths would distort a
@@ -51,19 +61,25 @@ export function composeConditions(
         // Use only the basic monitors. Those that scan the store affect no measured result, and can take most
         // of a run's time.
         monitors: "basic",
-        ...set(set(scenario, clusterPart), settingPart),
+        ...set(set(scenario, clusterPart), entry[1]),
         name,
         story,
         ...(networkPart !== undefined && { network: networkPart }),
         ...(faultsPart !== undefined && { faults: faultsPart }),
         ...(workloadPart !== undefined && { workload: merged(scenario["workload"], workloadPart) }),
       };
-      const { cpu, ...composed } = withoutUnusedDisks(
-        layers.reduce<Fields>((sofar, { changes }) => changed(sofar, changes), unswept),
-      );
+      const swept = layers.reduce<Fields>((sofar, { changes }) => changed(sofar, changes), unswept);
+      const { cpu, ...composed } = withoutUnusedDisks(range ? withValue(swept, varied, value) : swept);
       const parsed = parseWithClients({ ...composed, ...(cpu !== "none" && { cpu }) }, file, known);
-      const origins: Origins = { ...chosen, setting: [setting, settingPart] };
+      const origins: Origins = { ...chosen, setting: entry };
       for (const finding of parsed.problems) {
+        if (range && varied.every((part, index) => part === String(finding.path[index] ?? part))) {
+          findings.set(
+            "find",
+            findings.get("find") ?? problem(["find", range.goal], `with ${setting}: ${finding.message}`),
+          );
+          continue;
+        }
         const layer = layers.findLast(({ changes }) => setsPath(changes, finding.path.slice(0, 2)));
         const path =
           layer === undefined ? pathInStudy(finding.path, origins) : [...layer.path, ...finding.path];
@@ -127,6 +143,19 @@ function sweptBy(sweeps: StudyInput["sweeps"]): Swept[] {
 function changed(scenario: Fields, changes: Fields): Fields {
   const sections = Object.entries(changes).map(([name, part]) => [name, mergedSection(scenario, name, part)]);
   return { ...scenario, ...Object.fromEntries(sections) };
+}
+
+/** Sets one field of a scenario, at any depth. A number in the path selects an item of a list. */
+function withValue(scenario: Fields, path: readonly string[], value: unknown): Fields {
+  const put = (part: unknown, [name, ...rest]: readonly string[]): unknown => {
+    if (name === undefined) return value;
+    if (Array.isArray(part) && Number(name) < part.length)
+      return part.with(Number(name), put(part[Number(name)], rest));
+    const fields = isMapping(part) ? part : {};
+    return { ...fields, [name]: put(fields[name], rest) };
+  };
+  // A configuration may be the name of a file, so the value is added as a further layer.
+  return path[0] === "config" ? changed(scenario, put({}, path) as Fields) : (put(scenario, path) as Fields);
 }
 
 /**

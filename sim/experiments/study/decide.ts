@@ -45,7 +45,10 @@ export async function decide(
 
   async function extend(candidate: StudyCandidate, seeds: number): Promise<void> {
     const { name } = candidate;
-    const own = await runSeeds(cellsOf(name), seedsOf(name) + 1, seeds);
+    const before = seedsOf(name) === 0 ? emptyCells(study, [candidate]) : cellsOf(name);
+    const own = await runSeeds(before, seedsOf(name) + 1, seeds);
+    // An interruption can leave a new candidate with fewer seeds than the report states.
+    if ((own[0]?.runs.length ?? 0) < study.seeds) return;
     cells = [...cells.filter((cell) => cell.candidate !== candidate), ...own];
     rows = [...rows.filter(({ policy }) => policy !== name), ...tableOf(name).rows];
   }
@@ -67,8 +70,8 @@ export async function decide(
   }
 
   for (;;) {
-    const { candidates } = study;
-    const search = searchCheapest(study, rows, costDifference, confirmations);
+    const candidates = study.candidates.filter(({ name }) => seedsOf(name) > 0);
+    const search = searchCheapest({ ...study, candidates }, rows, costDifference, confirmations);
     const next = nextRuns(study, search, seedsOf);
     if (signal?.aborted !== true) {
       for (const candidate of study.candidates) {

@@ -9,6 +9,7 @@ import { conditionName, scenariosOf, type Study, type Year } from "./study.ts";
 import { type SafeLoadOptions, searchSafeLoads, type SearchContext } from "./safe-load.ts";
 import { decide, emptyCells, type SeedRunner, SEEDS_MIN } from "./decide.ts";
 import { measuresToTake, tabulate } from "./tabulate.ts";
+import type { SettingRange } from "./range.ts";
 import type { Sweep } from "./sweep.ts";
 import type { StudyRow } from "./study-row.ts";
 
@@ -31,6 +32,8 @@ export interface StudyReport {
   readonly policies: readonly string[];
   readonly conditions: readonly string[];
   readonly measures: readonly string[];
+  /** The range that the study searched. `policies` has only the values that it had to try. */
+  readonly range?: SettingRange;
   readonly sweeps?: readonly Sweep[];
   /**
    * How often incidents interrupt normal operation in a year. Set only if the study specifies such
@@ -92,7 +95,10 @@ export class NothingToReportError extends Error {
 export async function explore(study: Study, options: ExploreOptions): Promise<StudyReport> {
   const { pool, onSearchProgress, signal } = options;
   const runSeeds = createSeedRunner(study, options);
-  let cells = emptyCells(study, study.candidates);
+  const first = study.candidates.filter(
+    ({ name, inRange }) => (inRange?.place ?? 0) === 0 || name === study.baseline,
+  );
+  let cells = emptyCells(study, first);
   let seeds = 0;
   for (;;) {
     const next =
@@ -116,7 +122,8 @@ export async function explore(study: Study, options: ExploreOptions): Promise<St
       seeds,
       ...(study.isQuick && { isQuick: true }),
       isInterrupted: isCutShort || signal?.aborted === true,
-      policies: study.candidates.map(({ name }) => name),
+      policies: [...new Set(rows.map(({ policy }) => policy))],
+      ...(study.range && { range: study.range }),
       conditions: study.conditions.map(conditionName),
       measures: study.measures,
       ...(study.sweeps !== undefined && { sweeps: study.sweeps }),

@@ -33,12 +33,14 @@ import {
   namesOf,
   partNames,
   scenariosOf,
+  settingWith,
   type Study,
   type StudyInput,
   studySchema,
 } from "./study.ts";
 import { checkSampling } from "../../engine/plan/scenario/scenario-check-sampling.ts";
 import { checkScenario } from "../../engine/plan/scenario/scenario-check.ts";
+import { isOfPolicy, valueName } from "./range.ts";
 import { atRate } from "./safe-load.ts";
 import { measuresOf, type Sweep, sweepOf } from "./sweep.ts";
 
@@ -73,10 +75,10 @@ export function loadStudy(text: string, file: string, known: KnownNames): Loaded
   const replication = Math.min(...scenarios.map(({ cluster }) => cluster.replication));
   const policies = expandPolicies(input.policies, input.grid ?? {});
   const candidates = policies.flatMap((policy) =>
-    namesOf(input.settings).map((setting) => ({ name: candidateName(policy, setting), policy, setting })),
+    namesOf(input.settings).flatMap((setting) => candidatesOf(policy, setting, input)),
   );
-  const baseline = candidates.find(({ name, policy }) =>
-    [name, policy].some((each) => isSameSubject(each, input.baseline ?? name)),
+  const baseline = candidates.find(({ name, policy, inRange }) =>
+    [name, policy, inRange?.design ?? name].some((each) => isSameSubject(each, input.baseline ?? name)),
   );
   const bounds = boundsOf(input, conditions);
   const isSaid = Object.hasOwn(source.value as object, "measures");
@@ -94,6 +96,7 @@ export function loadStudy(text: string, file: string, known: KnownNames): Loaded
     ...checkSafeLoad(input, conditions, known),
     ...checkPrices(input, conditions),
     ...checkGuarantees(input, conditions, known),
+    ...checkRange(input, candidates, known, replication),
     ...bounds.findings,
     ...(input.precision === 0 ? [problem(["precision"], "expected more than 0%")] : []),
   ];
@@ -111,7 +114,7 @@ export function loadStudy(text: string, file: string, known: KnownNames): Loaded
     ...(input.cost === undefined ? defaultCosts : [input.cost]),
     ...bounds.bounds.map(({ measure }) => measure),
   ]);
-  const { name, story, seeds = { min: 100, max: 100 }, cost = "messages" } = input;
+  const { name, story, seeds = { min: input.find ? 5 : 100, max: 100 }, cost = "messages" } = input;
   return {
     ok: true,
     value: {
@@ -120,6 +123,7 @@ export function loadStudy(text: string, file: string, known: KnownNames): Loaded
       assumptions: assumptionsOf(input, conditions),
       candidates,
       conditions,
+      range: input.find,
       ...(sweeps.length > 0 && { sweeps }),
       ...(input.safeLoad !== undefined && { safeLoad: input.safeLoad }),
       measures: [...needed],
@@ -136,6 +140,34 @@ export function loadStudy(text: string, file: string, known: KnownNames): Loaded
       bounds: bounds.bounds,
     },
   };
+}
+
+/** The candidates for a policy and a setting: one for each value of the study's range, if it has one. */
+function candidatesOf(policy: string, setting: string, { find }: StudyInput): StudyCandidate[] {
+  const design = candidateName(policy, setting);
+  if (find === undefined) return [{ name: design, policy, setting }];
+  return find.values.map((value, place) => {
+    const text = valueName(find, value);
+    const own = isOfPolicy(find)
+      ? { policy: policy.endsWith(")") ? `${policy.slice(0, -1)},${text})` : `${policy}(${text})`, setting }
+      : { policy, setting: settingWith(setting, text) };
+    return { name: candidateName(own.policy, own.setting), ...own, inRange: { design, place } };
+  });
+}
+
+function checkRange(
+  { find, bounds, guarantees }: StudyInput,
+  candidates: readonly StudyCandidate[],
+  { cards = [] }: KnownNames,
+  replication: number,
+): ContentProblem[] {
+  if (find === undefined) return [];
+  if (bounds.length === 0 && guarantees === undefined)
+    return [
+      problem(["find"], 'nothing says which values are good enough: add bounds, such as "read-p99 < 20ms"'),
+    ];
+  const [wrong] = candidates.flatMap(({ policy }) => subjectProblem(policy, cards, replication) ?? []);
+  return wrong !== undefined && isOfPolicy(find) ? [problem(["find", find.goal], wrong)] : [];
 }
 
 function checkPolicies(
@@ -303,7 +335,7 @@ function checkSize(input: StudyInput): ContentProblem[] {
     .reduce((sum, values) => sum + product(values.map(({ length }) => length)), 0);
   const axes = [settings, clusters, networks, faults, workloads].map((axis) => namesOf(axis).length);
   const points = Object.values(sweeps).flatMap((sweep) => Object.keys(sweep.points));
-  const cells = policyCount * product(axes) * Math.max(1, points.length);
+  const cells = policyCount * (input.find?.values.length ?? 1) * product(axes) * Math.max(1, points.length);
   if (cells <= CELLS_MAX) return [];
   return [problem(["policies"], `${cells} combinations: expected at most ${CELLS_MAX}; take some out`)];
 }

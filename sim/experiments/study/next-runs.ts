@@ -1,4 +1,5 @@
 /** Chooses the runs that can still change a study's decision. */
+import { groupBy } from "../../engine/kernel/collections.ts";
 import { type BoundVerdict, isUndecided, type JudgedCandidate } from "./cheapest.ts";
 import { cheapestFirst } from "./ranking.ts";
 import { SEEDS_ENOUGH } from "./statistics.ts";
@@ -29,6 +30,18 @@ export function nextRuns(
   for (const candidate of search.candidates) {
     const seeds = Math.min(seedsMax, wantedBy(candidate));
     if (seeds > seedsOf(candidate.policy)) next.set(candidate.policy, seeds);
+  }
+  // Each design moves on to its next value once no earlier one can meet the bounds. Bisection would skip
+  // values, and so could miss the few that lie between two limits.
+  for (const [design, tried] of groupBy(search.candidates, ({ inRange }) => inRange?.design ?? null)) {
+    const untried = study.candidates.find(
+      ({ name, inRange }) => inRange?.design === design && seedsOf(name) === 0,
+    );
+    if (untried?.inRange === undefined) continue;
+    const { place } = untried.inRange;
+    const earlier = tried.filter(({ inRange }) => (inRange?.place ?? 0) < place);
+    if (earlier.every(({ policy, eliminatedBy }) => eliminatedBy !== null && !next.has(policy)))
+      next.set(untried.name, study.seeds);
   }
   return next;
 }

@@ -1,8 +1,8 @@
 /** Orders a study's candidates by what is known before any run, and then by their measured cost. */
 import { hardwareOf, monthlyDollarsOf } from "./hardware.ts";
-import type { Study } from "./study.ts";
+import type { Study, StudyCandidate } from "./study.ts";
 
-export interface Rank {
+export interface Rank extends Pick<StudyCandidate, "inRange"> {
   /** A lower tier is cheaper, whatever its measured cost. Omitted for the lowest tier, which is 0. */
   readonly tier?: number;
   /** The price of the machines and their memory. Set only if the study has `prices`. */
@@ -10,17 +10,26 @@ export interface Rank {
 }
 
 /** The rank of each candidate, in the study's order. Hardware counts unless the study names its `cost`. */
-export function ranksOf({ candidates, conditions, prices, defaultCosts }: Study): Rank[] {
-  const all = candidates.map(({ setting }) => {
-    const hardware = hardwareOf(conditions.flatMap(({ scenarios }) => scenarios.get(setting) ?? []));
+export function ranksOf({ candidates, conditions, prices, range, defaultCosts }: Study): Rank[] {
+  const hardwareFor = (setting: string) =>
+    hardwareOf(conditions.flatMap(({ scenarios }) => scenarios.get(setting) ?? []));
+  const all = candidates.map(({ setting, inRange }) => {
+    const hardware = hardwareFor(setting);
     const { machines, cores, bytes, records } = hardware;
     const monthlyDollars = prices && monthlyDollarsOf(hardware, prices);
-    const key = defaultCosts === undefined ? [] : [monthlyDollars ?? 0, machines, cores, bytes, records];
-    return { key, monthlyDollars };
+    const [place, dollars] = [inRange?.place ?? 0, monthlyDollars ?? 0];
+    // A study that asks for the lowest value wants the cheapest design, and six small nodes may cost less
+    // than four large ones.
+    const first = range?.goal === "highest" ? [place, dollars] : [dollars, place];
+    const key = defaultCosts === undefined ? [place] : [...first, machines, cores, bytes, records];
+    return {
+      key,
+      known: { ...(inRange && { inRange }), ...(monthlyDollars !== undefined && { monthlyDollars }) },
+    };
   });
-  return all.map(({ key, monthlyDollars }) => {
+  return all.map(({ key, known }) => {
     const tier = all.filter((other) => isBefore(other.key, key)).length;
-    return { ...(tier > 0 && { tier }), ...(monthlyDollars !== undefined && { monthlyDollars }) };
+    return { ...(tier > 0 && { tier }), ...known };
   });
 }
 

@@ -5,6 +5,7 @@ import { countRangeBetween, duration, share } from "../../engine/world/quantitie
 import type { Bound } from "../../engine/check/measures/bounds.ts";
 import { type SafeLoadOptions, safeLoadSchema } from "./safe-load.ts";
 import { type Prices, pricesSchema } from "./hardware.ts";
+import { rangeSchema, type SettingRange } from "./range.ts";
 import { SEEDS_MAX } from "./statistics.ts";
 import { type Sweep, sweepSchema } from "./sweep.ts";
 import { storyText, textUpTo, wholeNumber, nonEmptyList } from "../../engine/plan/scenario/bounded-values.ts";
@@ -58,6 +59,11 @@ export const studySchema = z.strictObject({
     "Named configurations to compare: `config`, `cache`, `timing`, `thresholds`, `cpu`, `disk`, `origin`, `application` and fields of a scenario's `cluster`. Every policy " +
       "is compared with each of them.",
   ),
+  find: rangeSchema
+    .optional()
+    .describe(
+      "Finds the lowest or highest value of a setting that meets all bounds, such as { lowest: cluster.machines, from: 3, to: 12 }.",
+    ),
   clusters: axis.describe(
     "Clusters by name, each as a scenario's `cluster`, with `config`, `cache`, `timing`, `thresholds`, `cpu`, `disk`, `origin` and `application` besides; fields that are not there " +
       "are those of `scenario`.",
@@ -92,7 +98,7 @@ export const studySchema = z.strictObject({
     .refine(({ min }) => min >= 2, "expected at least 2")
     .optional()
     .describe(
-      "The number of seeds, starting at seed 1. With a range such as 20..200, a candidate gets more than the first number only while it can change the decision. Default: 100.",
+      "The number of seeds, starting at seed 1. With a range such as 20..200, a candidate gets more than the first number only while it can change the decision. Default: 100, or 5..100 with `find`.",
     ),
   confirmSeeds: wholeNumber(0, SEEDS_MAX)
     .refine((count) => count !== 1, "expected 0, or at least 2")
@@ -141,6 +147,10 @@ export interface StudyCandidate {
   readonly policy: string;
   /** The name of the settings, or `ONLY` if the study has none. */
   readonly setting: string;
+  /**
+   * Set if the study has a range: the candidate's name without its value, and the value's index in the range.
+   */
+  readonly inRange?: { readonly design: string; readonly place: number };
 }
 
 /** One combination of all axes except the settings. Candidates are compared within a condition. */
@@ -173,6 +183,7 @@ export interface Study {
   readonly assumptions?: readonly string[];
   readonly candidates: readonly StudyCandidate[];
   readonly conditions: readonly StudyCondition[];
+  readonly range?: SettingRange | undefined;
   readonly sweeps?: readonly Sweep[];
   readonly safeLoad?: SafeLoadOptions | undefined;
   readonly measures: readonly string[];
@@ -217,6 +228,11 @@ export function candidateName(policy: string, setting: string): string {
   return setting === ONLY ? policy : `${policy} (${setting})`;
 }
 
+/** The name of the settings together with a value of the study's range. */
+export function settingWith(setting: string, value: string): string {
+  return setting === ONLY ? value : `${setting}, ${value}`;
+}
+
 /** The name of a condition together with the settings. It identifies a scenario. */
 export function scenarioName(
   setting: string,
@@ -238,7 +254,7 @@ export function scenariosOf({ conditions }: Pick<Study, "conditions">): Map<stri
   );
 }
 
-/** Any scenario of a condition. All of them have the same network, faults and workload. */
+/** Any scenario of a condition. Only a range can make their network, faults or workload differ. */
 export function someScenario({ scenarios }: StudyCondition): Scenario {
   return [...scenarios.values()][0] as Scenario;
 }

@@ -28,7 +28,8 @@ test.each(names.map((name, index) => ({ name, index })))(
     if (!loaded.ok) throw new Error("not a study");
     const { value: study } = loaded;
     const committed = JSON.parse(readFileSync(`${root}reports/examples/${name}.json`, "utf8")) as StudyReport;
-    const candidate = study.candidates[index % study.candidates.length] as StudyCandidate;
+    const tried = study.candidates.filter((each) => committed.policies.includes(each.name));
+    const candidate = tried[index % tried.length] as StudyCandidate;
     const { name: policy } = candidate;
     const last = defined(study.conditions.at(-1));
     const scenarios = new Map(last.scenarios);

@@ -19,8 +19,13 @@ test.each(names)(
     const loaded = loadStudy(readFileSync(`${root}studies/${name}.yaml`, "utf8"), "study", knownNames);
     if (!loaded.ok) throw new Error("not a study");
     const { seeds, candidates, measures, baseline, story, conditions } = loaded.value;
-    const policies = candidates.map((each) => each.name);
     const report = JSON.parse(readFileSync(`${root}reports/examples/${name}.json`, "utf8")) as StudyReport;
+    // The search through a range ends at its answer.
+    const lastPlace =
+      candidates.find((each) => each.name === report.search?.cheapest)?.inRange?.place ?? Infinity;
+    const policies = candidates
+      .filter(({ inRange }) => (inRange?.place ?? 0) <= lastPlace)
+      .map((each) => each.name);
     expect(report).toMatchObject({ name, story, baseline, seeds, policies, measures, isInterrupted: false });
     expect(report.conditions).toEqual(conditions.map(conditionName));
     expect(report.rows).toHaveLength(policies.length * conditions.length);

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { ratio } from "../../../sim/engine/check/measures/measure.ts";
+import { ratio, value } from "../../../sim/engine/check/measures/measure.ts";
 import type { CellTask } from "../../../sim/experiments/study/cell.ts";
+import { decisionPlots } from "../../../sim/experiments/report/study/decision-plot.ts";
 import { reportOn, textOf } from "./given-figures.ts";
 
 const machinesOf = ({ scenario }: CellTask): number => scenario.cluster.machines.length;
@@ -70,5 +71,91 @@ describe("a range of seeds", () => {
     const report = await upTo("5..12");
     expect(textOf(report)).toMatch(/12 seeds are too few.*About (?:3[7-9]|4\d) seeds/s);
     expect(textOf({ ...report, isQuick: true })).not.toContain("About");
+  });
+});
+
+describe("a range of a setting", () => {
+  const MACHINES = { lowest: "cluster.machines", from: 3, to: 12 };
+  const finding = (find: object, isGood: (task: CellTask, seed: number) => boolean, fields = {}) =>
+    reportOn(
+      { policies: ["quorum"], bounds: ["failover-gap < 150ms"], seeds: 2, find, ...fields },
+      (seed, task) => ({
+        "failover-gap": value(isGood(task, seed) ? 100 : 200),
+      }),
+    );
+
+  test("finds the only good value, shows its neighbour, and tries nothing beyond it", async () => {
+    const report = await finding(MACHINES, (task) => machinesOf(task) === 5, { seeds: undefined });
+    expect(report.rows.map(({ seeds = report.seeds }) => seeds)).toEqual([5, 5, 20]);
+    expect(textOf(report)).toContain(
+      "**quorum meets all bounds with cluster.machines = 5. It does not with 4,",
+    );
+    expect(decisionPlots(report)[0]?.xTicks.map(([, text]) => text)).toEqual(["3", "4", "5"]);
+  });
+
+  test("goes on if fresh seeds refute a value", async () => {
+    const { search } = await finding(MACHINES, (task, seed) => machinesOf(task) > 3 || seed < 4);
+    expect(search?.cheapest).toBe("quorum (machines=4)");
+  });
+
+  test("says if no value or the very first one meets the bounds", async () => {
+    expect(textOf(await finding(MACHINES, () => false))).toContain("None of the 10 values");
+    expect(textOf(await finding(MACHINES, () => true))).toContain("widen the range");
+  });
+
+  test("does not call an undecided neighbour a miss", async () => {
+    const report = await reportOn(
+      { policies: ["abd"], find: MACHINES, seeds: 2, bounds: ["availability > 99%"] },
+      (_, task) => ({
+        availability: machinesOf(task) === 3 ? ratio(9, 9) : ratio(999, 999),
+      }),
+    );
+    expect(textOf(report)).toContain("cluster.machines = 4. A lower value may do so too");
+  });
+
+  test("prefers more nodes if they cost less", async () => {
+    const fields = { settings: { large: nodes(3, "8gb"), small: nodes(3, "2gb") }, prices: { gigabyte: 1 } };
+    const holds = (task: CellTask) =>
+      machinesOf(task) * Number(task.scenario.configuration?.nodeOptions?.limits?.["bytesMax"]) >=
+      10 * 2 ** 30;
+    expect((await finding(MACHINES, holds, fields)).search?.cheapest).toBe("quorum (small, machines=5)");
+  });
+
+  test.each<[string, object, (task: CellTask) => boolean]>([
+    [
+      "rate=30/s",
+      { highest: "workload.rate", from: "10/s", to: "50/s", step: "10/s" },
+      ({ scenario }) => Number(scenario.workload.rate?.perSecond) < 35,
+    ],
+    [
+      "deadline=750ms",
+      { lowest: "workload.deadline", from: "250ms", to: "2s", step: "250ms" },
+      ({ scenario }) => scenario.workload.deadlineMs > 600,
+    ],
+    [
+      "max-memory=4mb",
+      { lowest: "config.max-memory", from: "1mb", to: "1gb" },
+      ({ scenario }) => Number(scenario.configuration?.nodeOptions?.limits?.["bytesMax"]) > 4e6,
+    ],
+    [
+      "lasts=2s",
+      { highest: "faults.0.lasts", from: "1s", to: "3s" },
+      ({ scenario }) => JSON.stringify(scenario.faults).includes('"min":2000,"max":2000'),
+    ],
+    ["read=2", { lowest: "policy.read", from: 1, to: 3 }, ({ policy }) => policy !== "quorum(read=1)"],
+  ])("finds %s", async (expected, find, isGood) => {
+    expect((await finding(find, isGood)).search?.cheapest).toContain(`(${expected})`);
+  });
+
+  test.each([
+    [{ lowest: "cluster.machnes" }, /find.lowest.*machines/],
+    [{ lowest: "policy.read" }, /from 1 to/],
+    [{ highest: "workload.rate" }, /either lowest or highest/],
+    [{ to: 2 }, /less than to/],
+    [{ to: "9s" }, /same kind of unit/],
+    [{ step: 0 }, /more than 100 values/],
+    [{ from: "few" }, /expected a number/],
+  ])("rejects %j", async (change, message) => {
+    await expect(finding({ ...MACHINES, ...change }, () => true)).rejects.toThrow(message);
   });
 });

@@ -42,15 +42,18 @@ export function answerOf(report: StudyReport, conducts: readonly Conduct[]): Stu
       return `cannot be ranked: its ${cost} has no finite value in some condition.`;
     return risks(policy) === "" ? null : `also meets all bounds. ${risks(policy)}`;
   };
-  const rivals = candidates.filter(({ policy }) => policy !== cheapest);
-  const others = sentencesOf(rivals.map((each) => [each.policy, remarkOn(each)]));
   const chosen = candidates.find(({ policy }) => policy === cheapest);
+  const neighbour = chosen && triedBefore(search, chosen).at(-1);
+  const rivals = candidates.filter((each) => each !== chosen && each !== neighbour);
+  const others = sentencesOf(rivals.map((each) => [each.policy, remarkOn(each)]));
   const seeds = seedCountOf(report, cheapest ?? candidates.find(isUndecided)?.policy ?? null);
-  if (chosen === undefined) return { headline: noWinnerText(search, seeds), reasons: [], others };
+  if (chosen === undefined)
+    return { headline: noWinnerText({ ...report, seeds }, search), reasons: [], others };
   const cheaper = candidates
     .filter((each) => isUndecided(each) && cheapestFirst(each, chosen) < 0)
     .map(({ policy }) => policy);
   const reasons = [
+    neighbour === undefined ? "" : `${neighbour.policy} ${remarkOn(neighbour)}`,
     report.rows.some((row) => row.policy === cheapest && needsEveryZone(row)) ? NO_ZONE_TOLERANCE : "",
     risks(chosen.policy) ||
       (candidates.length > 1 ? "It has every guarantee of the other policies in this study." : ""),
@@ -61,7 +64,8 @@ export function answerOf(report: StudyReport, conducts: readonly Conduct[]): Stu
   ];
   return {
     headline:
-      (search.isConfirmed === true ? "" : "Provisional: ") + winnerText({ ...report, seeds }, search, chosen),
+      (search.isConfirmed === true ? "" : "Provisional: ") +
+      (foundText(report, search, chosen) ?? winnerText({ ...report, seeds }, search, chosen)),
     reasons: reasons.filter((text) => text !== ""),
     others,
   };
@@ -126,10 +130,45 @@ function whereText({ rows }: StudyReport, condition: string): string {
   return ` (${[...texts, ...(isYear ? ["over a year"] : [])].join(", ")})`;
 }
 
-function noWinnerText({ candidates, cost }: BoundVerdict, seeds: number): string {
+/** The candidates that differ from this one only by a more wanted value of the study's range. */
+function triedBefore({ candidates }: BoundVerdict, { inRange: own }: JudgedCandidate): JudgedCandidate[] {
+  return candidates.filter(
+    ({ inRange }) => own && inRange?.design === own.design && inRange.place < own.place,
+  );
+}
+
+function foundText(
+  { range }: StudyReport,
+  search: BoundVerdict,
+  chosen: JudgedCandidate,
+): string | undefined {
+  if (range === undefined || chosen.inRange === undefined) return undefined;
+  const { goal, setting, values } = range;
+  const { design, place } = chosen.inRange;
+  const price = chosen.monthlyDollars === undefined ? "" : `, for ${dollars(chosen.monthlyDollars)} a month`;
+  const met = `${design} meets all bounds with ${setting} = ${values[place]}${price}.`;
+  if (place === 0)
+    return `${met} That is the ${goal} value of the range, so widen the range to find the limit.`;
+  const missedCount = triedBefore(search, chosen).filter(
+    ({ eliminatedBy }) => eliminatedBy?.isCertain,
+  ).length;
+  const better = goal === "lowest" ? "lower" : "higher";
+  return missedCount === place
+    ? `${met} It does not with ${values[place - 1]}${place > 1 ? `, or any ${better} value that was tried` : ""}.`
+    : `${met} A ${better} value may do so too, but these runs do not show it.`;
+}
+
+function noWinnerText(
+  { range, seeds, isInterrupted }: StudyReport,
+  { candidates, cost }: BoundVerdict,
+): string {
+  if (range && isInterrupted)
+    return `Undecided: the search for the ${range.goal} ${range.setting} was interrupted.`;
   if (candidates.some(({ eliminatedBy }) => eliminatedBy === null))
     return `No policy can be recommended by ${cost}.`;
   const open = candidates.filter(({ eliminatedBy }) => eliminatedBy?.isCertain === false);
+  if (open.length === 0 && range)
+    return `None of the ${range.values.length} values of ${range.setting} from ${range.values[0]} to ${range.values.at(-1)} meets all bounds.`;
   if (open.length === 0) return "No policy meets all bounds.";
   const why = open.every(isUndecided) ? `${counted(seeds, "seed")} are too few to` : "these runs do not";
   const names = open.length > 5 ? `${open.length} policies` : listed(open.map(({ policy }) => policy));

@@ -3,6 +3,7 @@ import type { ChartPoint } from "../../../campaign/report/html/charts/draw-chart
 import { type Scale, scaleOf } from "../../../campaign/report/html/charts/scale.ts";
 import { type Bound, parseBound } from "../../../engine/check/measures/bounds.ts";
 import { measureByName } from "../../../engine/check/measures/index.ts";
+import { groupBy } from "../../../engine/kernel/collections.ts";
 import { type JudgedCandidate, standingBounds } from "../../study/cheapest.ts";
 import type { StudyReport } from "../../study/explore.ts";
 import { type Estimate, withFailures } from "../../study/statistics.ts";
@@ -26,7 +27,8 @@ export function decisionPlots(report: StudyReport): Plot[] {
   const candidates = report.search?.candidates ?? [];
   const bound = decidingBound(candidates);
   if (bound === undefined) return [];
-  const { label, ticks, lines, hasBars } = sweepAxis(report, bound) ?? candidateAxis(candidates, bound);
+  const { label, ticks, lines, hasBars } =
+    rangeAxis(report, bound) ?? sweepAxis(report, bound) ?? candidateAxis(candidates, bound);
   const figures = lines.flatMap(({ estimates }) => estimates.flatMap(figuresOf));
   const up = scaleAround(bound, figures.filter(Number.isFinite));
   const across = (place: number): number => (place + 0.5) / ticks.length;
@@ -73,6 +75,24 @@ function decidingBound(candidates: readonly JudgedCandidate[]): Bound | undefine
     .map((text) => parseBound(text))
     .filter((bound) => "limit" in bound)
     .sort((a, b) => failedCount(b) - failedCount(a) || valueCount(b) - valueCount(a))[0];
+}
+
+/** The values that the study tried, in ascending order, with a line for each design. */
+function rangeAxis({ range, search }: StudyReport, bound: Bound): Axis | undefined {
+  if (range === undefined || search === null) return undefined;
+  const places = [...new Set(search.candidates.flatMap(({ inRange }) => inRange?.place ?? []))];
+  places.sort((a, b) => (range.goal === "lowest" ? a - b : b - a));
+  const designs = groupBy(search.candidates, ({ inRange }) => inRange?.design ?? null);
+  const lines = [...designs].map(([name, own]) => ({
+    name,
+    estimates: places.map((place) =>
+      estimateOf(
+        own.find(({ inRange }) => inRange?.place === place),
+        bound,
+      ),
+    ),
+  }));
+  return { label: range.setting, ticks: places.map((place) => String(range.values[place])), lines };
 }
 
 /** The points of the sweep to which the bound applies, if there is exactly one. */

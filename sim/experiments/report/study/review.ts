@@ -73,7 +73,11 @@ function candidateTable({ search, policies, measures, rows, conditions }: StudyR
   ];
   const rank = (each: JudgedCandidate): number =>
     each.eliminatedBy === null ? 0 : isUndecided(each) ? 1 : 2;
-  const ranked = search.candidates.toSorted((a, b) => rank(a) - rank(b) || cheapestFirst(a, b));
+  const ranked = search.candidates.toSorted(
+    (a, b) =>
+      // Of the values that failed, those next to the answer matter most.
+      rank(a) - rank(b) || (a.inRange && rank(a) > 0 ? cheapestFirst(b, a) : cheapestFirst(a, b)),
+  );
   const isCalm = rows.some(({ parts, curves }) => parts.faults === "none" && !curves.faulty.some(Boolean));
   const scope = (_: string, name: string): string =>
     name === "none" && isCalm ? ", no faults" : ` in "${name}"`;

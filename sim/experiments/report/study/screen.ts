@@ -102,6 +102,8 @@ function nextStep(
   const failed = rows.find((row) => row.failed.count > 0 || row.broken.some(({ isPromised }) => isPromised));
   const run = failed && brokenRunOf(failed);
   if (run) return [`${verdict}. Replay a failing run:`, replayOf(file, run)];
+  if (winner === null && report.range && report.isInterrupted)
+    return ["undecided. Run the whole study:", explore()];
   if (open.length > 0 && open.every(({ bounds = [] }) => bounds.some(isBeyondSeeds)))
     return [`${verdict}. More seeds cannot help: change the design or the study, and run:`, explore()];
   if (open.length > 0 && open.every(({ eliminatedBy }) => eliminatedBy?.isCertain === true))

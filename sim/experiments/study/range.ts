@@ -1,0 +1,90 @@
+/** The `find` field of a study: a setting, and the values of it to try. */
+import { z } from "zod";
+import { BYTES_PER_UNIT } from "../../engine/world/quantities/byte-quantity.ts";
+
+export interface SettingRange {
+  /** A path in the scenario such as `cluster.machines`, or `policy.` and the name of a parameter. */
+  readonly setting: string;
+  readonly goal: "lowest" | "highest";
+  /** The values as a file would write them, the most wanted first. */
+  readonly values: readonly (number | string)[];
+}
+
+const VALUES_MAX = 100;
+/** Without a `step`, a range has at most this many steps. */
+const STEPS_USUAL = 20;
+const AMOUNT = /^\s*(\d{1,15}(?:\.\d{1,6})?)\s*([A-Za-z%/]{0,8})\s*$/;
+const EXPECTED_AMOUNT = "expected a number, with its unit if it has one, such as 3, 200ms, 64mb or 500/s";
+/** Groups of units that convert into each other. In the server's configuration, a kb is 1,024 bytes. */
+const UNITS: readonly Readonly<Record<string, number>>[] = [
+  { us: 0.001, ms: 1, s: 1000, m: 60_000, h: 3_600_000 },
+  { b: 1, kb: 2 ** 10, mb: 2 ** 20, gb: 2 ** 30 },
+  BYTES_PER_UNIT,
+];
+
+const amount = z
+  .union([z.number(), z.string()], { error: EXPECTED_AMOUNT })
+  .transform(String)
+  .pipe(z.string().regex(AMOUNT, EXPECTED_AMOUNT))
+  .transform((text) => {
+    const [, number, unit = ""] = AMOUNT.exec(text) ?? [];
+    return { number: Number(number), unit };
+  });
+const path = z
+  .string()
+  .max(128)
+  .regex(/^[a-z]+(?:\.[A-Za-z\d][\w-]*)+$/, "expected a setting such as cluster.machines or policy.read")
+  .optional();
+
+export const rangeSchema = z
+  .strictObject({ lowest: path, highest: path, from: amount, to: amount, step: amount.optional() })
+  .transform(({ lowest, highest, from, to, step }, context): SettingRange => {
+    const reject = (message: string): never => {
+      context.addIssue({ code: "custom", message });
+      return z.NEVER;
+    };
+    const setting = lowest ?? highest;
+    if (setting === undefined || (lowest !== undefined && highest !== undefined))
+      return reject("expected either lowest or highest, such as lowest: cluster.machines");
+    const units = UNITS.find((each) => Object.hasOwn(each, from.unit)) ?? { [from.unit]: 1 };
+    const sizeOf = (unit: string): number => Number(units[unit]) / Number(units[from.unit]);
+    const last = to.number * sizeOf(to.unit);
+    const width = step && step.number * sizeOf(step.unit);
+    if (Number.isNaN(last) || Number.isNaN(width))
+      return reject("from, to and step need the same kind of unit");
+    if (last <= from.number) return reject("expected from to be less than to");
+    if (width !== undefined && (last - from.number) / width > VALUES_MAX - 1)
+      return reject(`more than ${VALUES_MAX} values: raise step, or leave it out`);
+    const numbers = width === undefined ? usualSteps(from.number, last) : evenSteps(from.number, last, width);
+    const values = [
+      ...new Set([from.number, ...numbers, last].map((each) => Number(each.toPrecision(15)))),
+    ].map((each) => (from.unit === "" ? each : `${each}${from.unit}`));
+    return lowest === undefined
+      ? { setting, goal: "highest", values: values.reverse() }
+      : { setting, goal: "lowest", values };
+  });
+
+function evenSteps(first: number, last: number, width: number): number[] {
+  return Array.from({ length: Math.ceil((last - first) / width) }, (_, index) => first + index * width);
+}
+
+/** Every whole number of a short range. Other ranges grow by a constant factor, or evenly from zero. */
+function usualSteps(first: number, last: number): number[] {
+  const isWhole = Number.isInteger(first) && Number.isInteger(last);
+  if (isWhole && last - first <= STEPS_USUAL) return evenSteps(first, last, 1);
+  return evenSteps(0, 1, 1 / STEPS_USUAL)
+    .map((share) => (first === 0 ? last * share : first * (last / first) ** share))
+    .map((each) => Number(each.toPrecision(last < 3 * first ? 3 : 2)))
+    .map((each) => (isWhole ? Math.round(each) : each))
+    .filter((each) => each > first && each < last);
+}
+
+/** Whether the range varies a parameter of the policies, and not a field of the scenario. */
+export function isOfPolicy({ setting }: SettingRange): boolean {
+  return setting.startsWith("policy.");
+}
+
+/** Names a value, as in `machines=5`. */
+export function valueName({ setting }: SettingRange, value: number | string): string {
+  return `${setting.split(".").at(-1)}=${value}`;
+}
