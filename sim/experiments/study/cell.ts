@@ -21,6 +21,7 @@ import {
   type Registry,
 } from "../../engine/registry/registry.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
+import { hasGrowingBacklog } from "./backlog.ts";
 import { capacityOf, withOtherSpeeds } from "./model-error.ts";
 import { type Promised, promisedBy } from "./promised.ts";
 import { type RegionSamples, samplesByRegion } from "./regions.ts";
@@ -42,6 +43,7 @@ export interface CellTask {
   readonly measures: readonly string[];
   /** Whether a run near saturation is repeated on a faster and on a slower computer. */
   readonly hasBounds?: boolean;
+  readonly checksBacklog?: boolean;
 }
 
 export interface CellResult {
@@ -71,6 +73,8 @@ export interface SeedResult {
   readonly windowSeconds?: number;
   /** How the system behaved near the end of the run. Missing if the run could not be finished. */
   readonly ending?: RunTail;
+  /** Set only if the task has `checksBacklog`. */
+  readonly hasGrowingBacklog?: boolean;
   readonly unsupported?: readonly string[];
   readonly evidence?: RunEvidence | undefined;
   readonly isOverBudget?: boolean;
@@ -147,7 +151,7 @@ function guaranteesIn(
 }
 
 async function runSeed(
-  { scenario, policy, measures, hasBounds }: CellTask,
+  { scenario, policy, measures, hasBounds, checksBacklog }: CellTask,
   registry: Registry,
   seed: number,
   onShare: (share: number) => void,
@@ -198,6 +202,7 @@ async function runSeed(
       timeCounts: countOverTime({ ...outcome.record, plan: { ...outcome.record.plan, phases: plan.phases } }),
       windowSeconds: windowOf(outcome.record).seconds,
       ending: endingOf(outcome),
+      ...(checksBacklog && { hasGrowingBacklog: hasGrowingBacklog(outcome.record) }),
       unsupported: unsupportedOperations(outcome.record),
       isOverBudget: outcome.record.plan.overBudget !== undefined,
       evidence: withRequested(outcome.evidence, scenario),

@@ -5,8 +5,8 @@ import type { BoundVerdict } from "./cheapest.ts";
 import { performAll, type WorkerThreads } from "../../engine/threads/worker-threads.ts";
 import { withFailures } from "./statistics.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
-import { conditionName, scenariosOf, type Study, type Year } from "./study.ts";
-import { type SafeLoadOptions, searchSafeLoads, type SearchContext } from "./safe-load.ts";
+import { conditionName, isAbout, scenariosOf, type Study, type Year } from "./study.ts";
+import { limitsLoad, type SafeLoadOptions, searchSafeLoads, type SearchContext } from "./safe-load.ts";
 import { decide, emptyCells, type SeedRunner, SEEDS_MIN } from "./decide.ts";
 import { measuresToTake, tabulate } from "./tabulate.ts";
 import type { SettingRange } from "./range.ts";
@@ -40,7 +40,8 @@ export interface StudyReport {
    * frequencies.
    */
   readonly years?: readonly Year[];
-  readonly safeLoad?: SafeLoadOptions;
+  /** `bounds` has those that the search applied. Older reports lack it, and ignored growing queues too. */
+  readonly safeLoad?: SafeLoadOptions & { readonly bounds?: readonly string[] };
   /** The result rows, ordered by condition and then by candidate. */
   readonly rows: readonly StudyRow[];
   readonly precision: ReachedPrecision | null;
@@ -179,7 +180,9 @@ async function withSafeLoads(
   if (options === undefined) return report;
   const scenarios = scenariosOf(study);
   const searched = report.rows.filter(({ condition }) => options.under?.includes(condition) ?? true);
-  const subjects = searched.map(({ ranAs: { policy, under } }) => ({
+  const bounds = study.bounds.filter(limitsLoad);
+  const subjects = searched.map(({ parts, ranAs: { policy, under } }) => ({
+    bounds: bounds.filter((bound) => isAbout(bound, parts)),
     policy,
     scenario: scenarios.get(under) as Scenario,
   }));
@@ -191,7 +194,11 @@ async function withSafeLoads(
   return {
     ...report,
     rows,
-    safeLoad: { ...options, confirmSeeds: options.confirmSeeds ?? options.seeds },
+    safeLoad: {
+      ...options,
+      confirmSeeds: options.confirmSeeds ?? options.seeds,
+      bounds: bounds.map(({ text }) => text),
+    },
     isInterrupted: searched.some((_, index) => results[index] === undefined),
   };
 }

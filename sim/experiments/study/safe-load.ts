@@ -3,6 +3,9 @@
  * recovers after them. Between the two, the system looks healthy until a fault makes it collapse.
  */
 import { z } from "zod";
+import { type Bound, meets } from "../../engine/check/measures/bounds.ts";
+import { measureByName } from "../../engine/check/measures/index.ts";
+import { estimate, type Figure, type Measure } from "../../engine/check/measures/measure.ts";
 import { hasTriggers, withoutTriggers } from "../../engine/check/measures/triggers.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
 import { scenarioRate } from "../../engine/plan/scenario/scenario-rate.ts";
@@ -10,6 +13,7 @@ import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { performAll, type WorkerThreads } from "../../engine/threads/worker-threads.ts";
 import { share } from "../../engine/world/quantities/quantity.ts";
 import type { CellResult, CellTask, SeedResult } from "./cell.ts";
+import { isEndless } from "./statistics.ts";
 import { textUpTo, wholeNumber, nonEmptyList } from "../../engine/plan/scenario/bounded-values.ts";
 
 const rateSchema = scenarioRate
@@ -60,7 +64,22 @@ export interface SafeLoad {
 }
 
 type Verdict = boolean | { readonly problem: string };
-type Subject = Pick<CellTask, "scenario" | "policy">;
+type Subject = Pick<CellTask, "scenario" | "policy"> & { readonly bounds: readonly Bound[] };
+
+/**
+ * The backlog is checked slightly above a rate, because random arrivals overload a system at its capacity.
+ */
+const HEADROOM = 1.01;
+
+/**
+ * Whether more load makes a bound harder to meet. Bisection cannot use the other bounds: a low rate misses
+ * those on throughput, on the hit ratio and on the cost per operation.
+ */
+export function limitsLoad({ measure: name, operator }: Bound): boolean {
+  const { unit, countsFailures } = measureByName(name) as Measure;
+  if (unit === "ops/s") return operator.startsWith("<");
+  return countsFailures === true || unit === "ms" || name === "cpu-utilisation";
+}
 
 export interface SearchContext {
   readonly pool: WorkerThreads<CellTask, CellResult>;
@@ -85,21 +104,42 @@ export function searchSafeLoads(
   let doneCount = 0;
 
   async function tryRate(
-    { scenario, policy }: Subject,
+    { scenario, policy, bounds }: Subject,
     rate: number,
     firstSeed = 1,
     seedCount = options.seeds,
   ): Promise<Verdict> {
     const recovery = scenario.origin === undefined ? "recovery" : "time-to-recover";
     const measure = hasTriggers(scenario) ? recovery : "availability";
-    const task = { kind: "cell", scenario: atRate(scenario, rate), policy, measures: [measure] } as const;
+    const measures = [measure, ...bounds.map((bound) => bound.measure)];
+    const results: SeedResult[] = [];
+    const task = { kind: "cell", scenario: atRate(scenario, rate), policy, measures } as const;
     for (let seed = firstSeed; seed < firstSeed + seedCount; seed++) {
       const { runs } = await pool.perform({ ...task, firstSeed: seed, lastSeed: seed }, signal);
       const verdict = verdictOf(runs[0] as SeedResult, measure, options.availability);
       if (verdict === false) return false;
       if (verdict !== true) return { problem: `at ${rate}/s with seed ${seed}, ${verdict.problem}` };
+      results.push(...runs);
     }
-    return true;
+    return !bounds.some((bound, index) =>
+      isMissed(
+        bound,
+        results.map(({ figures }) => figures[index + 1] as Figure),
+      ),
+    );
+  }
+
+  /** A short run can end before a growing queue makes requests fail, so one more run looks for that queue. */
+  async function trySustained(calm: Subject, rate: number): Promise<Verdict> {
+    const verdict = await tryRate(calm, rate);
+    if (verdict !== true) return verdict;
+    const scenario = atRate(calm.scenario, HEADROOM * rate, "even");
+    const task = { kind: "cell", scenario, policy: calm.policy, measures: [], checksBacklog: true } as const;
+    const { runs } = await pool.perform({ ...task, firstSeed: 1, lastSeed: 1 }, signal);
+    const { error, hasGrowingBacklog } = runs[0] as SeedResult;
+    return error === null
+      ? hasGrowingBacklog !== true
+      : { problem: `at ${rate}/s with even arrivals, ${error}` };
   }
 
   async function searchSafe(subject: Subject, sustained: RateLimit): Promise<RateLimit> {
@@ -113,9 +153,9 @@ export function searchSafeLoads(
 
   onProgress?.(0, subjects.length);
   return performAll(subjects, pool, signal, async (subject) => {
-    const calm = { policy: subject.policy, scenario: withoutTriggers(subject.scenario) };
+    const calm = { ...subject, scenario: withoutTriggers(subject.scenario) };
     const sustained = await memoized(sustainedBySubject, JSON.stringify(calm), () =>
-      bisectRate(options, (rate) => tryRate(calm, rate)),
+      bisectRate(options, (rate) => trySustained(calm, rate)),
     );
     const { seeds, confirmSeeds = seeds } = options;
     const tryFresh = (rate: number): Promise<Verdict> => tryRate(subject, rate, seeds + 1, confirmSeeds);
@@ -124,6 +164,16 @@ export function searchSafeLoads(
       : null;
     onProgress?.(++doneCount, subjects.length);
     return { sustained, safe };
+  });
+}
+
+/** A measure without a value, such as the recovery time of a run without faults, does not limit the rate. */
+function isMissed(bound: Bound, figures: readonly Figure[]): boolean {
+  const measure = measureByName(bound.measure) as Measure;
+  const groups = measure.isOfRun === true ? figures.map((figure) => [figure]) : [figures];
+  return groups.some((group) => {
+    const value = group.some(isEndless) ? Infinity : estimate(measure, group);
+    return value !== null && !meets(bound, value);
   });
 }
 
@@ -189,7 +239,7 @@ export async function confirmRate(
 const STEP_MIN = 0.05;
 
 /** Sets the first rate of a scenario. Later rates keep their proportion to it. */
-export function atRate(scenario: Scenario, perSecond: number): Scenario {
+export function atRate(scenario: Scenario, perSecond: number, arrivals?: "even"): Scenario {
   const { rate } = scenario.workload;
   if (rate === undefined) throw new RangeError(`the scenario "${scenario.name}" has no workload.rate`);
   const changes = rate.changes?.map((change) => ({
@@ -198,6 +248,9 @@ export function atRate(scenario: Scenario, perSecond: number): Scenario {
   }));
   return {
     ...scenario,
-    workload: { ...scenario.workload, rate: { ...rate, perSecond, ...(changes && { changes }) } },
+    workload: {
+      ...scenario.workload,
+      rate: { ...rate, perSecond, ...(arrivals && { arrivals }), ...(changes && { changes }) },
+    },
   };
 }

@@ -8,11 +8,13 @@ import type { NotedTable } from "./noted-table.ts";
 
 export function safeLoadTables({ safeLoad: options, conditions, rows }: StudyReport): NotedTable[] {
   if (options === undefined) return [];
-  const { confirmSeeds = 0 } = options;
+  const { confirmSeeds = 0, bounds } = options;
   const legend =
     `Sustained: the highest rate with ${percent(options.availability)} availability without faults. Safe: the highest of those ` +
     `from which the policy recovers before the run ends. A rate had to pass with ${counted(options.seeds, "seed")}` +
     (confirmSeeds === 0 ? "." : `, and a safe rate with ${confirmSeeds} more.`) +
+    (bounds === undefined ? "" : " A rate at which a queue keeps growing is not sustained.") +
+    (bounds?.[0] === undefined ? "" : ` Both rates also meet these bounds: ${bounds.join(", ")}.`) +
     (confirmSeeds < SEEDS_ENOUGH
       ? ` These rates are provisional: set safeLoad.confirmSeeds to ${SEEDS_ENOUGH} or more.`
       : "");

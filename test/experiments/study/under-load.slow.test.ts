@@ -1,0 +1,49 @@
+/** Studies of loaded clusters, whose answers follow from arithmetic. */
+import { expect, test } from "vitest";
+import { knownNames, registry } from "../../../sim/cli/known.ts";
+import { renderProblem } from "../../../sim/engine/plan/load/load-problem.ts";
+import { runCell } from "../../../sim/experiments/study/cell.ts";
+import { explore, type StudyReport } from "../../../sim/experiments/study/explore.ts";
+import { loadStudy } from "../../../sim/experiments/study/load-study.ts";
+import { defined } from "../../support/defined.ts";
+
+function reportOn(fields: object): Promise<StudyReport> {
+  const study = {
+    name: "s",
+    story: "Why.",
+    policies: ["abd"],
+    seeds: 2,
+    confirmSeeds: 0,
+    measures: ["availability"],
+    ...fields,
+  };
+  const loaded = loadStudy(JSON.stringify(study), "s.yaml", knownNames);
+  if (!loaded.ok) throw new Error(loaded.problems.map(renderProblem).join("\n"));
+  return explore(loaded.value, {
+    pool: { slotCount: 1, perform: (task) => runCell(task, registry), close: async () => undefined },
+  });
+}
+
+test.each([
+  [[], 95, 100],
+  [["throughput >= 90/s"], 95, 100],
+  // Half of the requests find an M/D/1 queue empty at 50% utilisation.
+  [["read-p50 < 11ms"], 42, 62],
+])(
+  "a node that serves 100 requests a second sustains, with the bounds %j, %d to %d",
+  async (bounds, low, high) => {
+    const { rows } = await reportOn({
+      scenario: {
+        cluster: { machines: 1 },
+        cpu: { operation: "10ms", message: "0us" },
+        workload: { rate: "20/s", mix: { get: 1 }, deadline: "2s" },
+        phases: { safety: "6s", settle: "500ms" },
+      },
+      bounds,
+      safeLoad: { from: "30/s", to: "150/s", precision: "3%", seeds: 1 },
+    });
+    const { passed } = defined(rows[0]?.safeLoad).sustained;
+    expect(passed).toBeGreaterThan(low);
+    expect(passed).toBeLessThan(high);
+  },
+);
