@@ -45,7 +45,7 @@ export interface StudyRow {
   readonly tolerance?: Tolerance;
   /** Set if the cluster has several zones. Older reports lack this field. */
   readonly hasZones?: true;
-  /** Set if the faults include a partition with the shape `zone-outage`. */
+  /** Set only in older reports, whose `zone-outage` left the zone's nodes up. */
   readonly hasZoneOutage?: true;
   /** Older reports lack this field. */
   readonly capacity?: Capacity;

@@ -25,7 +25,6 @@ import { sampledChecksOf } from "../../engine/plan/draw/long-run.ts";
 import { perRunOf } from "./per-run.ts";
 import { type RunTail, lastingFailuresOf, shortRunOf } from "./short-run.ts";
 import { overlapShare, YEAR_SECONDS, YEARLY_MEASURES, yearlyAvailability, type YearPart } from "./yearly.ts";
-import { zoneOutageOf, zonesCutOff } from "./zone-outage.ts";
 import { TOLERANCES } from "../../engine/check/measures/tolerance.ts";
 
 export const LATENCY_QUANTILES = [0.01, 0.1, 0.25, 0.5, 0.75, 0.9, 0.95, 0.99, 0.999];
@@ -108,7 +107,6 @@ export function tabulate(
       ...yearlyOf(study, cell, estimatesOf, tolerance),
       ...(tolerance && { tolerance }),
       ...(Object.keys(scenario.cluster.zones ?? {}).length > 1 && { hasZones: true as const }),
-      ...(zonesCutOff(scenario).length > 0 && { hasZoneOutage: true as const }),
       capacity: capacityOf(scenario, policy, valueOf(cell, "cpu-utilisation")),
       broken: tallyBroken(cell.runs),
       evidence: cell.runs.map(({ evidence }) => evidence).reduce(mergeEvidence, undefined),
@@ -178,9 +176,7 @@ function estimatesIn(
     const measure = measureByName(name) as Measure;
     const perRun = perRunOf(measure, figures[index] ?? [], { bounds, firstSeed: cell.runs[0]?.seed ?? 1 });
     const shortRun =
-      (measure.follows?.includes("data-loss") && dataLoss) ||
-      (tolerance && zoneOutageOf(measure, scenario, tolerance)) ||
-      shortRunOf(name, scenario, endingsOf(cell));
+      (measure.follows?.includes("data-loss") && dataLoss) || shortRunOf(name, scenario, endingsOf(cell));
     const model = cpuModelOf(measure, scenario, cell.candidate.policy);
     const isRerun =
       (model ?? perRun ?? measure.companion ?? measure.probeDelayMs) === undefined &&

@@ -47,3 +47,21 @@ test.each([
     expect(passed).toBeLessThan(high);
   },
 );
+
+test.each([
+  ["us", 0.5],
+  ["eu", 1],
+])(
+  "with two of three replicas in us, an outage of %s for half of the time leaves an availability of %d",
+  async (among, expected) => {
+    const { rows } = await reportOn({
+      scenario: {
+        cluster: { machines: 3, zones: { us: ["n1", "n2"], eu: ["n3"] }, durability: "journal" },
+        workload: { clients: 3, rate: "20/s", arrivals: "even", mix: { get: 1, set: 1 }, deadline: "200ms" },
+        faults: [{ kind: "partition", shape: "zone-outage", among, at: "3s", lasts: "5s" }],
+        phases: { safety: "10s", settle: "2s" },
+      },
+    });
+    expect(defined(rows[0]?.estimates[0]).value).toBeCloseTo(expected, 1);
+  },
+);

@@ -200,36 +200,6 @@ test.each([
 
 describe("three replicas, of which two are in the zone us", () => {
   const cluster = { machines: 3, zones: { us: ["n1", "n2"], eu: ["n3"] } };
-  const study = (among: string | undefined, bound: string, more = {}): object => ({
-    scenario: {
-      cluster: { ...cluster, ...more },
-      faults: [{ kind: "partition", shape: "zone-outage", among }],
-    },
-    bounds: [bound],
-  });
-
-  test.each([
-    ["us", "availability >= 99%", {}, "undecided"],
-    ["n2", "write-availability >= 99%", {}, "undecided"],
-    ["us", "majority-availability >= 99%", {}, "undecided"],
-    [undefined, "availability >= 99%", {}, "undecided"],
-    ["us", "lost-writes = 0", {}, "undecided"],
-    ["us", "lost-writes = 0", { durability: "journal" }, "met"],
-    ["us", "messages < 2", {}, "met"],
-    ["eu", "availability >= 99%", {}, "met"],
-    ["eu", "lost-writes = 0", {}, "met"],
-    ["us", "availability >= 99%", { zones: { us: ["n1"], eu: ["n2"], asia: ["n3"] } }, "met"],
-  ])("with a zone-outage of %s, %s and %j, the bound is %s", async (among, bound, more, expected) => {
-    expect(verdictOf(await reportOn(study(among, bound, more), { tolerated: 1 }))).toBe(expected);
-  });
-
-  test("are not recommended on the strength of a zone-outage that leaves both up", async () => {
-    const { headline, others } = reviewOf(
-      await reportOn(study("us", "availability >= 99%"), { tolerated: 1 }),
-    );
-    expect(headline).toMatch(/^Undecided/);
-    expect(others[0]).toContain("because it cannot survive an outage of us");
-  });
 
   test("are recommended with a warning if the study only names the zones", async () => {
     const { reasons, table } = reviewOf(
@@ -240,16 +210,4 @@ describe("three replicas, of which two are in the zone us", () => {
     );
     expect(table.notes).toContain("Failures tolerated by each: 1 node but 0 zones.");
   });
-});
-
-test("a study with zone-outage shows a zone tolerance of 0, and says that the zone's nodes stay up", async () => {
-  const scenario = {
-    cluster: { machines: 3, zones: { us: ["n1", "n2"], eu: ["n3"] } },
-    faults: [{ kind: "partition", shape: "zone-outage", among: "us" }],
-  };
-  const { reasons, table } = reviewOf(
-    await reportOn({ scenario, bounds: ["availability >= 99%"] }, { tolerated: 1 }),
-  );
-  expect(reasons[0]).toMatch(/its nodes stay up.*kind: crash/);
-  expect(table.notes).toContain("Failures tolerated by each: 1 node but 0 zones.");
 });

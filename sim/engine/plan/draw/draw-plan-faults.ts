@@ -3,13 +3,14 @@ import type { Draw } from "../../kernel/draw.ts";
 import { type Fault, kindOfFault } from "../../world/faults/index.ts";
 import type { Outage } from "../../world/faults/fault-kind.ts";
 import { ANYWHERE, createPlaces, machinesAt } from "../../world/network/places.ts";
+import { cutsOf } from "../../world/faults/partition.ts";
 import { drawStep, type StepNames } from "../../world/faults/when.ts";
 import { wholeMicros } from "../../world/quantities/quantity-text.ts";
 import { clockBandMs, clockDriftPpmMax, excusedStepMsOf } from "../clock-band.ts";
 import type { Round } from "../../contract/workload.ts";
 import { aimsAtLeader, withLeader } from "../../world/faults/leader-faults.ts";
 import { type FaultSpec, windowOf } from "../scenario/scenario-faults.ts";
-import { minorityOf, promisedDriftPpm, type Scenario } from "../scenario/scenario.ts";
+import { isMeasurement, minorityOf, promisedDriftPpm, type Scenario } from "../scenario/scenario.ts";
 import { hasOutsiders } from "../../contract/members.ts";
 
 export interface DroppedFault {
@@ -44,7 +45,7 @@ export function drawFaults(
 ): Fault[] {
   const bursts = rounds.filter(({ isBurst }) => isBurst);
   const seenOfKind = new Map<string, number>();
-  const faults = scenario.faults.flatMap((spec) => {
+  const drawn = scenario.faults.flatMap((spec) => {
     // Number the scenario's faults separately for each kind, so that adding a fault of one kind does not
     // change the random values drawn for the others.
     const entry = seenOfKind.get(spec.kind) ?? 0;
@@ -53,9 +54,29 @@ export function drawFaults(
     const at = draw.at("fault").at(spec.kind).at(entry);
     return share === 0 ? [] : drawSpec(scenario, spec, { seed, draw: at, share, bursts, crashpoints, steps });
   });
+  // A scenario that only adds `expect` still searches for bugs within the fault budget.
+  const stopsZones = isMeasurement({ ...scenario, expect: [] });
+  const faults = stopsZones ? drawn.flatMap((fault) => withZoneStopped(fault, scenario)) : drawn;
   // Sorting is stable, so faults that start together stay in the order of the scenario.
   faults.sort((a, b) => a.startMs - b.startMs);
   return withinLimits(faults, scenario, isGuarded, onDropped);
+}
+
+/**
+ * Replaces a `zone-outage` by crashes of the zone's machines, which keep their disks. A zone that is merely
+ * cut off would keep its memory, and go on serving its own clients if it holds a quorum.
+ */
+function withZoneStopped(fault: Fault, { cluster }: Scenario): Fault[] {
+  if (fault.kind !== "partition" || fault.shape !== "zone-outage") return [fault];
+  return cutsOf(fault).flatMap((window) =>
+    fault.left.map((machine): Fault => ({
+      kind: "crash",
+      ...window,
+      machine,
+      ...(cluster.durability === "journal" && { keepsDisk: true }),
+      ...(fault.when && { when: fault.when }),
+    })),
+  );
 }
 
 /**

@@ -20,7 +20,7 @@ export interface Review extends StudyConclusion {
 }
 
 const ZONE_OUTAGE =
-  "zone-outage only cuts a zone off: its nodes stay up, and its clients keep using them. To crash them, list a fault such as { kind: crash, among: n1, at: 2s, lasts: 3s } for each node of the zone.";
+  "In these runs, zone-outage only cut a zone off, and its nodes stayed up. Run the study again to stop them.";
 
 export function reviewOf(report: StudyReport): Review {
   const { headline, reasons, others } = answerOf(report, conductsOf(report));
