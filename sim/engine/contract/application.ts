@@ -28,7 +28,7 @@ export const applicationSchema = z.strictObject({
   /** How long after its TTL getOrLoad still returns a value, while it loads a new one. */
   staleMs: positiveMillis.optional(),
   /** Cached values are padded to this length. */
-  valueLength: z.int().min(0).max(65_536).optional(),
+  valueLength: z.int().min(0).max(1_000_000).optional(),
   waitForOthersMs: millis.optional(),
   retries: retriesSchema.optional(),
   /**

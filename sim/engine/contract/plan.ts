@@ -48,8 +48,8 @@ const text = z.string().min(1);
 
 const probability = z.number().min(0).max(1);
 
-/** Enough for a value of 65,536 characters, even if JSON escapes each character as six. */
-const INPUT_LENGTH_MAX = 524_288;
+/** Enough for the longest value of a scenario's workload. */
+const INPUT_LENGTH_MAX = 1_048_576;
 
 const callName = z
   .string()

@@ -8,7 +8,7 @@ import { steadyLoss } from "./loss-budget.ts";
  */
 export function firstFaultUs(plan: Plan): number {
   const { cluster, faults, network, releases } = plan;
-  const isNarrow = [network, network.crossZone, ...(network.links ?? [])].some(
+  const isNarrow = [network, network.card, network.crossZone, ...(network.links ?? [])].some(
     (settings) => settings?.bytesPerSecond !== undefined,
   );
   if (steadyLoss(plan) > 0 || isNarrow || releases !== undefined || cluster.discovery === true) return 0;

@@ -54,7 +54,8 @@ const sameBetweenZones: PlanEdit = (plan) => withoutInNetwork(plan, "crossZone")
 
 const sameOnAllLinks: PlanEdit = (plan) => withoutInNetwork(plan, "links");
 
-const withoutBandwidthLimit: PlanEdit = (plan) => withoutInNetwork(plan, "bytesPerSecond", "queueBytes");
+const withoutBandwidthLimit: PlanEdit = (plan) =>
+  withoutInNetwork(plan, "card", "bytesPerSecond", "queueBytes");
 
 const withReliableNetwork: PlanEdit = (plan) => {
   const { corrupt: _, ...network } = plan.network;
@@ -90,7 +91,7 @@ function withoutInCluster(
 
 function withoutInNetwork(
   plan: Plan,
-  ...fields: ("crossZone" | "links" | "bytesPerSecond" | "queueBytes")[]
+  ...fields: ("crossZone" | "links" | "card" | "bytesPerSecond" | "queueBytes")[]
 ): Plan {
   return { ...plan, network: without(plan.network, ...fields) };
 }

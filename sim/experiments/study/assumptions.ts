@@ -39,7 +39,7 @@ const ARRIVALS: Readonly<Record<ArrivalKind, string>> = {
  * the file.
  */
 const UNQUOTED =
-  /^(?:phases|cpu\.calibration|cluster\.(?:machines|replication|durability|zones)|network\.(?:latency|loss|duplicate|reorder|regions)|workload\.(?:clients|operations|rate|keys|mix|deadline|from|begins|warmUp))$/;
+  /^(?:phases|cpu\.calibration|cluster\.(?:machines|replication|durability|zones)|network\.(?:latency|loss|duplicate|reorder|regions|card)|workload\.(?:clients|operations|rate|keys|mix|deadline|from|begins|warmUp))$/;
 
 /** Returns a sentence for each input of the study, such as 'Setting "eager": timing.retryMs 173ms.' */
 export function assumptionsOf(input: StudyInput, conditions: readonly StudyCondition[]): string[] {

@@ -265,7 +265,7 @@ describe("loadScenario reports position, expected value and actual value", () =>
   test("for a scenario in JSON", () => {
     const text = '{\n  "name": "x",\n  "story": "y",\n  "network": {\n    "los": 0.5,\n    "loss": 2\n  }\n}';
     expect(problemsOf(text)).toEqual([
-      "s.yaml:5:5 network.los: unknown key: expected latency, duplicate, reorder, corrupt, bandwidth, queue, regions, crossZone, links, messages or near",
+      "s.yaml:5:5 network.los: unknown key: expected latency, duplicate, reorder, corrupt, bandwidth, queue, card, regions, crossZone, links, messages or near",
       's.yaml:6:13 network.loss: expected a probability from 0 to 1, such as 0.05 or 5%, got 2; did you mean "2%"?',
     ]);
   });
@@ -573,7 +573,7 @@ describe("loadScenario reports one problem", () => {
     const scenario = load(`${HEAD}cluster: { machines: [constructor, toString, hasOwnProperty] }\n`);
     expect(scenario.cluster.machines).toEqual(["constructor", "toString", "hasOwnProperty"]);
     expect(problemsOf(`${HEAD}network: { constructor: 1 }\n`)).toEqual([
-      "s.yaml:3:12 network.constructor: unknown key: expected latency, loss, duplicate, reorder, corrupt, bandwidth, queue, regions, crossZone, links, messages or near",
+      "s.yaml:3:12 network.constructor: unknown key: expected latency, loss, duplicate, reorder, corrupt, bandwidth, queue, card, regions, crossZone, links, messages or near",
     ]);
     expect(problemsOf(`${HEAD}faults: [{ kind: toString }]\n`)).toHaveLength(1);
     expect(({} as Record<string, unknown>)["story"]).toBeUndefined();

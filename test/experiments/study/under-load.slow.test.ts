@@ -65,3 +65,29 @@ test.each([
     expect(defined(rows[0]?.estimates[0]).value).toBeCloseTo(expected, 1);
   },
 );
+
+test.each([
+  ["400KB/s", false],
+  ["2MB/s", true],
+])(
+  "a leader that sends 200 KB/s to each of four followers through a card of %s keeps up: %s",
+  async (card, keepsUp) => {
+    const { rows } = await reportOn({
+      policies: ["multi-paxos"],
+      scenario: {
+        cluster: { machines: 5, replication: 5, leader: "n1" },
+        network: { card },
+        workload: { from: "n1", rate: "10/s", keys: 5, mix: { set: 1 }, valueLength: 20_000 },
+        phases: { safety: "8s", settle: "1s" },
+      },
+    });
+    const { estimates, broken, failed } = defined(rows[0]);
+    expect(defined(estimates[0]?.value) > 0.99).toBe(keepsUp);
+    expect({ broken, failed }).toMatchObject({ broken: [], failed: { count: 0 } });
+  },
+);
+
+test("rejects a run whose long values would not fit in memory", () => {
+  const workload = { rate: "1000/s", valueLength: 1_000_000 };
+  expect(() => reportOn({ scenario: { workload } })).toThrow("at most 1000 operations");
+});

@@ -419,6 +419,7 @@ type Network = Plan["network"];
 export function networkText({ crossZone, links = [], ...network }: Network): string {
   return [
     linkText(network),
+    ...(network.card === undefined ? [] : [`network cards of ${bytesText(network.card.bytesPerSecond)}/s`]),
     ...(crossZone === undefined ? [] : [`between zones ${linkText(crossZone)}`]),
     ...(links.length === 0 ? [] : [`${counted(links.length, "rule")} for single links`]),
   ].join("; ");

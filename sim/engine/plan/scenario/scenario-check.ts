@@ -55,6 +55,7 @@ export function checkScenario(scenario: Scenario, given: Omit<KnownNames, "syste
     ...checkDiskCapacity(scenario),
     ...checkWorkload(scenario),
     ...checkRate(scenario),
+    ...checkLongValues(scenario),
     ...checkLocations(scenario),
     ...checkOrigin(scenario),
     ...checkPhases(scenario),
@@ -194,6 +195,19 @@ function checkRate(scenario: Scenario): ContentProblem[] {
       `expected at most ${OPERATIONS_MAX} operations in a run, got ${count}: lower the rate, ${scenario.origin === undefined ? "" : "set workload.sample to auto, "}or shorten the phases`,
     );
   return messages.map((message) => problem(["workload", "rate"], message));
+}
+
+/** The history keeps every value that is written or read, so long values could exhaust the memory. */
+const LONG_VALUES = { above: 10_000, totalMax: 1_000_000_000 };
+
+function checkLongValues(scenario: Scenario): ContentProblem[] {
+  const { valueLength, rate, clients, operations } = scenario.workload;
+  if (valueLength === undefined || valueLength.max <= LONG_VALUES.above) return [];
+  const count = rate === undefined ? clients * operations : arrivalCount(arrivalsOf(scenario, rate));
+  const most = Math.floor((2 * LONG_VALUES.totalMax) / (valueLength.min + valueLength.max));
+  if (count <= most) return [];
+  const message = `values this long allow at most ${most} operations in a run, got ${count}: shorten the run, or scale down the values and the bandwidth alike`;
+  return [problem(["workload", "valueLength"], message)];
 }
 
 function checkLocations(scenario: Scenario): ContentProblem[] {

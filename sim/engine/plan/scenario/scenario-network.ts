@@ -39,6 +39,11 @@ export const scenarioNetwork = z
     duplicate: share.prefault(0).describe(DUPLICATE),
     reorder: share.prefault(0).describe(REORDER),
     ...capacityFields,
+    card: bandwidth
+      .optional()
+      .describe(
+        "The bandwidth of each machine's network card, in each direction. All its links share it. Default: unlimited.",
+      ),
     regions: scenarioRegions.optional(),
     crossZone: z
       .strictObject(overrides)
@@ -79,6 +84,7 @@ export const scenarioNetwork = z
     duplicate: input.duplicate,
     reorder: input.reorder,
     ...capacityOf(input),
+    ...(input.card !== undefined && { card: { bytesPerSecond: input.card } }),
     ...(input.regions !== undefined && { regions: input.regions }),
     ...(input.messages !== undefined && { messages: input.messages }),
     ...(input.near !== undefined && {

@@ -71,7 +71,7 @@ function profileProblem(name: string): Mistake | null {
 }
 
 const CLIENTS_MAX = 9000;
-const VALUE_LENGTH_MAX = 10_000;
+const VALUE_LENGTH_MAX = 1_000_000;
 /**
  * The shortest deadline that suffices for the workload operation named `model`, which runs a whole
  * model-based test.

@@ -42,6 +42,8 @@ export const networkSchema = z.strictObject({
   bytesPerSecond: overrides.bytesPerSecond,
   /** The capacity of each link's send queue in bytes. A message that does not fit is dropped. */
   queueBytes: overrides.queueBytes,
+  /** The bandwidth that all links of a machine share, in each direction. Default: unlimited. */
+  card: z.strictObject({ bytesPerSecond }).optional(),
   /**
    * If true, a machine's messages to itself have the same latency as all others. Otherwise they take 30 µs.
    */

@@ -1,6 +1,7 @@
 import type { Cause } from "../../kernel/cause.ts";
 import type { Kernel, Scheduled } from "../../kernel/kernel.ts";
 import type { TimeSpan } from "../../kernel/time-span.ts";
+import type { Cards } from "./cards.ts";
 import { addFlight, addHeld, type Flight, type Link } from "./link.ts";
 import type { LatencySampler } from "./latency.ts";
 import type { LinkConditions } from "./link-conditions.ts";
@@ -17,6 +18,8 @@ export function machineLane(lane: number): number {
 }
 
 export interface Departure {
+  /** The size that counts against the network cards. */
+  readonly bytes: number;
   readonly quantile: number;
   /** Converts `quantile` to the message's latency in milliseconds. */
   readonly sample: LatencySampler;
@@ -37,6 +40,7 @@ export interface Departure {
  * link with limited bandwidth, and changes of the conditions. {@link LinkCondition} defines the rules.
  */
 export class Transit {
+  readonly cards: Cards | null;
   private readonly kernel: Kernel;
   private readonly conditions: LinkConditions;
   /** Links whose arrival times may still change, because they are slowed or have queued bytes. */
@@ -46,7 +50,8 @@ export class Transit {
   /** The send time of each message that was scheduled to take at least `longUs`. */
   private readonly late = new Map<Scheduled, number>();
 
-  constructor(kernel: Kernel, conditions: LinkConditions, longUs: number) {
+  constructor(kernel: Kernel, conditions: LinkConditions, longUs: number, cards: Cards | null) {
+    this.cards = cards;
     this.kernel = kernel;
     this.conditions = conditions;
     this.longUs = longUs;
@@ -69,12 +74,16 @@ export class Transit {
 
   depart(
     link: Link,
-    { quantile, sample, extraUs, isOrdered, tie, leavesUs, first, cause, arrive }: Departure,
+    { bytes, quantile, sample, extraUs, isOrdered, tie, leavesUs, first, cause, arrive }: Departure,
   ): Scheduled {
     const { kernel } = this;
     const { nowUs } = kernel;
     const { delayFactor } = link;
-    const delayUs = Math.round((sample(quantile) + extraUs / 1000) * delayFactor * 1000) + link.addedUs;
+    const cards = link.from === link.to ? null : this.cards;
+    const cardUs =
+      cards === null ? 0 : Math.max(0, cards.send(link, bytes) - Math.max(nowUs, Math.ceil(leavesUs)));
+    const delayUs =
+      cardUs + Math.round((sample(quantile) + extraUs / 1000) * delayFactor * 1000) + link.addedUs;
     const isWaiting = leavesUs > nowUs;
     let dueUs = Math.max(isWaiting ? Math.ceil(leavesUs) : nowUs, link.to.reachableFromUs ?? 0) + delayUs;
     if (first !== null && dueUs <= first.due) dueUs = first.due + 1;
@@ -82,12 +91,23 @@ export class Transit {
       if (dueUs <= link.lastDueUs) dueUs = link.lastDueUs + 1;
       link.lastDueUs = dueUs;
     }
-    const event = kernel.schedule(dueUs, tie, link.to.lane + ARRIVALS, cause, arrive);
+    const reach = cards === null ? arrive : this.throughCard(cards, link, bytes, arrive);
+    const event = kernel.schedule(dueUs, tie, link.to.lane + ARRIVALS, cause, reach);
     this.noteJourney(nowUs, event);
     if (delayFactor > 1 || isWaiting) {
       this.watch(link, { event, isOrdered, factor: delayFactor, leavesUs, delayUs, first });
     } else if (isOrdered) link.lastSettledDueUs = dueUs;
     return event;
+  }
+
+  /** Wraps an arrival so that it waits for the receiver's card. Equal tie-breakers keep the queue's order. */
+  private throughCard(cards: Cards, link: Link, bytes: number, arrive: () => void): () => void {
+    const { kernel } = this;
+    const sentUs = kernel.nowUs;
+    return () => {
+      const dueUs = cards.receive(link, bytes);
+      this.noteJourney(sentUs, kernel.schedule(dueUs, 0, link.to.lane + ARRIVALS, kernel.cause, arrive));
+    };
   }
 
   noteJourney(fromUs: number, arrival: Scheduled): void {

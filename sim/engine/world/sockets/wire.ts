@@ -105,6 +105,7 @@ export class Wire {
     const blockedUs =
       size === 0 ? 0 : Math.max(nowUs, link.from.blockedUntilUs ?? 0, packet.heldUntilUs ?? 0) - nowUs;
     const arrival = transit.depart(link, {
+      bytes: size,
       quantile: choices.quantile,
       sample: link.settings.sample,
       extraUs: awayUs + (choices.lateUs + blockedUs) / link.delayFactor,
