@@ -217,7 +217,7 @@ test("the page opens with a chart of the bound that most candidates miss", async
   const report = await reportOn({ bounds: ["lost-writes = 0", "messages < 4"] });
   // The policies send 5, 3 and 6 messages, so the axis ends at 6.
   const [plot] = decisionPlots(report);
-  expect(plot?.limits).toEqual([[4 / 6, "messages < 4"]]);
+  expect(plot?.limits).toEqual([[4 / 6, "< 4"]]);
   expect(plot?.lines.map(({ points }, place) => points[place]?.[1])).toEqual([5 / 6, 3 / 6, 1]);
   const page = studyPage(report, { studyFile: "s.yaml", pageOf: () => null });
   expect(page).toMatch(/id="answer"><h2>[^<]*<\/h2>\s*<div class="decision"><figure/);

@@ -273,10 +273,12 @@ function eliminatedText(
     return `${isCertain ? "misses" : "may miss"} "${bound}": ${endlessCount === undefined ? figure : endlessText({ endlessCount })}${where}.`;
   const { low, high, isOpen } = withFailures(estimate);
   const [word, end] = bound.includes(">") ? ["low", low] : ["high", high];
+  const endText = measured(name, end);
+  const roundsToLimit = bound.split(/[\s<>=]+/)[1] === endText;
   const doubt =
     end === Infinity
       ? "it could still be a failed request"
-      : `it could still be as ${word} as ${measured(name, end)}`;
+      : `it could still be ${roundsToLimit ? `slightly ${word}er than` : `as ${word} as`} ${endText}`;
   const why = isOpen === true ? "there are too few samples" : doubt;
   // The spread of two seeds says too little about the number that a decision needs.
   const advice =

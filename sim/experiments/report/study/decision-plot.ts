@@ -53,7 +53,7 @@ export function decisionPlots(report: StudyReport): Plot[] {
         .map((text, place) => [across(place), text] as const)
         .filter((_, place) => place % stride === 0),
       yTicks: up.ticks,
-      limits: [[height(bound.limit), bound.text]],
+      limits: [[height(bound.limit), bound.text.slice(bound.measure.length).trim()]],
       // The length of a bar means nothing on an axis that does not start at zero.
       ...(hasBars && up.place(0) === 0 && { barWidth: 0.5 / ticks.length }),
       lines: lines.map(({ name, estimates }) => ({
