@@ -23,7 +23,8 @@ import { registryFor } from "../user-subjects.ts";
 import { writeStudyReports } from "./study-reports.ts";
 import { showStudyProgress } from "./study-progress.ts";
 import { configurationRemarks } from "../../engine/plan/scenario/scenario-configuration.ts";
-import { isSameSubject } from "../../engine/contract/subject-text.ts";
+import { findSubject, type Registry } from "../../engine/registry/registry.ts";
+import { isSameSubject, subjectProblem } from "../../engine/contract/subject-text.ts";
 
 /** Runs each study, prints its results, and writes them to the folder of `--out`. */
 async function exploreStudies(
@@ -54,6 +55,7 @@ async function exploreStudies(
     studies.flatMap(({ study }) => study.candidates.map(({ policy }) => policy)),
     { invariants: scenarios.flatMap(({ invariants = [] }) => invariants) },
   );
+  for (const { file, study } of studies) requireValidParameters(file, study, registry);
   const pool = startWorkers<CellTask, CellResult>(flags.workers);
   const interrupt = catchInterrupt(context.process, context.takeOver);
   const status = createStatusLine(stderr);
@@ -118,6 +120,21 @@ function remarksOn(study: Study): string[] {
       ? [`${study.name}: a study does not check scenario.expect: move those lines to bounds`]
       : []),
   ]);
+}
+
+/** The parameters of a user's policy are known only once its file has been loaded. */
+function requireValidParameters(
+  file: string,
+  { candidates, conditions }: Study,
+  { systems }: Registry,
+): void {
+  for (const { policy, setting } of candidates) {
+    const subject = findSubject(systems, policy)?.guarantees;
+    for (const { cluster } of conditions.flatMap(({ scenarios }) => scenarios.get(setting) ?? [])) {
+      const wrong = subjectProblem(policy, subject ? [subject] : [], cluster.replication);
+      if (wrong !== null) throw new UsageError(visible(`${file}: ${policy}: ${wrong}`));
+    }
+  }
 }
 
 /** Rejects two studies with the same name, because their reports would overwrite each other. */
