@@ -25,7 +25,9 @@ export function testedLines(
     return Array.from(
       groupBy(all, ({ text }) => text),
       ([text, same]) =>
-        same.length === subjects.length ? text : `${text} (${shortList(same.map(({ name }) => name))})`,
+        same.length === subjects.length
+          ? text
+          : text.replace(/\.?$/, (end) => ` (${shortList(same.map(({ name }) => name))})${end}`),
     );
   }
   const figures = linesOf((own) => accountsOf(own).map((each) => each.headline(shareText(each))));
