@@ -170,6 +170,8 @@ const ruleSchema = z.enum([
   "seeded-randomness",
   // An idle Redis does its periodic work only every ten seconds, so that a run can last for days.
   "slow-idle-ticks",
+  // In a measurement, a client whose machine is down spreads its requests over all equally near machines.
+  "spread-clients",
   // Programs start a few milliseconds after one another, in an order that the seed draws.
   "staggered-starts",
   // A sync covers only its own file or folder. A blocking sync takes time, and is subject to disk faults.

@@ -3,7 +3,7 @@
  * no running machine.
  */
 import type { RunRecord } from "../contract/invariant.ts";
-import type { Plan, PlanOperation } from "../contract/plan.ts";
+import { hasRule, type Plan, type PlanOperation } from "../contract/plan.ts";
 import { memoized } from "../kernel/collections.ts";
 import { createDraw } from "../kernel/draw.ts";
 import { WORLD_LANE } from "../kernel/kernel.ts";
@@ -55,29 +55,30 @@ export function createMeasuredCalls(
   }
 
   /**
-   * The reachable machine with the shortest round trip, or null. Ties go to `home`, and then to the next
-   * machine after it.
+   * The reachable machine with the shortest round trip, or null. Ties go to `home`. Otherwise `lot`, in
+   * [0, 1), chooses among them, counting from the machine after `home`.
    */
-  function nearestTo(caller: Caller): string | null {
+  function nearestTo(caller: Caller, lot: number): string | null {
     const { machines } = plan.cluster;
     const place = machines.indexOf(caller.home);
     const first = caller.region === undefined ? place + 1 : place;
-    let [nearest, nearestUs]: [string | null, number] = [null, Infinity];
+    let [nearest, nearestUs]: [string[], number] = [[], Infinity];
     for (const machine of [...machines.slice(first), ...machines.slice(0, place)]) {
       const roundTripUs = world.machine(machine).isUp
         ? latencyUs(caller, machine, "request") + latencyUs(caller, machine, "response")
         : Infinity;
-      if (roundTripUs < nearestUs) [nearest, nearestUs] = [machine, roundTripUs];
+      if (roundTripUs < nearestUs) [nearest, nearestUs] = [[machine], roundTripUs];
+      else if (roundTripUs === nearestUs && roundTripUs < Infinity) nearest.push(machine);
     }
-    return nearest;
+    return nearest[0] === caller.home ? caller.home : (nearest[Math.floor(lot * nearest.length)] ?? null);
   }
 
   function callRemotely(planned: PlanOperation, caller: Caller, session: string, done: OnEnd): void {
     const dueUs = kernel.nowUs;
     const givesUpUs = dueUs + calls.grantedUs(planned) + CLIENT_PATIENCE_MS * 1000;
     const { home, region } = caller;
-    const machine = nearestTo(caller);
     const own = draw.at(planned.id);
+    const machine = nearestTo(caller, hasRule(plan, "spread-clients") ? own.uniform("machine") : 0);
     const delayUs = (way: Way): number =>
       machine === null ? 0 : latencyUs(caller, machine, way, own.uniform(way));
     function respond(answer: OperationAnswer, recorded: RecordedOperation): void {

@@ -91,3 +91,18 @@ test("rejects a run whose long values would not fit in memory", () => {
   const workload = { rate: "1000/s", valueLength: 1_000_000 };
   expect(() => reportOn({ scenario: { workload } })).toThrow("at most 1000 operations");
 });
+
+test("three nodes that are 40% busy leave two that are 60% busy, not one that is 80% busy", async () => {
+  const { rows } = await reportOn({
+    policies: ["quorum(read=1,write=2)"],
+    measures: ["cpu-utilisation"],
+    scenario: {
+      cluster: { machines: 3 },
+      cpu: { operation: "1ms", message: "0us" },
+      workload: { clients: 3, rate: "1200/s", arrivals: "even", mix: { get: 1 }, begins: "1s" },
+      faults: [{ kind: "crash", among: "n1", at: "1s", lasts: "1s" }],
+      phases: { safety: "2s", settle: "100ms" },
+    },
+  });
+  expect(defined(rows[0]?.estimates[0]).value).toBeCloseTo(0.6, 1);
+});
