@@ -174,6 +174,8 @@ const ruleSchema = z.enum([
   "spread-clients",
   // Programs start a few milliseconds after one another, in an order that the seed draws.
   "staggered-starts",
+  // In a measurement, messages on an ordered link get the stated latency at any rate: see `OrderedDelays`.
+  "stated-latency",
   // A sync covers only its own file or folder. A blocking sync takes time, and is subject to disk faults.
   "strict-syncs",
   // While no machine is up, clients postpone their operations.

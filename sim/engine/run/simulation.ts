@@ -146,7 +146,11 @@ export function buildSimulation(given: Plan, options: RunOptions): Simulation {
   const world = createWorld(
     kernel,
     plan.cluster.machines,
-    { ...plan.network, zones: plan.cluster.zones },
+    {
+      ...plan.network,
+      zones: plan.cluster.zones,
+      statedLatency: hasRule(plan, "stated-latency") ? plan.measurement : undefined,
+    },
     {
       startDelayUs: (machine, incarnation) => host?.startDelayUs?.(machine, incarnation) ?? 0,
       boot: (env) => void nodes.set(env.id, bootNode(simulation, env, options)),

@@ -65,7 +65,11 @@ export const networkSchema = z.strictObject({
   near: z.strictObject({ machines: z.array(place).min(2).max(1000), awayMs: delayMs }).optional(),
 });
 
-export type NetworkOptions = z.infer<typeof networkSchema> & { readonly zones?: Zones | undefined };
+export type NetworkOptions = z.infer<typeof networkSchema> & {
+  readonly zones?: Zones | undefined;
+  /** Set if ordered messages must get the stated latency at any rate. It names the kind of workload. */
+  readonly statedLatency?: "open-loop" | "closed-loop" | undefined;
+};
 
 export interface LinkSettings {
   readonly sample: LatencySampler;

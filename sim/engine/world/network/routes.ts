@@ -1,5 +1,4 @@
 import type { Kernel } from "../../kernel/kernel.ts";
-import { Cards } from "./cards.ts";
 import { type Endpoint, Link } from "./link.ts";
 import { type LinkCondition, LinkConditions } from "./link-conditions.ts";
 import { linkSettings, type LinkSettings, type NetworkOptions } from "./network-settings.ts";
@@ -35,8 +34,7 @@ export class Routes {
     const between = linkSettings(machines, options);
     this.settingsOf = (from: string, to: string): LinkSettings =>
       from === to && options.slowLoopback !== true ? LOOPBACK : between(from, to);
-    const cards = options.card === undefined ? null : new Cards(kernel, options.card.bytesPerSecond);
-    this.transit = new Transit(kernel, this.conditions, longJourneyMs * 1000, cards);
+    this.transit = new Transit(kernel, this.conditions, longJourneyMs * 1000, options);
   }
 
   between(from: Endpoint, to: string): Link {

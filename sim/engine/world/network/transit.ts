@@ -1,10 +1,12 @@
 import type { Cause } from "../../kernel/cause.ts";
 import type { Kernel, Scheduled } from "../../kernel/kernel.ts";
 import type { TimeSpan } from "../../kernel/time-span.ts";
-import type { Cards } from "./cards.ts";
+import { Cards } from "./cards.ts";
 import { addFlight, addHeld, type Flight, type Link } from "./link.ts";
 import type { LatencySampler } from "./latency.ts";
 import type { LinkConditions } from "./link-conditions.ts";
+import type { NetworkOptions } from "./network-settings.ts";
+import { OrderedDelays } from "./ordered-delays.ts";
 
 /**
  * Added to a machine's lane (the tag of its events) for arriving messages. A crash cancels the machine's
@@ -41,6 +43,7 @@ export interface Departure {
  */
 export class Transit {
   readonly cards: Cards | null;
+  private readonly orderedDelays: OrderedDelays | null;
   private readonly kernel: Kernel;
   private readonly conditions: LinkConditions;
   /** Links whose arrival times may still change, because they are slowed or have queued bytes. */
@@ -50,8 +53,15 @@ export class Transit {
   /** The send time of each message that was scheduled to take at least `longUs`. */
   private readonly late = new Map<Scheduled, number>();
 
-  constructor(kernel: Kernel, conditions: LinkConditions, longUs: number, cards: Cards | null) {
-    this.cards = cards;
+  constructor(
+    kernel: Kernel,
+    conditions: LinkConditions,
+    longUs: number,
+    { card, statedLatency }: NetworkOptions,
+  ) {
+    this.cards = card === undefined ? null : new Cards(kernel, card.bytesPerSecond);
+    this.orderedDelays =
+      statedLatency === undefined ? null : new OrderedDelays(statedLatency === "closed-loop");
     this.kernel = kernel;
     this.conditions = conditions;
     this.longUs = longUs;
@@ -72,9 +82,11 @@ export class Transit {
     return link.idleFromUs;
   }
 
+  /** @param isReassembled whether a connection restores the order after the arrival */
   depart(
     link: Link,
     { bytes, quantile, sample, extraUs, isOrdered, tie, leavesUs, first, cause, arrive }: Departure,
+    isReassembled = false,
   ): Scheduled {
     const { kernel } = this;
     const { nowUs } = kernel;
@@ -82,8 +94,11 @@ export class Transit {
     const cards = link.from === link.to ? null : this.cards;
     const cardUs =
       cards === null ? 0 : Math.max(0, cards.send(link, bytes) - Math.max(nowUs, Math.ceil(leavesUs)));
-    const delayUs =
-      cardUs + Math.round((sample(quantile) + extraUs / 1000) * delayFactor * 1000) + link.addedUs;
+    const latencyMs =
+      this.orderedDelays !== null && (isOrdered || isReassembled)
+        ? this.orderedDelays.nextMs(link, sample, quantile, Math.max(nowUs, leavesUs) + cardUs, cause)
+        : sample(quantile);
+    const delayUs = cardUs + Math.round((latencyMs + extraUs / 1000) * delayFactor * 1000) + link.addedUs;
     const isWaiting = leavesUs > nowUs;
     let dueUs = Math.max(isWaiting ? Math.ceil(leavesUs) : nowUs, link.to.reachableFromUs ?? 0) + delayUs;
     if (first !== null && dueUs <= first.due) dueUs = first.due + 1;

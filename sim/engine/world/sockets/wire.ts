@@ -104,18 +104,22 @@ export class Wire {
     const awayUs = this.journeys?.extraUs(link.from.id, link.to.id, chooser, cause) ?? 0;
     const blockedUs =
       size === 0 ? 0 : Math.max(nowUs, link.from.blockedUntilUs ?? 0, packet.heldUntilUs ?? 0) - nowUs;
-    const arrival = transit.depart(link, {
-      bytes: size,
-      quantile: choices.quantile,
-      sample: link.settings.sample,
-      extraUs: awayUs + (choices.lateUs + blockedUs) / link.delayFactor,
-      isOrdered: false,
-      tie,
-      leavesUs: isNarrow ? transit.enqueue(link, size, Infinity) : 0,
-      first: null,
-      cause,
-      arrive: () => this.arrive(link, packet),
-    });
+    const arrival = transit.depart(
+      link,
+      {
+        bytes: size,
+        quantile: choices.quantile,
+        sample: link.settings.sample,
+        extraUs: awayUs + (choices.lateUs + blockedUs) / link.delayFactor,
+        isOrdered: false,
+        tie,
+        leavesUs: isNarrow ? transit.enqueue(link, size, Infinity) : 0,
+        first: null,
+        cause,
+        arrive: () => this.arrive(link, packet),
+      },
+      size > 0,
+    );
     if (sentUs < nowUs) transit.noteJourney(sentUs, arrival);
     return arrival;
   }
