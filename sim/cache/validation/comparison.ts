@@ -1,3 +1,4 @@
+import { sumOf } from "../../engine/kernel/collections.ts";
 import { normalQuantile } from "../../engine/world/network/normal.ts";
 
 /**
@@ -98,4 +99,17 @@ export function measuredShare(count: number, size: number): Pick<Comparison, "ou
 /** Returns the comparison fields for a result of the cache that has no sampling error. */
 export function exactly(ours: number): Pick<Comparison, "ours" | "interval" | "by"> {
   return { ours, interval: { low: ours, high: ours }, by: "cache" };
+}
+
+/** Waits within a run are correlated, so their confidence intervals come from this many independent runs. */
+export const RUN_COUNT = 20;
+/** Student's t for 99.9% and 19 degrees of freedom. */
+const STUDENT_T = 3.883;
+
+/** Returns the comparison fields for the mean of `RUN_COUNT` values. */
+export function meanOfRuns(values: readonly number[]): Pick<Comparison, "ours" | "interval"> {
+  const ours = sumOf(values, (each) => each) / values.length;
+  const variance = sumOf(values, (each) => (each - ours) * (each - ours)) / (values.length - 1);
+  const half = STUDENT_T * Math.sqrt(variance / values.length);
+  return { ours, interval: { low: ours - half, high: ours + half } };
 }

@@ -2,6 +2,7 @@ import type { System } from "../../engine/contract/system.ts";
 import { validateFanOut } from "./fan-out.ts";
 import type { Comparison } from "./comparison.ts";
 import { validateStaleness, validateVisibility } from "./staleness.ts";
+import { validateLoad } from "./load.ts";
 import { validateLostWrites } from "./lost-writes.ts";
 import { validateCell } from "./pbs-cell.ts";
 import { pbsModels, ymmrAsPrinted, publishedCells } from "./pbs-models.ts";
@@ -30,6 +31,7 @@ const WHOLE_TABLES = {
   placement: validatePlacement,
   "lost-writes": validateLostWrites,
   queueing: validateQueueing,
+  load: validateLoad,
   sampling: validateSampling,
   metastable: validateMetastable,
 };

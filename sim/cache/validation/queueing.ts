@@ -4,7 +4,7 @@ import type { History } from "../../engine/contract/history.ts";
 import type { System } from "../../engine/contract/system.ts";
 import { sumOf } from "../../engine/kernel/collections.ts";
 import { run } from "../../engine/run/run.ts";
-import { type Comparison, judged } from "./comparison.ts";
+import { type Comparison, judged, meanOfRuns, RUN_COUNT } from "./comparison.ts";
 import { originPlan } from "./origin-plan.ts";
 
 interface Queue {
@@ -22,11 +22,7 @@ const QUEUES: readonly Queue[] = [
   { servers: 3, load: 1.5, queueMax: 6 },
 ];
 const SERVICE_MS = 10;
-/**
- * The runs for one estimate. Waits within a run are correlated, so confidence intervals come from independent
- * runs. `t` is Student's t for 99.9% and 19 degrees of freedom.
- */
-const RUNS = { count: 20, t: 3.883, warmUpRequests: 200, requests: 2000 };
+const RUNS = { warmUpRequests: 200, requests: 2000 };
 /**
  * The queue length that approximates an unbounded queue. At these loads, a longer queue has a probability
  * below 1e-90.
@@ -59,7 +55,7 @@ export async function validateQueueing(system: System): Promise<Comparison[]> {
   for (const queue of QUEUES) {
     const { servers, load, queueMax } = queue;
     const [responsesMs, rejectedShares]: [number[], number[]] = [[], []];
-    for (let seed = 1; seed <= RUNS.count; seed++) {
+    for (let seed = 1; seed <= RUN_COUNT; seed++) {
       const requests = await requestsOf(system, queue, seed);
       const served = requests.filter(isAnswered);
       responsesMs.push(sumOf(served, ({ callUs, returnUs }) => returnUs - callUs) / served.length / 1000);
@@ -96,9 +92,5 @@ async function requestsOf(
 }
 
 function compared(what: string, published: number, values: readonly number[]): Comparison {
-  const ours = sumOf(values, (each) => each) / values.length;
-  const variance = sumOf(values, (each) => (each - ours) * (each - ours)) / (values.length - 1);
-  const half = RUNS.t * Math.sqrt(variance / values.length);
-  const interval = { low: ours - half, high: ours + half };
-  return judged({ table: "queueing", what, published, ours, interval, by: "simulation" });
+  return judged({ table: "queueing", what, published, ...meanOfRuns(values), by: "simulation" });
 }

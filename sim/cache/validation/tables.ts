@@ -11,6 +11,7 @@ export const validationTables = [
   "placement",
   "lost-writes",
   "queueing",
+  "load",
   "metastable",
   "sampling",
 ] as const;

@@ -14,7 +14,8 @@ export const validate = {
 side by side: probabilistically bounded staleness, k-staleness, the availability
 of quorums, the tail latency of fan-outs, placement, lost writes, queueing at
 the database behind the cache, and a metastable failure. The table sampling
-compares runs of a sample of the keys with complete runs.`,
+compares runs of a sample of the keys with complete runs, and the table load
+compares busy processors, links and network cards with theory.`,
   outro: `TABLES
   ${validationTables.join("\n  ")}
 

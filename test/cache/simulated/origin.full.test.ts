@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { cacheSystem } from "../../../sim/cache/cache.ts";
 import { steadyState, validateQueueing } from "../../../sim/cache/validation/queueing.ts";
 import { validateSampling } from "../../../sim/cache/validation/sampling.ts";
+import { validateLoad } from "../../../sim/cache/validation/load.ts";
 import { validateMetastable } from "../../../sim/cache/validation/metastable.ts";
 
 test("the queueing formulas agree with the closed forms for small queues", () => {
@@ -12,6 +13,7 @@ test("the queueing formulas agree with the closed forms for small queues", () =>
 
 test.each([
   ["queueing", validateQueueing, 7],
+  ["load", validateLoad, 13],
   ["metastable", validateMetastable, 7],
   ["sampling", validateSampling, 9],
 ])(
