@@ -173,7 +173,7 @@ function requireKnownPromises({ invariants }: Registry, { policies, hooks }: Sys
   const guarantees = policies.find(({ name }) => name === subject);
   if (guarantees === undefined) return;
   const names = invariants.map(({ name }) => name);
-  const probes = Object.keys(hooks?.probes ?? {});
+  const probes = Object.keys({ ...hooks?.probes, ...guarantees.probes });
   const unknown = [...guarantees.promises, ...promisedUntil(guarantees)].find(
     (name) => !names.includes(name),
   );

@@ -130,3 +130,10 @@ test("a policy file's path is made relative, and a built-in policy name stays un
   expect(subjectPath("/home/me/a/mine.ts", "/home/me")).toBe("./a/mine.ts");
   expect(subjectPath("../mine.ts", "/home/me")).toBe("../mine.ts");
 });
+
+test("a policy may end a guarantee with a probe that it declares itself", async () => {
+  const fields = 'probes: { stuck: "No quorum is left." }, promisesUntil: { stuck: ["linearizable"] },';
+  await expect(
+    load(fileOf("own-probe.ts", SOUND.replace("  background:", `${fields} background:`))),
+  ).resolves.toBeDefined();
+});
