@@ -42,7 +42,7 @@ export function createPolicy(bug) {
   return {
     name: "curp",
     summary: "a leader with witnesses, which completes commuting writes in one round trip",
-    promises: ["linearizable", "no-thin-air"],
+    promises: ["linearizable", "no-thin-air", "operations-end"],
     faultBudget: {
       summary: "any crashes that keep the journal, and none without a journal",
       ownersLost: (n) => Math.floor((n - 1) / 2),

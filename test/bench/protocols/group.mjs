@@ -65,6 +65,8 @@ export function createClient(kit, submit) {
       for (let round = 0; ; round++) {
         const askedMs = ttl.nowMs();
         const record = await perform(operation, { isWrite: false, round });
+        // Without this version, `getOrLoad` would share a load whose value has already been deleted.
+        operation.seen = record?.version ?? null;
         if (record === null || record.value === null || !ttl.isServable(record, askedMs)) return null;
         // A value that expired during the read may have been replaced before it did, so it is neither a hit
         // nor a miss.

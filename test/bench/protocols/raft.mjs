@@ -1,9 +1,10 @@
-// Raft (Ongaro and Ousterhout, 2014), with ReadIndex and a no-op entry at the start of each term.
+// Raft (Ongaro and Ousterhout, 2014), with ReadIndex, snapshots and a no-op entry at the start of each term.
 //
 // Unlike the other two protocols, it has heartbeats and timeouts of its own, and it does not report commits
 // or elections. So the search has only `termLed` and the results of clients to go by.
 //
-// Limits: members are fixed, disks must survive, and the whole log is saved with each change.
+// Limits: members are fixed, disks must survive, and the snapshot and the log are saved with each change.
+import { defineParameters } from "cache-sim";
 import { checkBugName, createClient, createGroup, idOf, recordOf } from "./group.mjs";
 
 /**
@@ -52,20 +53,25 @@ export const bugs = {
 };
 
 const ENTRIES_PER_APPEND = 2;
+const UNANSWERED_HEARTBEATS_MAX = 6;
+const EMPTY = { term: 0, votedFor: null, snapshot: { index: 0, term: 0, records: [], applied: [] }, log: [] };
 
 export function createPolicy(bug, electionMs = 300) {
   checkBugName(bugs, bug);
   return {
     name: "raft",
     summary: "Raft, with heartbeats and ReadIndex",
-    promises: ["linearizable", "no-thin-air"],
+    promises: ["linearizable", "no-thin-air", "operations-end"],
     faultBudget: { summary: "any crashes that keep the journal", ownersLost: (n) => Math.floor((n - 1) / 2) },
+    parameters: defineParameters({
+      snapshotEvery: { summary: "committed entries between snapshots", default: 1000, min: 1, max: 100_000 },
+    }),
     background: [],
     durability: ["journal"],
     honoursDeadlines: true,
     hasFixedOwners: false,
     supports: { membershipChanges: false, diskLoss: false },
-    messageKinds: ["request", "result", "vote", "voted", "append", "appended"],
+    messageKinds: ["request", "result", "vote", "voted", "append", "snapshot", "appended"],
     create: (kit) => createNode(kit, bug, electionMs),
   };
 }
@@ -76,21 +82,25 @@ function createNode(kit, bug, electionMs) {
   const { self } = kit;
   const { others, majority } = createGroup(kit);
 
-  let { term, votedFor, log } = kit.durable.value ?? { term: 0, votedFor: null, log: [] }; // logs are immutable
+  // The log has the entries after the snapshot. Both are immutable, and a new snapshot comes with a new log.
+  let { term, votedFor, snapshot, log } = kit.durable.value ?? EMPTY;
   if (bug === "vote-forgotten") votedFor = null;
-  if (bug === "term-not-saved") term = log.at(-1)?.term ?? 0;
+  if (bug === "term-not-saved") term = log.at(-1)?.term ?? snapshot.term;
   let saved = { term, votedFor, log };
-  let commitIndex = 0;
+  let commitIndex = snapshot.index;
   let knownLeader = null;
   let votes = null; // only on a candidate
   let leader = null; // only on the leader
   let electionTimer;
   const matched = new Map();
-  const records = new Map();
-  const applied = new Set();
+  let records = new Map(snapshot.records);
+  let applied = new Set(snapshot.applied);
 
   const send = (to, kind, body, key) => kit.messages.send(to, { kind, key, body: { term, ...body } });
-  const termAt = (index) => log[index - 1]?.term ?? 0;
+  const lastIndex = () => snapshot.index + log.length;
+  const entryAt = (index) => log[index - snapshot.index - 1];
+  const entriesAfter = (index) => log.slice(index - snapshot.index);
+  const termAt = (index) => (index === snapshot.index ? snapshot.term : (entryAt(index)?.term ?? 0));
   const respond = (command, record) =>
     send(command.node, "result", { id: idOf(command), record }, command.key);
   const client = createClient(
@@ -101,7 +111,7 @@ function createNode(kit, bug, electionMs) {
   /** Saves any changes, and continues unless the term has changed meanwhile. */
   function persist(next) {
     if (saved.term === term && saved.votedFor === votedFor && saved.log === log) return next();
-    const state = { term, votedFor, log };
+    const state = { term, votedFor, snapshot, log };
     kit.durable.save(state, (end) => {
       if (end !== "kept") return;
       saved = state;
@@ -122,16 +132,23 @@ function createNode(kit, bug, electionMs) {
       enterTerm(term + 1);
       votedFor = self;
       votes = new Set([self]);
-      persist(() =>
-        others.forEach((to) => send(to, "vote", { length: log.length, lastTerm: termAt(log.length) })),
-      );
+      persist(() => {
+        others.forEach((to) => send(to, "vote", { length: lastIndex(), lastTerm: termAt(lastIndex()) }));
+        replicaHandlers.voted(self);
+      });
     });
   }
 
   function takeOver() {
     votes = null;
     knownLeader = self;
-    leader = { sent: new Map(others.map((to) => [to, log.length])), reads: new Set(), round: 0 };
+    leader = {
+      sent: new Map(others.map((to) => [to, lastIndex()])),
+      reads: new Set(),
+      round: 0,
+      heartbeats: 0,
+      heardAt: new Map(),
+    };
     if (bug !== "keeps-match-index") matched.clear();
     log = [...log, { term, command: null }];
     replicate();
@@ -139,13 +156,17 @@ function createNode(kit, bug, electionMs) {
 
   function sendEntries(to) {
     const after = leader.sent.get(to);
-    const entries = log.slice(after, after + ENTRIES_PER_APPEND);
+    if (after < snapshot.index) return send(to, "snapshot", { received: snapshot, round: leader.round });
+    const entries = entriesAfter(after).slice(0, ENTRIES_PER_APPEND);
     send(to, "append", { after, afterTerm: termAt(after), entries, commitIndex, round: leader.round });
   }
 
   function replicate() {
-    const { length } = log;
-    others.forEach(sendEntries);
+    const length = lastIndex();
+    // A leader that cannot receive must stop sending, or its followers would never replace it.
+    const isResponsive = (node) =>
+      leader.heartbeats - (leader.heardAt.get(node) ?? 0) <= UNANSWERED_HEARTBEATS_MAX;
+    if (others.filter(isResponsive).length + 1 >= majority) others.forEach(sendEntries);
     persist(() => acknowledge(self, length));
   }
 
@@ -157,13 +178,32 @@ function createNode(kit, bug, electionMs) {
   }
 
   function commit(index) {
-    while (commitIndex < Math.min(index, log.length)) {
-      const { command } = log[commitIndex++];
+    while (commitIndex < Math.min(index, lastIndex())) {
+      const { command } = entryAt(++commitIndex);
       if (command === null) continue;
       records.set(command.key, recordOf(command, commitIndex));
       applied.add(idOf(command));
       if (leader) respond(command, null);
     }
+    if (commitIndex - snapshot.index >= kit.parameters.snapshotEvery)
+      compact({
+        index: commitIndex,
+        term: termAt(commitIndex),
+        records: [...records],
+        applied: [...applied],
+      });
+  }
+
+  /** Keeps the entries after the new snapshot, unless the log conflicts with it. */
+  function compact(next) {
+    log = termAt(next.index) === next.term ? entriesAfter(next.index) : [];
+    snapshot = next;
+  }
+
+  function follow(node) {
+    votes = null;
+    knownLeader = node;
+    resetElectionTimer();
   }
 
   function serveReads() {
@@ -191,7 +231,7 @@ function createNode(kit, bug, electionMs) {
   // These handlers see only messages of the current term.
   const replicaHandlers = {
     vote(from, { length, lastTerm }) {
-      const lead = (bug === "votes-by-length" ? 0 : lastTerm - termAt(log.length)) || length - log.length;
+      const lead = (bug === "votes-by-length" ? 0 : lastTerm - termAt(lastIndex())) || length - lastIndex();
       if (lead < 0 || (votedFor ?? from) !== from) return;
       votedFor = from;
       resetElectionTimer();
@@ -201,37 +241,53 @@ function createNode(kit, bug, electionMs) {
       if (votes?.add(from).size >= majority) takeOver();
     },
     append(from, { after, afterTerm, entries, round, ...message }) {
-      votes = null;
-      knownLeader = from;
-      resetElectionTimer();
+      follow(from);
+      // A snapshot has only committed entries, so it matches the leader's log.
+      const { index } = snapshot;
+      if (after < index) return persist(() => send(from, "appended", { round, length: index }));
       if (termAt(after) !== afterTerm)
         return send(from, "appended", { round, retryAfter: Math.min(commitIndex, after - 1) });
       const isNew = entries.some((entry, offset) => termAt(after + offset + 1) !== entry.term);
-      if (isNew || bug === "always-truncates") log = [...log.slice(0, after), ...entries];
+      if (isNew || bug === "always-truncates") log = [...log.slice(0, after - index), ...entries];
       const length = after + entries.length;
-      commit(Math.min(message.commitIndex, bug === "commits-unmatched" ? log.length : length));
+      commit(Math.min(message.commitIndex, bug === "commits-unmatched" ? lastIndex() : length));
       const confirm = () => send(from, "appended", { round, length });
       if (bug !== "acknowledges-early") return persist(confirm);
       persist(() => {});
       confirm();
     },
+    snapshot(from, { received, round }) {
+      follow(from);
+      if (received.index > commitIndex) {
+        compact(received);
+        commitIndex = received.index;
+        records = new Map(received.records);
+        applied = new Set(received.applied);
+      }
+      persist(() => send(from, "appended", { round, length: received.index }));
+    },
     appended(from, { round, length = 0, retryAfter }) {
       if (!leader) return;
+      leader.heardAt.set(from, leader.heartbeats);
       for (const read of leader.reads) if (read.round <= round) read.confirmed.add(from);
       const before = leader.sent.get(from);
       const after = retryAfter ?? Math.max(before, length);
       leader.sent.set(from, after);
       acknowledge(from, length);
-      if (after !== before && after < log.length) sendEntries(from);
+      if (after !== before && after < lastIndex()) sendEntries(from);
     },
   };
 
   resetElectionTimer();
-  kit.timers.every(electionMs / 3, () => leader && replicate());
+  kit.timers.every(electionMs / 3, () => {
+    if (!leader) return;
+    leader.heartbeats++;
+    replicate();
+  });
 
   return {
     ...client.operations,
-    variables: () => ({ term, votedFor, length: log.length, commitIndex }),
+    variables: () => ({ term, votedFor, length: lastIndex(), commitIndex }),
     copyOf: (key) => records.get(key)?.value ?? null,
     termLed: () => (leader ? term : null),
     answer(from, request) {
@@ -242,7 +298,7 @@ function createNode(kit, bug, electionMs) {
       if (body.term > term) enterTerm(body.term);
       const isCounted = bug === "counts-stale-responses" && (kind === "voted" || kind === "appended");
       if (body.term === term || isCounted) replicaHandlers[kind](from, body);
-      else if (kind === "append") send(from, "appended", {}); // only carries the newer term
+      else if (kind === "append" || kind === "snapshot") send(from, "appended", {}); // only carries the newer term
       return null;
     },
   };
