@@ -107,6 +107,8 @@ else if (process.argv[2] === "study") studies(print);
 else if (process.argv[2] === "reality") await realityFigures(print, process.argv.slice(3));
 else if (process.argv[2] === "protocols")
   await (await import("./protocol-bugs.ts")).protocolFigures(print, process.argv.slice(3));
+else if (process.argv[2] === "mutants")
+  await (await import("./mutants/index.ts")).mutantFigures(print, process.argv.slice(3));
 else if (process.argv[2] === "causes")
   await (await import("./time-to-cause.ts")).timeToCauseFigures(print, process.argv.slice(3));
 else if (process.argv[2] === "edits")

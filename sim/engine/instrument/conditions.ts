@@ -125,7 +125,7 @@ function isCompound(node: Node): boolean {
 }
 
 /** Whether the program branches on the truth of an expression. */
-function isTested(node: Node, tree: SourceTree): boolean {
+export function isTested(node: Node, tree: SourceTree): boolean {
   const parent = tree.parentOf(node);
   const logical = asLogical(parent);
   if (logical !== undefined) return withoutParentheses(logical.left) === node || isTested(logical, tree);
@@ -143,7 +143,7 @@ function isCondition(node: Node, tree: SourceTree): boolean {
  * Returns the code of the last two arguments of `Recording.test`, or "" unless the condition is an operand of
  * `&&` or `||`. For `b` in `a && b && c`, these are `true` and `(b) => b && c`: `a` has passed by then.
  */
-function restOfDecision(condition: Node, context: PureContext): string {
+export function restOfDecision(condition: Node, context: PureContext): string {
   const { tree, runtime } = context;
   const operator = asLogical(tree.parentOf(condition))?.operator;
   if (operator === undefined) return "";
