@@ -68,6 +68,15 @@ function isProtocolCode(node: Node, tree: SourceTree): boolean {
   if (parent.type === "IfStatement" || parent.type === "ConditionalExpression") {
     if (resultWithoutBugs(parent.test) === (node === parent.alternate)) return false;
   }
+  const alwaysReturns = (each: Node): boolean =>
+    each.type === "IfStatement" &&
+    resultWithoutBugs(each.test) === true &&
+    each.consequent.type === "ReturnStatement";
+  if (
+    parent.type === "BlockStatement" &&
+    parent.body.some((each) => each.end <= node.start && alwaysReturns(each))
+  )
+    return false;
   return isProtocolCode(parent, tree);
 }
 

@@ -55,7 +55,9 @@ test.each([
 });
 
 test("planted bugs and reports to the simulator get no mutants", () => {
-  const { mutants } = fileOf('if (bug === "x") lose(); else keep();\nkit.hooks.elected?.(term);');
+  const { mutants } = fileOf(
+    'if (bug === "x") lose(); else keep();\nkit.hooks.elected?.(term);\nfunction f() { if (bug !== "y") return; lose(); }',
+  );
   expect(mutants.map(({ change }) => change)).toEqual(["no keep()"]);
 });
 
