@@ -91,7 +91,7 @@ test("a default outside its range is rejected", () => {
 });
 
 test("the example serves no expired value after its clock is set back", async () => {
-  expect(example.supports?.clockFaults).not.toBe(false);
+  expect(example).not.toHaveProperty("supports.clockFaults", false);
   const plan = defined(plansOf("clock-set-back")[9]);
   expect((await run(plan, optionsFor(registry, plan))).violations).toEqual([]);
 });
