@@ -137,7 +137,9 @@ export interface PolicyCard {
    * every run in which that probe does not fire. A node that takes part in an event that voids such a
    * guarantee must report the probe.
    */
-  readonly promisesUntil?: Readonly<Partial<Record<Probe | (string & {}), readonly PolicyPromise[]>>>;
+  readonly promisesUntil?: Readonly<
+    Partial<Record<Probe, readonly PolicyPromise[]>> & Record<string, readonly PolicyPromise[]>
+  >;
   /** The parameters of the policy, apart from the number of replicas: see `defineParameters`. */
   readonly parameters?: readonly PolicyParameter[];
   /** Returns the guarantees for the given parameters, if they depend on them. */
