@@ -5,6 +5,7 @@
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
+import { ambiguityOf } from "@phyxius/text";
 import { didYouMean } from "../base/names.ts";
 import { TIMING_MS_MAX } from "../node/resolve-options.ts";
 import { parseFlags } from "../server/notification-flags.ts";
@@ -38,6 +39,9 @@ const UNITS: ReadonlyMap<string, number> = new Map([
 export function parseBytes(text: string): number {
   const [, count = "", unit = ""] =
     /^((?:\d+(?:_\d{3})*(?:\.\d+)?|\.\d+)(?:e\+?\d+)?)\s*([a-z]*)$/.exec(text.trim().toLowerCase()) ?? [];
+  // Here the unit m is megabytes, and 4.096mb is as likely as 2.000mb.
+  const ambiguity = ambiguityOf(count + unit.replace("m", "mb"), { anyLastDigit: true });
+  if (ambiguity !== null) throw new UsageError(ambiguity);
   const exact = Number(count.replaceAll("_", "")) * (UNITS.get(unit) ?? Number.NaN);
   const bytes = Math.floor(exact);
   // Reject a value such as 0.5: its unit is missing, and rounding it to 0 would remove the limit.
@@ -59,6 +63,8 @@ const MS_PER_UNIT: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_00
  */
 export function durationFrom(minMs: number): (text: string) => number {
   return (text) => {
+    const ambiguity = ambiguityOf(text);
+    if (ambiguity !== null) throw new UsageError(ambiguity);
     const [, count, unit = "ms"] = /^(\d+(?:\.\d+)?)\s*(ms|s|m|h)?$/.exec(text.trim().toLowerCase()) ?? [];
     // Remove the rounding error of the product, which would make 1.1s a fraction of a millisecond.
     const ms = Number((Number(count) * (MS_PER_UNIT[unit] as number)).toPrecision(15));

@@ -205,3 +205,20 @@ function after({ line, column }: Position, text: string): Position {
   const isSameLine = lineCount === 0;
   return { line: line + lineCount, column: text.length - lineStart + (isSameLine ? column : 1) };
 }
+
+/**
+ * Matches a number such as 2.000, which means two thousand in many countries. Three decimals are usual for a
+ * percentage, for seconds and longer units, and for gigabytes.
+ */
+const GROUPED = /(?<!\w|\d\.)[1-9]\d{0,2}\.\d{3}(?![\de]|\.\w|\s*(?:%|[smh]\b|g))/gi;
+
+/**
+ * Explains why a number in the text has two readings, or returns null. By default only a number that ends in
+ * 0 counts, because programs print values such as 1.234ms, but no needless zero.
+ */
+export function ambiguityOf(text: string, { anyLastDigit = false } = {}): string | null {
+  const written = text.match(GROUPED)?.find((each) => anyLastDigit || each.endsWith("0"));
+  if (written === undefined) return null;
+  const decimal = written.endsWith("0") ? Number(written) : `${written}0`;
+  return `${written} is ambiguous: write ${written.replace(".", "")} or ${decimal}`;
+}

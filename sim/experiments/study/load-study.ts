@@ -14,9 +14,11 @@ import {
   type ContentProblem,
   type Loaded,
   type Path,
+  type ParsedSource,
   problemsOf,
 } from "../../engine/plan/load/load-problem.ts";
-import { type FileKind, readText } from "../../engine/plan/load/load-text.ts";
+import type { FileKind } from "../../engine/plan/load/load-text.ts";
+import { loadUnambiguous } from "../../engine/plan/load/load-unambiguous.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import { isSameSubject, subjectBaseName, subjectProblem } from "../../engine/contract/subject-text.ts";
 import { assumptionsOf } from "./assumptions.ts";
@@ -57,9 +59,10 @@ export const studyFile: FileKind = {
  * @param file the name for messages
  */
 export function loadStudy(text: string, file: string, known: KnownNames): Loaded<Study> {
-  const read = readText(text, file, studyFile);
-  if ("problems" in read) return failed(read.problems);
-  const { source } = read;
+  return loadUnambiguous(text, file, studyFile, (source) => studyOf(source, file, known));
+}
+
+function studyOf(source: ParsedSource, file: string, known: KnownNames): Loaded<Study> {
   const refused = (findings: readonly ContentProblem[]): Loaded<Study> =>
     failed(problemsOf(file, source, [...findings]));
 

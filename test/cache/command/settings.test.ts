@@ -69,6 +69,25 @@ describe("server settings", () => {
     },
   );
 
+  test.each([
+    ["deadline-ms: 2.000", "2.000 is ambiguous: write 2000 or 2"],
+    ["retry-ms: 1.500ms", "1.500 is ambiguous: write 1500 or 1.5"],
+    ["max-memory: 2.000m", "2.000 is ambiguous: write 2000 or 2"],
+    ["max-memory: 4.096mb", "4.096 is ambiguous: write 4096 or 4.0960"],
+  ])("%j is rejected, because the point may separate thousands", (line, message) => {
+    writeFileSync(config, line);
+    expect(() => mergeSettings({ config }, {})).toThrow(`${message} (at line 1)`);
+  });
+
+  test("seconds, gigabytes and exponents may have three decimals", () => {
+    writeFileSync(config, "deadline-ms: 1.250s\nmax-memory: 1.500gb\nmax-memory-clients: 1.000e+06\n");
+    expect(mergeSettings({ config }, {})).toEqual({
+      deadlineMs: 1250,
+      maxMemory: 1_610_612_736,
+      maxMemoryClients: 1_000_000,
+    });
+  });
+
   test("a config file with only a comment gives no settings", () => {
     writeFileSync(config, "# nothing yet\n");
     expect(mergeSettings({ config }, {})).toEqual({});

@@ -1,7 +1,8 @@
 import { valueAt } from "./load-issues.ts";
 import type { KnownNames } from "./load-names.ts";
 import { failed, type Loaded, problemsOf } from "./load-problem.ts";
-import { type FileKind, readText } from "./load-text.ts";
+import type { FileKind } from "./load-text.ts";
+import { loadUnambiguous } from "./load-unambiguous.ts";
 import { PLAN_FORMAT } from "../../contract/plan.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import { parseScenario } from "./parse-scenario.ts";
@@ -23,15 +24,13 @@ export function loadScenario(
   file: string,
   known: Omit<KnownNames, "systems">,
 ): Loaded<Scenario> {
-  const read = readText(text, file, scenarioFile);
-  if ("problems" in read) return failed(read.problems);
-  const { source } = read;
-
-  if (valueAt(source.value, ["format"]) === PLAN_FORMAT) {
-    const message = "this is a plan, not a scenario: give it to `cache-sim replay`";
-    return failed(problemsOf(file, source, [{ path: ["format"], at: "value", message }]));
-  }
-  const { scenario, problems } = parseScenario(source.value, file, known);
-  if (scenario === undefined || problems.length > 0) return failed(problemsOf(file, source, problems));
-  return { ok: true, value: scenario };
+  return loadUnambiguous(text, file, scenarioFile, (source) => {
+    if (valueAt(source.value, ["format"]) === PLAN_FORMAT) {
+      const message = "this is a plan, not a scenario: give it to `cache-sim replay`";
+      return failed(problemsOf(file, source, [{ path: ["format"], at: "value", message }]));
+    }
+    const { scenario, problems } = parseScenario(source.value, file, known);
+    if (scenario === undefined || problems.length > 0) return failed(problemsOf(file, source, problems));
+    return { ok: true, value: scenario };
+  });
 }
