@@ -2,6 +2,7 @@
  * Decides which violations a policy is allowed to have, because it does not guarantee the invariant, at all
  * or in that run.
  */
+import { isImpliedBy } from "../check/implied.ts";
 import { isInvariantObject } from "../contract/invariant-file.ts";
 import type { Violation } from "../contract/invariant.ts";
 import type { Plan } from "../contract/plan.ts";
@@ -11,6 +12,7 @@ import { OVER_BUDGET } from "../run/over-budget.ts";
 import { REAL_TIME } from "../run/real-time.ts";
 import { findSubject, type Registry } from "./registry.ts";
 import { promisesFor } from "../contract/conditional-promises.ts";
+import { promisesOf } from "../contract/subject-text.ts";
 import { assertionsHold } from "../run/assertions/assertions-hold.ts";
 
 /** Returns whether a policy may violate an invariant without failing the campaign. */
@@ -34,8 +36,13 @@ export function expectedViolations({ systems, invariants }: Registry, isStrict: 
   );
   return (subject, invariant, replication, hasPromiseEnded = false) => {
     if (hasPromiseEnded) return !isStrict;
-    const promises = promisesFor(findSubject(systems, subject)?.guarantees, subject, replication);
-    return !isStrict && !promises.includes(invariant) && !unconditional.has(invariant);
+    const guarantees = findSubject(systems, subject)?.guarantees;
+    if (isStrict || unconditional.has(invariant)) return false;
+    if (promisesFor(guarantees, subject, replication).includes(invariant)) return false;
+    // A policy that guarantees `linearizable` also guarantees `regular`. That does not extend to conditional
+    // guarantees, since only those that are listed get waived.
+    const always = guarantees === undefined ? [] : promisesOf(guarantees, subject, replication);
+    return !always.some((promise) => isImpliedBy(invariant, promise));
   };
 }
 

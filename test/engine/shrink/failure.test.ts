@@ -7,6 +7,7 @@ import { loadPlan } from "../../../sim/engine/plan/load/load-plan.ts";
 import { loadScenario } from "../../../sim/engine/plan/load/load-scenario.ts";
 import { valueOf } from "../../../sim/engine/plan/load/load-problem.ts";
 import { planText } from "../../../sim/engine/plan/plan-text.ts";
+import { expectedViolations } from "../../../sim/engine/registry/expected-violations.ts";
 import { namesOf, planOf } from "../../../sim/engine/registry/registry.ts";
 import { asRegression, replayRegression } from "../../../sim/engine/regressions/regressions.ts";
 import { failuresOf, isSameFailure, judgeRun, withFailure } from "../../../sim/engine/shrink/failure.ts";
@@ -88,6 +89,16 @@ test('a violation in a regression plan marked "passes" is a failure even if the 
       .whyExpected;
   expect(reasonIf("fails")).toBe("the policy does not guarantee this");
   expect(reasonIf("passes")).toBeNull();
+});
+
+test("a violation of regular is a failure under a policy that lists only linearizable", () => {
+  const cache = defined(systems[0]);
+  const isExpectedIf = (promises: string[]): boolean => {
+    const own = { ...cache, policies: cache.policies.map((policy) => ({ ...policy, promises })) };
+    return expectedViolations({ systems: [own], invariants }, false)("abd", "regular", 3);
+  };
+  expect(isExpectedIf(["linearizable"])).toBe(false);
+  expect(isExpectedIf(["read-your-writes"])).toBe(true);
 });
 
 test("two runs that differ are a failure, unless an installed server caused the difference", () => {
