@@ -12,10 +12,7 @@ describe("a campaign", () => {
     expect(code).toBe(0);
     const lines = linesOf(stdout);
     // Of all the regressions, only one comes from this scenario.
-    expect(lines.slice(0, 2)).toEqual([
-      "seeds 1..4",
-      "1 regression test (bundled or your own) replayed: all as expected",
-    ]);
+    expect(lines.slice(0, 2)).toEqual(["seeds 1..4", "1 built-in regression test replayed: all as expected"]);
     const tableAt = lines.findIndex((line) => line.startsWith("scenario "));
     const [header = "", naive = "", ...rest] = lines.slice(tableAt);
     expect(lines.at(-1)).toMatch(/^ {2}npx cache-sim replay /);

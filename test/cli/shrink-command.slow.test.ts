@@ -51,13 +51,13 @@ describe("cache-sim shrink", () => {
     });
     const campaign = ["run", scenario, "--policy", "abd", "--seeds", "1", "--workers", "1"];
     const calm = await cli(campaign, { cwd });
-    expect(linesOf(calm.stdout)[1]).toBe("1 regression test (bundled or your own) replayed: all as expected");
+    expect(linesOf(calm.stdout)[1]).toBe("1 regression test replayed: all as expected");
     expect(calm.code).toBe(0);
 
     writeFileSync(file, readFileSync(file, "utf8").replace('"expected": "fails"', '"expected": "passes"'));
     const broken = await cli(campaign, { cwd });
     expect(linesOf(broken.stdout).slice(1, 3)).toEqual([
-      "1 regression test (bundled or your own) replayed: 1 NOT AS EXPECTED",
+      "1 regression test replayed: 1 NOT AS EXPECTED",
       expect.stringMatching(/^one-silent-node breaks \S+ again$/),
     ]);
     expect(broken.stdout).toContain("npx cache-sim replay scenarios/regressions/one-silent-node.json");

@@ -71,19 +71,16 @@ const absentUntil = ({ happened, calls }: FinishedRun): PlacedFault["until"] =>
 function whyUntested(run: FinishedRun): string {
   const { calls } = run;
   const [fault] = run.missed;
+  // A stall can name a sleep too, but the list may be cut, so sleeps come last.
+  const ranked = [...calls.filter(({ isTestWait }) => isTestWait !== true), ...calls];
+  const names = new Set(ranked.map(({ call }) => call));
+  const gone = `but that call no longer happens.\nThe calls that do happen: ${shortList([...names], CALLS_SHOWN_MAX) || "none"}`;
   const until = absentUntil(run);
-  if (until !== undefined)
-    return `the option faults has a stall until ${anchorText(until)}, but that call no longer happens`;
+  if (until !== undefined) return `the option faults has a stall until ${anchorText(until)}, ${gone}`;
   if (fault === undefined) return "every run with the listed faults ended with a known failure";
   const anchor = fault.call === undefined ? undefined : { call: fault.call, nth: fault.nth };
-  if (anchor !== undefined && findCall(calls, anchor) === undefined) {
-    const names =
-      shortList(
-        [...new Set(calls.flatMap(({ call, isTestWait }) => (isTestWait === true ? [] : call)))],
-        CALLS_SHOWN_MAX,
-      ) || "none";
-    return `the option faults has a fault at ${anchorText(anchor)}, but that call no longer happens.\nThe calls that do happen: ${names}`;
-  }
+  if (anchor !== undefined && findCall(calls, anchor) === undefined)
+    return `the option faults has a fault at ${anchorText(anchor)}, ${gone}`;
   const place = anchor === undefined ? "" : ` at ${anchorText(anchor)}`;
   return `the ${fault.kind} fault${place} of the option faults did not begin, because its moment never came or the fault budget forbade it`;
 }

@@ -17,13 +17,19 @@ export function pageFileName(run: Run): string {
 
 export function shrunkFileName(run: Run, invariant = ""): string {
   // Replace the characters that a file name cannot have, because the name may be a file path or a bound.
-  const ending = invariant === "" ? "" : `-${invariant.replaceAll(/[/\\]|[\s<>=%:*?"|]+/g, "-")}`;
+  const ending =
+    invariant === "" ? "" : `-${withoutDots(invariant).replaceAll(/[/\\]|[\s<>=%:*?"|]+/g, "-")}`;
   return `${fitted(nameOf(run) + ending, run.seed)}.shrunk.plan.json`;
 }
 
 function nameOf({ scenario, policy, seed }: Run): string {
   // Replace special characters, because the name of a policy or system may be a path.
-  return fitted(`${scenario}-${policy}-${seed}`.replaceAll(/[^A-Za-z0-9._-]+/g, "-"), seed);
+  return fitted(`${scenario}-${withoutDots(policy)}-${seed}`.replaceAll(/[^A-Za-z0-9._-]+/g, "-"), seed);
+}
+
+/** Drops the `./` of a path, and writes `../` as `up/`. */
+function withoutDots(path: string): string {
+  return path.replaceAll(/(?<![^/\\])\.(\.?)[/\\]/g, (_, parent: string) => (parent === "" ? "" : "up/"));
 }
 
 /**

@@ -189,9 +189,10 @@ export async function runRegressions(
   const shipped = fileURLToPath(packageFile("scenarios/"));
   const rows = (await replayAll(context, regressions, "regression", options)).map(([{ file, plan }, ran]) => {
     const judged = ran instanceof Error ? unfinished(ran) : judgeRegression(plan, ran);
+    const isBuiltIn = resolve(file).startsWith(shipped);
     // Hide the coverage gaps of built-in plans, because a user cannot fix them.
-    const result = resolve(file).startsWith(shipped) ? { ...judged, gaps: [] } : judged;
-    return { file, name: basename(file, ".json"), command: keptPlanCommand({ file }), result };
+    const result = isBuiltIn ? { ...judged, gaps: [] } : judged;
+    return { file, name: basename(file, ".json"), command: keptPlanCommand({ file }), isBuiltIn, result };
   });
   const wrong = rows.filter(({ result }) => !result.isAsExpected);
   printLines(

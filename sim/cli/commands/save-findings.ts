@@ -12,6 +12,7 @@ import {
   overrideFlags,
 } from "../../campaign/report/text/command-line.ts";
 import { plainPage } from "../../campaign/report/text/page.ts";
+import { partTexts } from "../../campaign/report/run/shrink-report.ts";
 import { counted } from "../../campaign/report/text/units.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import { type FindingGroup, findingIdentity, groupFindings } from "../../campaign/search/finding-groups.ts";
@@ -315,9 +316,8 @@ async function keepShrunk(
       lines.push(visible(`${finding.name} was not shrunk: ${why}`));
       continue;
     }
-    const { operations, faults } = shrinking.plan;
     const name = shrunkFileName(plan, finding.name);
-    const text = `${finding.name} shrunk to ${counted(operations.length, "operation")} and ${counted(faults.length, "fault")}`;
+    const text = `${finding.name} shrunk to ${partTexts(shrinking.plan).join(" and ")}`;
     try {
       lines.push(
         visible(text),

@@ -5,10 +5,9 @@ import { AbortedError, RunawayError } from "../../engine/kernel/kernel.ts";
 import { commandLine, replayLine } from "../../campaign/report/text/command-line.ts";
 import { explainProgressText } from "../../campaign/report/run/explain-report.ts";
 import { nextLines } from "../../campaign/report/text/screen.ts";
-import { renderShrunk, shrinkProgressText } from "../../campaign/report/run/shrink-report.ts";
+import { partTexts, renderShrunk, shrinkProgressText } from "../../campaign/report/run/shrink-report.ts";
 import { renderFailedReplay } from "../../campaign/report/run/replay-report.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
-import { counted } from "../../campaign/report/text/units.ts";
 import { onlyAWarning } from "./only-a-warning.ts";
 import { reasonOf } from "../../engine/registry/expected-violations.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
@@ -112,8 +111,6 @@ async function writePage(
 ): Promise<ExitCode> {
   const { stdout, stderr } = context.process;
   const work = beginWork(context, "at once");
-  const { operations, faults } = original;
-  const before = `${counted(operations.length, "operation")}, ${counted(faults.length, "fault")}`;
   let problems: string[];
   try {
     const explanation = await explainWatched(plan, {
@@ -126,7 +123,7 @@ async function writePage(
     problems = await writeExplainedPage(html, explanation, {
       registry,
       command: replayLine(file, {}),
-      facts: [["shrunk from", before]],
+      facts: [["shrunk from", partTexts(original).join(", ")]],
     });
   } catch (error) {
     if (!(error instanceof AbortedError)) throw error;

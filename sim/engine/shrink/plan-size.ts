@@ -1,4 +1,6 @@
 import type { Plan } from "../contract/plan.ts";
+import { sumOf } from "../kernel/collections.ts";
+import { isTerm } from "../world/faults/term.ts";
 
 /**
  * The size of a plan. Shrinking never increases these numbers, except that it may lengthen the run so that
@@ -6,6 +8,8 @@ import type { Plan } from "../contract/plan.ts";
  */
 export interface PlanSize {
   readonly operations: number;
+  /** The actions of sequences, which include operations and faults that the plan does not list. */
+  readonly actions: number;
   readonly faults: number;
   readonly changes: number;
   readonly machines: number;
@@ -24,6 +28,7 @@ export interface PlanSize {
 export function planSize(plan: Plan): PlanSize {
   return {
     operations: plan.operations.length,
+    actions: sumOf(plan.faults.filter(isTerm), ({ actions = [] }) => actions.length),
     faults: plan.faults.length,
     changes: plan.changes?.length ?? 0,
     machines: plan.cluster.machines.length,

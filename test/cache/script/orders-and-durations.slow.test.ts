@@ -80,7 +80,10 @@ describe("orders", () => {
   });
 
   test.each([
-    [{ call: "gone" }, "a stall until gone, but that call no longer happens"],
+    [
+      { call: "gone" },
+      "until gone, but that call no longer happens.\nThe calls that do happen: sim.sleep(1)",
+    ],
     ["gone" as never, "faults[0]: until: expected { call, nth }"],
   ])("does not pass with a saved stall until %j", async (until, message) => {
     const faults = [{ call: "sim.sleep(1)", kind: "stall", until, lastsMs: 5 }];

@@ -53,6 +53,15 @@ test.each<[string, number, string[]]>([
     42,
     [`1: \`a\` reached only 41, and \`MAX\` is 1,000 ${ADVICE}`],
   ],
+  ...["const { limit } = parameters;", 'const limit = parameters["limit"] ?? 1;'].map(
+    (read): [string, number, string[]] => [
+      `const parameters = { limit: 50 };\n${read}\nif (a >= limit) b = 1;`,
+      9,
+      [
+        "3: `a` reached only 8, and `limit` is 50 (set this parameter lower, or leave it to the search and run more seeds)",
+      ],
+    ],
+  ),
   ["if (a % 16 === 0) b = 1;", 9, [`1: \`a\` reached only 8, and the limit is 16 ${ADVICE}`]],
   ...["slice(0, 50)", "slice(-50)", "splice(0, 50)"].map((call): [string, number, string[]] => [
     `return Array(a).${call};`,

@@ -101,10 +101,11 @@ describe("the plan files of findings", () => {
     expect(write([finding("x", 1)], "/proc/none/such").isComplete).toBe(false);
   });
 
-  test("have no path separators in their names, even for a policy path with ../", () => {
-    expect(planFileName({ scenario: "s", policy: "../../my policy.ts", seed: 3 })).toBe(
-      "s-..-..-my-policy.ts-3.plan.json",
-    );
+  test.each([
+    ["./raft.ts", "s-raft.ts-3.plan.json"],
+    ["../../my policy.ts", "s-up-up-my-policy.ts-3.plan.json"],
+  ])("have no separators or relative parts of the path %s in their names", (policy, name) => {
+    expect(planFileName({ scenario: "s", policy, seed: 3 })).toBe(name);
   });
 
   test("have shortened but distinct names for very long policy paths", () => {

@@ -3,6 +3,7 @@ import { knownNames } from "../../../sim/cli/known.ts";
 import { clientPlaces, sharesOf } from "../../../sim/engine/plan/scenario/client-places.ts";
 import { planSchema } from "../../../sim/engine/contract/plan.ts";
 import { checkPlan } from "../../../sim/engine/plan/load/load-plan-check.ts";
+import { loadScenario } from "../../../sim/engine/plan/load/load-scenario.ts";
 import { checkScenario } from "../../../sim/engine/plan/scenario/scenario-check.ts";
 import { crash, measuring, planWith, scenarioWith } from "../check/measures/measured-run.ts";
 
@@ -57,8 +58,14 @@ test.each([
   ]);
 });
 
-test.each([{ eu: "70%", us: "20%" }, {}])("the shares %j are rejected, since they are not 100%%", (from) => {
-  expect(() => scenarioWith({ workload: { from } })).toThrow("add up to 100%");
+test.each([
+  [{ eu: "70%", us: "20%" }, 90],
+  [{}, 0],
+])("the shares %j are rejected with their sum", (from, sum) => {
+  const text = JSON.stringify({ name: "s", story: "S.", workload: { from } });
+  expect(loadScenario(text, "s.json", knownNames)).toMatchObject({
+    problems: [{ message: `expected shares that add up to 100%, but these add up to ${sum}%` }],
+  });
 });
 
 describe("a client in a region without machines", () => {

@@ -208,6 +208,6 @@ describe("three replicas, of which two are in the zone us", () => {
     expect(reasons).toContainEqual(
       expect.stringMatching(/outage of one zone can stop it.*write-zone-tolerance/),
     );
-    expect(table.notes).toContain("Failures tolerated by each: 1 node but 0 zones.");
+    expect(table.notes).toContain("Failures tolerated by each: 1 node but not a whole zone.");
   });
 });

@@ -63,7 +63,7 @@ export function gapsIn(source: SourceFile): SourceGap[] {
   const isRare = (runs: number): boolean => runs <= Math.min(RARE.runsMax, RARE.shareMax * source.runCount);
   const gaps = source.outline.conditions.flatMap((condition, id): Gap[] => {
     const runsWith: RunsWith = (outcome) => source.outcomes[id * OUTCOME_COUNT + OUTCOME[outcome]] ?? 0;
-    const verdict = judge(condition, runsWith, source.extremes[id] ?? null);
+    const verdict = judge(condition, runsWith, source.extremes[id] ?? null, source.outline.text);
     if (verdict?.kind === "caught") return [{ ...verdict, line: condition.line, column: condition.column }];
     if (verdict === null || !isRare(verdict.runCount)) return [];
     // In code that rarely runs, every outcome is rare. The entry for that code covers them.
@@ -106,9 +106,14 @@ function caught(runCount: number): Verdict | null {
 }
 
 /** Describes the outcome of a condition that the fewest runs reached. */
-function judge(condition: Condition, runsWith: RunsWith, extremes: Extremes | null): Verdict | null {
+function judge(
+  condition: Condition,
+  runsWith: RunsWith,
+  extremes: Extremes | null,
+  fileText: string,
+): Verdict | null {
   const { kind, text, parts: [left, operator, right] = ["", "", ""] } = condition;
-  if (kind === "modulo" || kind === "slice") return unreachedThreshold(condition, extremes);
+  if (kind === "modulo" || kind === "slice") return unreachedThreshold(condition, extremes, fileText);
   if (kind === "catch") return caught(runsWith("true"));
   if (kind === "fallback")
     return runsWith("true") > 0
@@ -123,7 +128,7 @@ function judge(condition: Condition, runsWith: RunsWith, extremes: Extremes | nu
   const runCount = runsWith(outcome);
   if (runCount === 0) {
     const summary = `${quoted(text)} was never ${outcome}`;
-    return unreachedThreshold(condition, extremes) ?? { kind: "never-mattered", runCount, summary };
+    return unreachedThreshold(condition, extremes, fileText) ?? { kind: "never-mattered", runCount, summary };
   }
   if (kind === "operand" && runsWith("mattered") === 0) return mattered(quoted(text), 0);
   const isOfCounters =
@@ -136,7 +141,11 @@ function judge(condition: Condition, runsWith: RunsWith, extremes: Extremes | nu
 }
 
 /** Recognizes a number that varied, but never passed the constant that it was compared with. */
-function unreachedThreshold({ kind, parts }: Condition, extremes: Extremes | null): Verdict | null {
+function unreachedThreshold(
+  { kind, parts }: Condition,
+  extremes: Extremes | null,
+  fileText: string,
+): Verdict | null {
   if (extremes === null || parts === undefined) return null;
   const left = { code: parts[0], min: extremes[0], max: extremes[1] };
   const right = { code: parts[2], min: extremes[2], max: extremes[3] };
@@ -146,11 +155,17 @@ function unreachedThreshold({ kind, parts }: Condition, extremes: Extremes | nul
   if (limit.min !== limit.max || counter.max >= limit.min || limit.min <= 1 || !isCounter) return null;
   const name = kind === "slice" || /^\d/.test(limit.code) ? "the limit" : quoted(limit.code);
   const figures = `${quoted(counter.code)} reached only ${count(counter.max)}, and ${name} is ${count(limit.min)}`;
-  return {
-    kind: "threshold",
-    runCount: 0,
-    summary: `${figures} (let the search draw it from \`parameters\`)`,
-  };
+  const advice = isParameter(limit.code, fileText)
+    ? "set this parameter lower, or leave it to the search and run more seeds"
+    : "let the search draw it from `parameters`";
+  return { kind: "threshold", runCount: 0, summary: `${figures} (${advice})` };
+}
+
+/** Whether the code reads `parameters`, or ends with a name that some line takes from them. */
+function isParameter(code: string, fileText: string): boolean {
+  const name = /[a-z_]\w*$/i.exec(code)?.[0];
+  const taken = new RegExp(`\\b${name}\\b.*[=:].*\\bparameters\\b`);
+  return /\bparameters\b/.test(code) || (name !== undefined && taken.test(fileText));
 }
 
 /** Consecutive statements and functions, and the one before them. */

@@ -19,7 +19,7 @@ import {
   UNUSUAL,
 } from "../../../engine/world/faults/aimed.ts";
 import { actionText } from "../../../engine/world/faults/sequence.ts";
-import { isTerm, type TermFault } from "../../../engine/world/faults/term.ts";
+import { isTerm, sendsOperations, type TermFault } from "../../../engine/world/faults/term.ts";
 import { withLeader } from "../../../engine/world/faults/leader-faults.ts";
 import { type Awaited, stepOf } from "../../../engine/world/faults/when.ts";
 import { bytesText } from "../../../engine/world/quantities/byte-quantity.ts";
@@ -54,7 +54,9 @@ export function renderPlan(plan: Plan, page: Page, ran?: PlanAndProgress): strin
     [
       "clients",
       [
-        `${counted(clients.length, "client")} with ${plan.traffic === undefined ? "" : "about "}${counted(planOperationCount(plan), "operation")} in total;`,
+        plan.operations.length === 0 && plan.faults.some(sendsOperations)
+          ? "the term sends its own operations;"
+          : `${counted(clients.length, "client")} with ${plan.traffic === undefined ? "" : "about "}${counted(planOperationCount(plan), "operation")} in total;`,
         ...(plan.sampling === undefined
           ? []
           : [

@@ -7,6 +7,8 @@ import { paragraph, wrap } from "../text/wrap.ts";
 export interface RegressionRow {
   readonly name: string;
   readonly command: string;
+  /** Whether the plan comes with this package. */
+  readonly isBuiltIn: boolean;
   readonly result: RegressionResult;
 }
 
@@ -24,7 +26,13 @@ export function renderRegressions(rows: readonly RegressionRow[], total: number,
   const changed = rows.filter(({ result }) => result.notApplied.length > 0);
   const partial = rows.length < total ? `, stopped before the other ${count(total - rows.length)}` : "";
   const verdict = wrong.length === 0 ? "all as expected" : `${count(wrong.length)} NOT AS EXPECTED`;
-  const summary = `${counted(rows.length, "regression test")} (bundled or your own) replayed${partial}: ${verdict}`;
+  const builtInCount = rows.filter(({ isBuiltIn }) => isBuiltIn).length;
+  const tests =
+    builtInCount === rows.length
+      ? counted(builtInCount, "built-in regression test")
+      : counted(rows.length, "regression test") +
+        (builtInCount > 0 ? ` (${count(builtInCount)} built-in)` : "");
+  const summary = `${tests} replayed${partial}: ${verdict}`;
   return [
     wrong.length === 0 ? style.good(summary) : style.bad(summary),
     ...wrong.flatMap(({ name, command, result }) => [

@@ -4,6 +4,7 @@ import type { AttemptCounts } from "../../../engine/shrink/attempts.ts";
 import { planSize } from "../../../engine/shrink/plan-size.ts";
 import type { Shrunk, ShrinkProgress } from "../../../engine/shrink/shrink.ts";
 import { runsPrograms } from "../../../engine/contract/program-steps.ts";
+import { sendsOperations } from "../../../engine/world/faults/term.ts";
 import { renderViolation } from "./certificate.ts";
 import { shownViolation } from "./without-keys.ts";
 import { titledLines } from "../text/columns.ts";
@@ -58,9 +59,20 @@ export function renderShrunk(
   return screenLines(sections, SCREEN.lineCount - CLOSING_LINES, page);
 }
 
+/** Counts a plan's operations and faults. A sequence or a simple case brings its own. */
+export function partTexts(plan: Shrunk["plan"]): string[] {
+  const { operations, actions, faults } = planSize(plan);
+  const ownCount = plan.faults.filter(sendsOperations).length;
+  if (ownCount === 0) return [counted(operations, "operation"), counted(faults, "fault")];
+  return [
+    actions > 0 ? `a sequence of ${counted(actions, "action")}` : "a simple case",
+    ...(operations > 0 ? [counted(operations, "other operation")] : []),
+    ...(faults > ownCount ? [counted(faults - ownCount, "other fault")] : []),
+  ];
+}
+
 function sizeText(plan: Shrunk["plan"]): string {
-  const { operations, faults, machines } = planSize(plan);
-  return `${counted(operations, "operation")}, ${counted(faults, "fault")} and ${counted(machines, "machine")}`;
+  return `${partTexts(plan).join(", ")} and ${counted(plan.cluster.machines.length, "machine")}`;
 }
 
 const RACE = "nothing to remove: the run has only the failing requests and their setup, so it is saved whole";
@@ -78,7 +90,7 @@ const ENDED: Readonly<Record<Shrunk["ended"], string | null>> = {
 
 function sizeLines(before: Shrunk["original"], after: Shrunk["plan"], page: Page): string[] {
   const [from, to] = [planSize(before), planSize(after)];
-  const rows = (["operations", "faults", "changes", "machines", "clients", "detours"] as const)
+  const rows = (["operations", "actions", "faults", "changes", "machines", "clients", "detours"] as const)
     .filter((part) => from[part] > 0)
     .map((part) => [part, count(from[part]), count(to[part])] as const);
   const choices = (size: typeof from): string => (size.choices === null ? "random" : count(size.choices));
@@ -116,11 +128,12 @@ export function shrinkProgressText(
   { plan, counts, elapsedMs }: ShrinkProgress,
   originalFaultCount: number,
 ): string {
-  const { operations, faults, machines } = planSize(plan);
+  const { faults, machines } = planSize(plan);
   const change = faults > originalFaultCount ? "one per hit, split from" : "down from";
-  const before = faults === originalFaultCount ? "" : ` (${change} ${count(originalFaultCount)})`;
+  const isUnchanged = faults === originalFaultCount || plan.faults.some(sendsOperations);
+  const before = isUnchanged ? "" : ` (${change} ${count(originalFaultCount)})`;
   return (
-    `shrinking: the run now has ${counted(operations, "operation")}, ${counted(faults, "fault")}${before}, ` +
+    `shrinking: the run now has ${partTexts(plan).join(", ")}${before}, ` +
     `${counted(machines, "machine")}; ${counted(counts.tried, "attempt")} in ${span(elapsedMs)}`
   );
 }

@@ -31,10 +31,10 @@ function findings(schema: z.ZodType, root: unknown, issue: Issue, path: Path): C
     return [{ path, at: "key", message: `expected ${expected}, got ${shown(String(path.at(-1)))}` }];
   }
   const value = valueAt(root, path);
-  const message =
-    value === undefined
-      ? `missing: expected ${expected}`
-      : `expected ${expected}, got ${shown(value)}${meantBy(issue, value)}`;
+  // A refinement rejects what a mapping contains, so "got a mapping" would mislead. Quantities have `params`.
+  const isRefined = issue.code === "custom" && issue.params === undefined && shown(value) === "a mapping";
+  const got = isRefined ? "" : `, got ${shown(value)}${meantBy(issue, value)}`;
+  const message = value === undefined ? `missing: expected ${expected}` : `expected ${expected}${got}`;
   return [{ path, at: "value", message }];
 }
 

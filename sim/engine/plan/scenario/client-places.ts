@@ -22,13 +22,12 @@ const SHARE_ERROR_MAX = 0.005;
 
 const placeName = textUpTo(64);
 
-const shares = z
-  .record(placeName, share)
-  .refine(
-    (given) =>
-      Math.abs(sumOf(Object.values(given), Number) - 1) <= SHARE_ERROR_MAX * Object.keys(given).length,
-    "expected shares that add up to 100%",
-  );
+const shares = z.record(placeName, share).superRefine((given, context) => {
+  const sum = sumOf(Object.values(given), Number);
+  if (Math.abs(sum - 1) <= SHARE_ERROR_MAX * Object.keys(given).length) return;
+  const message = `expected shares that add up to 100%, but these add up to ${Number((sum * 100).toFixed(2))}%`;
+  context.addIssue({ code: "custom", message });
+});
 
 /** Parses `workload.from` into a list of places. Shares become repeated entries, one for each 0.1%. */
 export const clientPlaces = z

@@ -28,11 +28,7 @@ function quantity<T>(parse: (input: Input) => Parsed<T>, jsonSchema: Record<stri
       const parsed = parse(typeof input === "string" || typeof input === "number" ? input : "");
       if ("value" in parsed) return parsed.value;
       const { expected, suggestion } = parsed;
-      ctx.addIssue({
-        code: "custom",
-        message: `expected ${expected}`,
-        ...(suggestion === undefined ? {} : { params: { suggestion } }),
-      });
+      ctx.addIssue({ code: "custom", message: `expected ${expected}`, params: { suggestion } });
       return z.NEVER;
     });
 }

@@ -117,7 +117,7 @@ function toleranceText(rows: StudyReport["rows"], policy: string): string {
       Math.min(...all.map((each) => each[`${kind}${unit}`])),
     );
     if (zones > 0) return `${counted(nodes, "node")} or ${counted(zones, "zone")}`;
-    return counted(nodes, "node") + (hasZones && nodes > 0 ? " but 0 zones" : "");
+    return counted(nodes, "node") + (hasZones && nodes > 0 ? " but not a whole zone" : "");
   });
   return all.length === 0 ? "" : reads === writes ? `${reads}` : `reads ${reads}, writes ${writes}`;
 }
