@@ -112,6 +112,18 @@ test("a second run reuses cached password hashes and is identical to the first",
   expect(computed).not.toHaveBeenCalled();
 });
 
+test("the scrypt of @noble/hashes returns the keys of RFC 7914, and computes each only once", async () => {
+  const programs = { app: await load("scrypt.mjs") };
+  const computed = vi.spyOn(memo, "set");
+  onTestFinished(() => computed.mockRestore());
+  const { texts } = await runOnce(programs);
+  // The last key is from the package outside the simulator.
+  expect(texts).toEqual([
+    `${"Uint8Array 32 77d6576238657b20fdbabe1c9d347200\n".repeat(2)}9a291042cce8d822\n`,
+  ]);
+  expect(computed).toHaveBeenCalledTimes(2);
+});
+
 test("native addons run repeatably in zero virtual time, and a storage addon throws when called", async () => {
   const programs = { app: await load("addons.mjs") };
   const first = await runOnce(programs);

@@ -6,7 +6,7 @@ import { loadServices } from "../../sim/services/machine-file/bind-services.ts";
 import { cli } from "../support/cli.ts";
 import { outputOf } from "../support/long-call.ts";
 import { isFull, sampled } from "../support/depth.ts";
-import { sourceText } from "../support/recorded-calls.ts";
+import { expectSameWithoutCalls, sourceText } from "../support/recorded-calls.ts";
 import { runCalls } from "../support/service-files.ts";
 
 const FOLDER = "./test/clients/programs";
@@ -59,6 +59,27 @@ test("a deferred Prisma query is attributed to its source line, even after an as
     expect.stringContaining("account.count("),
     expect.stringContaining("account.findUnique("),
   ]);
+});
+
+test.each([7, 6])("each statement in a transaction of Prisma %i has the line of its query", async (input) => {
+  if (input === 7) generatePrisma();
+  const policy = `${FOLDER}/prisma/transactions.sim.mjs`;
+  const registry = { systems: [await loadServices(policy)], invariants: [] };
+  const replayed = await runCalls(registry, policy, [{ f: "transact", input }]);
+  const sent = replayed.calls.filter(({ isHousekeeping }) => !isHousekeeping);
+  // The comment after each query names its statement.
+  const marked = readFileSync(policy, "utf8").matchAll(/\S.* \/\/ ([A-Z]+)$/gm);
+  const queries = [...marked].map(([line, verb]) => [verb, line]);
+  const [reset, create, count, remove, ...batch] = queries;
+  const within = (opening: string, statements: unknown[]): unknown[] => {
+    const line = `await prisma.$transaction(${opening}`;
+    return [["BEGIN", line], ...statements, ["COMMIT", line]];
+  };
+  expect(sent.map((call) => [call.kind.split(" ")[0]?.toUpperCase(), sourceText(call)])).toEqual([
+    ...within("async (tx) => {", [create, reset, count, remove]),
+    ...within("[", batch),
+  ]);
+  await expectSameWithoutCalls(registry, replayed);
 });
 
 test.runIf(isFull)(

@@ -300,6 +300,8 @@ export class Connection implements Conversation {
       answeredAt: null,
       end: null,
     };
+    if (call.transaction !== null && request.action?.isControl !== true && request.isHousekeeping !== true)
+      call.origin = origin.batch?.originOf(request) ?? origin;
     if (ends !== undefined) this.transaction = begins ? String(sentAt.order) : null;
     this.log.calls.push(call);
     return call;

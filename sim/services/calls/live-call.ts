@@ -25,6 +25,12 @@ export interface Origin extends Scope {
   readonly timeUs?: number;
   /** True if the innermost stack frame belonged to a library or Node.js, not to the user's code. */
   readonly isInLibrary: boolean;
+  readonly batch?: QueryBatch | undefined;
+}
+
+export interface QueryBatch {
+  /** Finds the query that a statement belongs to. Call it once for each statement, in order. */
+  originOf(statement: Request): Origin | undefined;
 }
 
 export interface Attribution {

@@ -8,13 +8,19 @@
  * Backward correction: however a request was queued, its response settles its caller's promise, which
  * corrects the forward guess.
  *
+ * A lazy query creates no promise until it starts. It takes the origin of the code that starts it, unless its
+ * library reports its creation to `lazyQuery`.
+ *
  * This uses V8's promise hooks, because `async_hooks` would add frames to the stack traces that programs
  * print.
  */
 import { promiseHooks } from "node:v8";
+import type { SourceLine } from "../../engine/contract/call.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
 import type { Kernel } from "../../engine/kernel/kernel.ts";
+import type { QueryStart, QueryTarget } from "../nodejs/net/wiretap.ts";
 import { runningInstance } from "../nodejs/program-instance.ts";
+import { Batch } from "./batch.ts";
 import type { Attribution, LiveCall, Origin, Scope } from "./live-call.ts";
 import { UserStacks } from "./user-stack.ts";
 
@@ -79,6 +85,8 @@ export class Origins {
    */
   private scope: Scope = UNKNOWN;
   private entry = UNKNOWN;
+  /** The latest `entry` that was taken from a promise job. */
+  private kept = UNKNOWN;
   /** Where the user's code last ran in the current promise job. */
   private latest = UNKNOWN;
   /**
@@ -86,6 +94,10 @@ export class Origins {
    */
   private ended: readonly LiveCall[] = [];
   private settled: Origin[] = [];
+  /** The batches that have begun in the current kernel event, by transaction. */
+  private readonly batches = new Map<unknown, Batch>();
+  /** The line that is starting a lazy query in the current promise job, and the origin for its promises. */
+  private starting: { readonly line: SourceLine | undefined; readonly origin: Origin } | null = null;
 
   constructor(options: OriginOptions) {
     this.options = options;
@@ -110,8 +122,13 @@ export class Origins {
         if (this.settled.length > 0) this.correct();
         this.job = this.ofPromise.get(promise);
         this.latest = UNKNOWN;
+        this.starting = null;
         // Keep this origin for `nextTick` callbacks, which run after the job that scheduled them.
-        if (this.job?.isInLibrary === true && this.entry.stack.length === 0) this.enter(this.job, this.job);
+        // A batch is kept only until its caller resumes, which then sends the `COMMIT`.
+        const { job, entry } = this;
+        const isOver = entry === this.kept && entry.batch !== undefined && job?.stack.length !== 0;
+        if (job?.isInLibrary === true && (entry.stack.length === 0 || isOver))
+          this.enter(job, (this.kept = job));
       },
       after: () => void (this.job = undefined),
       settled: (promise) => {
@@ -133,6 +150,26 @@ export class Origins {
     const own = this.capture(this.here);
     const activity = this.options.kernel.cause.label;
     return { origin: own ?? this.job ?? this.entry, evidence: own === null ? "context" : "stack", activity };
+  };
+
+  readonly lazyQuery = (targetOf: () => QueryTarget | undefined): QueryStart | null => {
+    const created = this.stopHooks === null ? null : this.capture(this.lazyQuery);
+    if (created === null) return null;
+    const start: QueryStart = (transaction) => {
+      this.starting = null;
+      const caller = this.capture(start);
+      const { operation, parent } = this.job ?? this.scope;
+      const batch =
+        transaction === undefined ? undefined : memoized(this.batches, transaction, () => new Batch());
+      const own = { ...created, operation, parent, batch };
+      batch?.add(own, targetOf());
+      // The line that starts a batch keeps its `BEGIN` and `COMMIT`.
+      const origin = caller !== null && batch !== undefined ? { ...caller, batch } : own;
+      if (caller !== null) this.starting = { line: caller.stack[0], origin };
+      else this.job &&= origin;
+      this.enter(origin, origin);
+    };
+    return start;
   };
 
   /** Attributes the code that runs next to the operation and source line of `origin`. */
@@ -165,6 +202,7 @@ export class Origins {
       return null;
     const found = this.stacks.capture(callee);
     if (found === null) return null;
+    if (this.starting !== null && this.starting.line === found.stack[0]) return this.starting.origin;
     const { operation, parent } = this.job ?? this.scope;
     const origin = {
       operation,
@@ -196,6 +234,8 @@ export class Origins {
     const { kernel, isOperation, catchUp } = this.options;
     if (this.event !== kernel.eventCount) {
       this.event = kernel.eventCount;
+      this.starting = null;
+      if (this.batches.size > 0) this.batches.clear();
       this.correct();
       const { label } = kernel.cause;
       const operation = isOperation(label) ? label : null;
@@ -233,7 +273,8 @@ export class Origins {
       // A partial response wakes the line that reads the stream, which may not be the line that made the
       // call.
       const isReader = call.end === null && call.origin.stack.length > 0 && isSameScope(found, call.origin);
-      if (!isWeaker && !isReader) call.origin = found;
+      const isOfBatch = found.batch !== undefined && found.batch === call.origin.batch;
+      if (!isWeaker && !isReader && !isOfBatch) call.origin = found;
       call.evidence = "certain";
     }
   }

@@ -199,6 +199,7 @@ export function recordCalls(
     },
     socket: (instance, handle) => new TappedSocket(recording, instance, handle),
     stream,
+    lazyQuery: origins.lazyQuery,
     files: (machine, tree) => sink && lostWrites.watch(machine, tree),
   });
   function stop(): Traffic {

@@ -49,7 +49,18 @@ export interface DiskWrite {
   readonly paths: readonly string[];
 }
 
+export interface QueryTarget {
+  readonly table: string;
+  /** `insert`, `update`, `upsert` or `delete`. Undefined for a read. */
+  readonly write: string | undefined;
+}
+
+/** Called when a lazy query starts, with the library's id for its transaction. */
+export type QueryStart = (transaction: unknown) => void;
+
 interface Wiretap {
+  /** Called when a library creates a query that starts later. Returns null unless source lines are traced. */
+  lazyQuery(targetOf: () => QueryTarget | undefined): QueryStart | null;
   /**
    * If set, runs before each disk write and returns whether the write must fail. It may also kill the
    * program.

@@ -7,7 +7,7 @@ import inspector from "node:inspector";
 import { dirname, isAbsolute } from "node:path/posix";
 import { pathToFileURL } from "node:url";
 import { memoized } from "../../../engine/kernel/collections.ts";
-import { withRememberedRounds } from "../work/bcryptjs.ts";
+import { patched } from "./patches.ts";
 import { placesByFile } from "./places.ts";
 import type { ModuleFiles } from "./resolve/module-files.ts";
 import { isInstalled, packageAround } from "./resolve/packages.ts";
@@ -134,7 +134,7 @@ export function declaredFormat(files: ModuleFiles, file: string): Format | undef
 }
 
 function compile(file: string, written: string, format: Format | undefined): ModuleCode {
-  const text = withRememberedRounds(file, written.startsWith("#!") ? `//${written.slice(2)}` : written);
+  const text = patched(file, written.startsWith("#!") ? `//${written.slice(2)}` : written);
   if (isTypeScript(file)) {
     const compiled = compileTypeScript(file, text);
     const { code, mappings, hasModuleSyntax } = isDebugged() ? keepLines(file, compiled) : compiled;

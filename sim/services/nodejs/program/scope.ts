@@ -5,7 +5,7 @@
 import { compileFunction } from "node:vm";
 import { memoized } from "../../../engine/kernel/collections.ts";
 import { cached } from "../../../engine/files/disk-cache.ts";
-import { plainRound, rememberedRound } from "../work/bcryptjs.ts";
+import { PLAIN_HOOKS, SIMULATED_HOOKS } from "./patches.ts";
 import { IMPORT, mayImport, transformScript } from "./transform/script.ts";
 import { compileCached } from "./code-cache.ts";
 import type { GlobalObject, Import } from "./module-access.ts";
@@ -101,7 +101,7 @@ export interface Scope {
   refresh(): void;
 }
 
-export function createScope(global: GlobalObject, bcryptRound = rememberedRound): Scope {
+export function createScope(global: GlobalObject, hooks = SIMULATED_HOOKS): Scope {
   const read = (): unknown[] => SCOPED_NAMES.map((name) => global[name]);
   const refreshes: Refresh[] = [];
   let values: readonly unknown[] | undefined;
@@ -111,7 +111,7 @@ export function createScope(global: GlobalObject, bcryptRound = rememberedRound)
       const evaluate = (code: string): unknown => scope.enter(compileExpression(code), load);
       const ownFunction = makesFunctions ? createFunction(global, evaluate) : Function;
       const [value, refresh] = make(
-        Object.assign(load, { script, bcryptRound }),
+        Object.assign(load, { script, hooks }),
         ownFunction,
         ...(values ??= read()),
       );
@@ -128,7 +128,7 @@ export function createScope(global: GlobalObject, bcryptRound = rememberedRound)
 
 /** Creates the scope for a program that runs in its own real process, outside the simulator. */
 export function createRealScope(): Scope {
-  const scope = createScope(globalThis, plainRound);
+  const scope = createScope(globalThis, PLAIN_HOOKS);
   for (const name of SCOPED_NAMES) {
     let value = scope.global[name];
     Object.defineProperty(globalThis, name, {

@@ -3,20 +3,8 @@
  * usual. The work on its private arrays is deferred to the last round, where a memoized result can replace
  * it.
  */
-import { IMPORT } from "../program/transform/script.ts";
 import { areHashesWatched, noteHash } from "./hash-watch.ts";
 import { remembered } from "./memo.ts";
-
-/** Matches the body of bcryptjs's round loop. Source code that does not match is left unchanged. */
-const LOOP =
-  /(?<=for \(; i < rounds; ?\) \{\s+i = i \+ 1;\s+)_key\(b, P, S\);(\s+)_key\(salt, P, S\);(?=\s+if \(Date\.now\(\) - start >)/;
-
-/** Patches bcryptjs's source code without changing its line numbers. */
-export function withRememberedRounds(file: string, text: string): string {
-  if (!/\/node_modules\/.*bcrypt/.test(file)) return text;
-  const call = `${IMPORT}.bcryptRound({ expand: _key, password: b, salt, P, S, round: i, rounds });`;
-  return text.replace(LOOP, (_loop, gap: string) => call + gap);
-}
 
 interface Round {
   readonly expand: (key: readonly number[], P: Int32Array, S: Int32Array) => void;
