@@ -6,15 +6,18 @@ import { leavesOf, textOf } from "../../openapi/json.ts";
 import { says, suggestsSignIn, suggestsSignOut, suggestsSignUp } from "../../request-names.ts";
 import { type HttpRequest, isGenerated, isRead, labelOf } from "../http-request.ts";
 import { valuesOf } from "./inner-values.ts";
-import { isCredentialName, JWT } from "./offers.ts";
+import { isSetEarlier, joinedBy, namesIn } from "./joins.ts";
+import { credentialHeadersOf, isCredentialName, JWT } from "./offers.ts";
 import type { RecordedExchange } from "./select-requests.ts";
 import { anonymousSessions, Sessions, TOKEN_LENGTH_MIN, tokensOf } from "./sessions.ts";
 import { EMAIL, PASSWORD, PHONE } from "./stand-ins.ts";
 import { isOnSocket } from "../../sockets/methods.ts";
 
 export interface Account {
-  /** Whether the recording creates the account. If not, it existed before the recording began. */
+  /** Whether the sign-in creates the account. */
   readonly signsUp: boolean;
+  /** Whether requests after the sign-in create the account. */
+  readonly isLate?: boolean;
   /** Maps each recorded credential value to its field. */
   readonly fields: Map<string, "email" | "name" | "phone" | "password">;
 }
@@ -23,8 +26,10 @@ export interface Attributed extends RecordedExchange {
   /** The sending account, or undefined if nobody signs in. */
   readonly account: Account | undefined;
   /** `creation` means that another account, such as an administrator, signs up the `created` account. */
-  readonly role: "sign-up" | "creation" | "login" | "logout" | undefined;
+  readonly role: "sign-up" | "creation" | "join" | "login" | "logout" | undefined;
   readonly created?: Account;
+  /** Never true if cookies and tokens were stripped. */
+  readonly hasSession?: boolean;
   /** The passwords that the service generated. */
   readonly issued: ReadonlySet<string>;
 }
@@ -44,25 +49,19 @@ export function attribute(exchanges: readonly RecordedExchange[]): Attributed[] 
   const issued = issuedPasswords(exchanges);
   const ownFields = unnamedIdentityFields(exchanges, issued);
   const credentials = exchanges.map(({ request }) => credentialsIn(request, issued, ownFields));
-  const hasCookies = exchanges.some(({ reply }) => Object.keys(reply?.parts.cookie ?? {}).length > 0);
-  // A login may show no new cookie: the service may keep the visitor's session, and Chrome omits cookies from
-  // exports.
-  const mayLogIn = (exchange: RecordedExchange): boolean =>
-    exchange.reply === undefined ||
-    givesSession(exchange) ||
-    (isLoginForm(exchange.request) &&
-      (!hasCookies || SESSION.test(textOf(exchange.request.headers["cookie"]))));
+  const { mayLogIn, logsInLater } = loginTestsOf(exchanges, credentials);
   const loggedOut = new Set<Account | undefined>();
   // An account that uses Basic auth keeps its recorded credentials, since that header cannot be built from
   // generated ones.
   const inBasic = new Set(exchanges.map(({ request }) => basicUserOf(request)));
   let current: Account | undefined;
 
-  const all = exchanges.map((exchange, at): Attributed => {
+  const all: Attributed[] = [];
+  function attributed(exchange: RecordedExchange, at: number): Attributed {
     const { request, reply } = exchange;
     const label = labelOf(request);
     const fields = credentials[at] as Account["fields"];
-    const names = [...fields].flatMap(([value, field]) => (field === "password" ? [] : value));
+    const names = namesIn(fields);
     const hasPassword = names.length < fields.size;
     const hasIssued = issued.size > 0 && valuesOf(request).some(({ text }) => issued.has(text));
     const tokens = tokensOf(request);
@@ -72,15 +71,6 @@ export function attribute(exchanges: readonly RecordedExchange[]): Attributed[] 
     const sender = carried ?? current;
     const known = accounts.find((each) => isNamedBy(request, names, each, signIns.get(each)));
     const isOpen = hasPassword && names.length > 0 && !isRead(request);
-    const logsInLater = (): boolean =>
-      credentials.some((later, then) => {
-        if (then <= at || ![...later.values()].includes("password") || !names.some((name) => later.has(name)))
-          return false;
-        const other = exchanges[then] as RecordedExchange;
-        return (
-          labelOf(other.request) !== label && (suggestsSignIn(labelOf(other.request)) || mayLogIn(other))
-        );
-      });
     // When a signed-in user sends `POST /tokens { name }` or `POST /devices/register { name }`, `name` is not
     // an account name.
     const namesAccount =
@@ -104,7 +94,7 @@ export function attribute(exchanges: readonly RecordedExchange[]): Attributed[] 
     else if (
       isOpen &&
       known === undefined &&
-      (logsInLater() || (current === undefined && /users?$|accounts?$|customers?$/i.test(label)))
+      (logsInLater(at) || (current === undefined && /users?$|accounts?$|customers?$/i.test(label)))
     )
       role = "sign-up";
     else if (
@@ -125,6 +115,24 @@ export function attribute(exchanges: readonly RecordedExchange[]): Attributed[] 
       !mayLeadToSession(exchanges.slice(at), names)
     )
       role = undefined;
+    const isVisitor = carried === undefined && all.some(({ hasSession }) => hasSession);
+    if (isVisitor && role !== "logout" && !loginLabels.has(label)) {
+      const logins = credentials.filter(
+        (later, then) =>
+          then > at &&
+          [...later].some(([key, field]) => field === "password" && fields.has(key)) &&
+          loginLabels.has(labelOf((exchanges[then] as RecordedExchange).request)),
+      );
+      // A form's page may start a session too.
+      const isForm = isRead(request) && [...(credentials[at + 1]?.values() ?? [])].includes("password");
+      const startsSession = !isForm && sessions.begins(exchange);
+      const joined = joinedBy({ request, role, fields, logins, startsSession }, all, accounts);
+      if (joined !== undefined) {
+        if (!accounts.includes(joined)) accounts.push(joined);
+        sessions.signIn(exchange, (current = joined));
+        return { ...exchange, account: joined, role: "join", issued };
+      }
+    }
     // The recording may lack a login's cookie, so also recognize the first login by its route name or its
     // redirect.
     const isLoginRoute =
@@ -144,17 +152,18 @@ export function attribute(exchanges: readonly RecordedExchange[]): Attributed[] 
     if (role === "logout") loggedOut.add(sender);
     const isCreation =
       role === "sign-up" &&
-      (carried !== undefined || (sender !== undefined && !suggestsSignUp(label))) &&
+      (carried !== undefined || (sender !== undefined && !isVisitor && !suggestsSignUp(label))) &&
       !loggedOut.has(sender) &&
       !signUpLabels.has(label) &&
       !(suggestsSignUp(label) && givesSession(exchange));
-    if (isCreation && !logsInLater()) role = undefined;
+    if (isCreation && (accounts.some(({ isLate }) => isLate) || !logsInLater(at))) role = undefined;
     if (role === undefined) noteRenewal(sessions, exchange, carried);
     if (role === undefined || role === "logout") return { ...exchange, account: sender, role, issued };
 
     const account = known ??
       (names.length === 0 ? current : undefined) ?? {
         signsUp: role === "sign-up" && !names.some((name) => inBasic.has(name)),
+        isLate: role === "login" && isSetEarlier(fields, all),
         fields: new Map(),
       };
     if (!accounts.includes(account)) accounts.push(account);
@@ -169,9 +178,39 @@ export function attribute(exchanges: readonly RecordedExchange[]): Attributed[] 
     current = account;
     loggedOut.delete(account);
     return { ...exchange, account, role, issued };
-  });
+  }
+  for (const [at, exchange] of exchanges.entries()) {
+    const tokens = tokensOf({ ...exchange.request, headers: credentialHeadersOf(exchange.request) });
+    const hasSession = sessions.ownerOf(tokens) !== undefined;
+    all.push({ ...attributed(exchange, at), hasSession });
+  }
   if (accounts.length === 0) return withAnonymousAccounts(all);
   return all.map((each) => ({ ...each, account: each.account ?? accounts[0] }));
+}
+
+function loginTestsOf(
+  exchanges: readonly RecordedExchange[],
+  credentials: Account["fields"][],
+): { mayLogIn: (exchange: RecordedExchange) => boolean; logsInLater: (at: number) => boolean } {
+  const hasCookies = exchanges.some(({ reply }) => Object.keys(reply?.parts.cookie ?? {}).length > 0);
+  // A login may show no new cookie: the service may keep the visitor's session, and Chrome omits cookies from
+  // exports.
+  const mayLogIn = (exchange: RecordedExchange): boolean =>
+    exchange.reply === undefined ||
+    givesSession(exchange) ||
+    (isLoginForm(exchange.request) &&
+      (!hasCookies || SESSION.test(textOf(exchange.request.headers["cookie"]))));
+  function logsInLater(at: number): boolean {
+    const label = labelOf((exchanges[at] as RecordedExchange).request);
+    const names = namesIn(credentials[at] as Account["fields"]);
+    return credentials.some((later, then) => {
+      if (then <= at || ![...later.values()].includes("password") || !names.some((name) => later.has(name)))
+        return false;
+      const other = exchanges[then] as RecordedExchange;
+      return labelOf(other.request) !== label && (suggestsSignIn(labelOf(other.request)) || mayLogIn(other));
+    });
+  }
+  return { mayLogIn, logsInLater };
 }
 
 /** Gives each session an account, and so its own cookies, if the recording has several and no sign-in. */

@@ -3,6 +3,7 @@
  * also tested itself.
  */
 import { type Draft, renamed, withMadeUpAccount } from "./draft.ts";
+import { credentialHeadersOf } from "./offers.ts";
 import { placeholdersIn, sourcesOf } from "./script.ts";
 
 /**
@@ -16,9 +17,14 @@ export function withCreationsApart(given: readonly Draft[]): Draft[] {
     const at = drafts.findIndex(({ step }) => step.name === name);
     const creation = drafts[at] as Draft;
     const needed = new Set(sourcesOf(creation.step));
+    // The request that gave the session is in the sign-in anyway, and may work only once.
+    const ofSession = new Set(
+      drafts.flatMap(({ step }) => sourcesOf({ headers: credentialHeadersOf(step) })),
+    );
     const sources: Draft[] = [];
     for (const draft of drafts.slice(0, at).toReversed()) {
       if (!needed.has(draft.step.name) || draft.role !== undefined || draft.step.isSignIn) continue;
+      if (ofSession.has(draft.step.name)) continue;
       sources.unshift(draft);
       for (const source of sourcesOf(draft.step)) needed.add(source);
     }

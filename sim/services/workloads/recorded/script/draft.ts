@@ -5,6 +5,7 @@ import { type RecordedStep, withPlaceholders } from "./script.ts";
 export interface Draft {
   step: RecordedStep;
   readonly role: Attributed["role"];
+  readonly isLate: boolean;
   readonly setsCookie: boolean;
   readonly reply: Attributed["reply"];
 }

@@ -4,7 +4,7 @@
  */
 import { secrecyOf, SECRECY } from "../../../../engine/text/secret-names.ts";
 import { CSRF } from "../../login-visit.ts";
-import { type Id, isId, plainName, stemOf } from "../../openapi/json.ts";
+import { filterFields, type Id, isId, plainName, stemOf } from "../../openapi/json.ts";
 import { type HttpRequest, isGenerated, isRead, labelOf, type Place } from "../http-request.ts";
 import type { Parts } from "../response-parts.ts";
 import { isNested, type Link, type RecordedStep } from "./script.ts";
@@ -87,6 +87,9 @@ export const holderOf = (names: readonly string[]): string[] =>
 
 export const isCredentialName = (name: string): boolean =>
   CSRF.test(name) || secrecyOf(name) === SECRECY.always;
+
+export const credentialHeadersOf = ({ headers }: HttpRequest): HttpRequest["headers"] =>
+  filterFields(headers, (_, name) => isCredentialName(name) && !CSRF.test(name));
 
 /**
  * Lists a response's reusable values. Skips keys that look generated, since a placeholder needs stable field

@@ -78,6 +78,12 @@ export class Sessions<Owner> {
     );
   }
 
+  /** Whether the response issues a new credential that some request carries. */
+  begins({ reply }: RecordedExchange): boolean {
+    const values = longValuesOf([reply?.parts.body, reply?.parts.cookie]);
+    return values.some((value) => this.credentials.has(value) && !this.owners.has(value));
+  }
+
   /** Gives known tokens to another user, who has logged in without getting new ones. */
   handOver(tokens: readonly string[], owner: Owner): void {
     for (const token of tokens) if (this.owners.has(token)) this.owners.set(token, owner);

@@ -44,12 +44,19 @@ export function publicMediaTypes(header: string, isPublic: (text: string) => boo
 
 /** @param cookies the names of the cookies that earlier responses have set */
 export function headersOf(
-  { request, reply, account }: Attributed,
+  { request, reply, account, role }: Attributed,
   cookies: ReadonlySet<string>,
   isOffered: (text: string) => boolean,
 ): Fields {
   const { accept, "content-type": type, cookie, origin, ...others } = request.headers;
   const headers = filterFields(others, (_, name) => !DROPPED_PREFIX.test(name) && !DROPPED_HEADERS.has(name));
+  // An acceptance works only once, so a login must not need its token.
+  if (
+    role === "login" &&
+    account?.isLate === true &&
+    isOffered(textOf(others["authorization"]).replace(/^\w+ /, ""))
+  )
+    delete headers["authorization"];
   if (accept !== undefined && !isLikeDefault(textOf(accept), reply)) headers["accept"] = accept;
   // Bodies are sent as UTF-8, whatever they were recorded in.
   const media = textOf(type).replace(/; *charset=[^;]*/i, "");

@@ -15,7 +15,7 @@ import { type Draft, renamed, withMadeUpAccount } from "./draft.ts";
 import { withoutSuperseded } from "./earlier-sessions.ts";
 import { expectedOf } from "./expected-answer.ts";
 import { valuesOf } from "./inner-values.ts";
-import { isCredentialName } from "./offers.ts";
+import { credentialHeadersOf, isCredentialName } from "./offers.ts";
 import { PrivateValues } from "./private-values.ts";
 import type { Sources } from "./project-sources.ts";
 import { asRejected, withRejectedWrites } from "./rejected-writes.ts";
@@ -96,11 +96,12 @@ export function toScript(
       ...expectedOf(exchange, exchange.role === "login" || exchange.role === "sign-up", mayStay),
     },
     role: exchange.role,
+    isLate: exchange.account?.isLate === true,
     reply: exchange.reply,
     setsCookie: exchange.reply === undefined || Object.keys(exchange.reply.parts.cookie ?? {}).length > 0,
   }));
   drafts = withCreationsApart(drafts);
-  markSignIn(drafts.filter(({ step }) => step.onlyIfStored !== true));
+  markSignIn(drafts.filter(({ step, isLate }) => step.onlyIfStored !== true && !isLate));
   mergeAccounts(drafts);
   drafts = withoutRepeatedSignIn(drafts);
   const harmful = drafts.filter((each) => !each.step.isSignIn && endsSession(each, drafts));
@@ -283,10 +284,7 @@ function markSignIn(drafts: readonly Draft[]): void {
         mark(own[1]);
       mark(draft);
     }
-    const headers = Object.entries(step.headers).filter(
-      ([name]) => isCredentialName(name) && !CSRF.test(name),
-    );
-    for (const name of sourcesOf({ headers: Object.fromEntries(headers) })) {
+    for (const name of sourcesOf({ headers: credentialHeadersOf(step) })) {
       const source = byName.get(name);
       if (source !== undefined && sourcesOf(source.step).every((each) => byName.get(each)?.step.isSignIn))
         mark(source);
@@ -309,7 +307,7 @@ function mergeAccounts(drafts: readonly Draft[]): void {
     ),
   );
   const groups: { readonly form: string; readonly accounts: string[] }[] = [];
-  for (const { step } of drafts.filter(({ role }) => role === "sign-up")) {
+  for (const { step } of drafts.filter(({ role, isLate }) => role === "sign-up" && !isLate)) {
     // Merge accounts only if their sign-ups have the same fields and constants, since a role, for example,
     // makes them differ.
     const form = formOf({ ...step, account: "", headers: {} });
@@ -343,10 +341,11 @@ function withoutRepeatedSignIn(drafts: readonly Draft[]): Draft[] {
   });
 }
 
-function endsSession({ step, role }: Draft, drafts: readonly Draft[]): boolean {
+function endsSession({ step, role, isLate }: Draft, drafts: readonly Draft[]): boolean {
   if (role === "logout") return true;
   const label = labelOf(step);
-  if (isRead(step) || !drafts.some((each) => each.step.isSignIn && each.step.account === step.account))
+  if (isRead(step) || role !== undefined) return false;
+  if (!isLate && !drafts.some((each) => each.step.isSignIn && each.step.account === step.account))
     return false;
   const isOwn = (name: string): boolean =>
     drafts.some(

@@ -112,7 +112,7 @@ export class StepWriter {
   /** Converts one exchange to a step. Must be called for each exchange in recorded order. */
   stepOf(exchange: Attributed, name: string): RecordedStep {
     const { request, reply, account, role } = exchange;
-    const isSignIn = role === "sign-up" || role === "login";
+    const isSignIn = (role === "sign-up" || role === "login") && account?.isLate !== true;
     const variables = new Map(this.variables);
     const replaced = new Set<string>();
     const chosen = new Set<string>();
