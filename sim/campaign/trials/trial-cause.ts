@@ -1,10 +1,7 @@
 /**
  * Formats the cause of a finding as the violated rule followed by all damaged fields, such as
- * `lost-update: accounts.balance, accounts.note`. Users can copy this text, and it identifies the finding in
- * baselines, `accept`, SARIF reports and grouping.
- *
- * Causes are compared field by field, so damage to another column counts as a new finding, and a partial fix
- * does not.
+ * `lost-update: accounts.balance, accounts.note`. Together with the routes, this text identifies the finding
+ * in baselines and `accept`.
  */
 
 export function causeText(rule: string, places: readonly string[]): string {
@@ -13,6 +10,12 @@ export function causeText(rule: string, places: readonly string[]): string {
 
 /** Whether the text is a cause, as opposed to the name of a route, a request pair or a job. */
 export const isCauseText = (text: string): boolean => text.includes(": ");
+
+/** Separates the cause from the routes in an `accept` entry. */
+export const ON_ROUTES = " @ ";
+
+export const acceptEntry = (cause: string, routes: readonly string[]): string =>
+  cause + ON_ROUTES + routes.join(", ");
 
 /** Splits a cause into one cause per damaged field. */
 export function splitCause(cause: string): string[] {

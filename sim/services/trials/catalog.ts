@@ -1,6 +1,6 @@
 /** Starts a system, finds the requests that it accepts, and lists the test cases of each search. */
 import { firstGap } from "../../engine/contract/account.ts";
-import { isCauseText } from "../../campaign/trials/trial-cause.ts";
+import { isCauseText, ON_ROUTES } from "../../campaign/trials/trial-cause.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import {
   PARTIAL_FAILURES,
@@ -239,6 +239,8 @@ function settingNotes(
   const isKnown = (entry: string): boolean => isAmong(names, entry);
   const isStart = (entry: string): boolean =>
     ["start", "away", "cold"].includes(listed[names.indexOf(entry)]?.pair.fault?.kind ?? "");
+  const isBroad = (entry: string): boolean =>
+    isCauseText(entry) ? !entry.includes(ON_ROUTES) : isKnown(entry) && !isStart(entry);
   return [
     ...noteOf(
       "accepted by the machine file, so never reported",
@@ -246,7 +248,7 @@ function settingNotes(
     ),
     ...noteOf(
       `too broad in ${field}.accept, since new bugs are hidden too (remove the entry, and accept the causes that its findings print)`,
-      scenario === SCALE_OUT ? [] : accept.filter((entry) => isKnown(entry) && !isStart(entry)),
+      scenario === SCALE_OUT ? [] : accept.filter(isBroad),
     ),
     ...noteOf(
       `in ${field}.accept, but nothing that the search tests has this name`,

@@ -5,10 +5,17 @@
 import type { FaultCount, RaceCount } from "../../campaign/trials/count-schemas.ts";
 import type { SourceLine } from "../../engine/contract/call.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
-import { isCauseText, isCoveredBy } from "../../campaign/trials/trial-cause.ts";
+import {
+  acceptEntry,
+  isCauseText,
+  isCoveredBy,
+  ON_ROUTES,
+  splitCause,
+} from "../../campaign/trials/trial-cause.ts";
 import { ADVICE, type TrialFault, type TrialPair, type SuspectTrial } from "../../campaign/trials/trials.ts";
 import type { Data } from "../../engine/contract/history.ts";
 import { ruleNotes } from "./rule-reference.ts";
+import { isSamePair } from "./settings.ts";
 
 export interface PairResult {
   /** The number of interleavings or faults that were checked. */
@@ -87,6 +94,27 @@ export type TryPair = (pair: TrialPair, confirms: boolean) => Promise<TriedPair>
 export const UNTESTED: TriedPair = { orderCount: 0, isUntested: true, suspect: null };
 
 /**
+ * Whether an `accept` entry names exactly this cause, and lists this route. Damage to fewer columns, or on
+ * another route, may come from another bug. Entries of earlier versions list no routes, and apply to all.
+ */
+export function accepts(entry: string, cause: string, route: string): boolean {
+  const at = entry.lastIndexOf(ON_ROUTES);
+  const isCause = (text: string): boolean =>
+    isCoveredBy([text], cause) && splitCause(text).length === splitCause(cause).length;
+  const routes = entry.slice(at + ON_ROUTES.length);
+  const isListed = [routes, ...routes.split(",")].some((each) => isSamePair(each, route));
+  return isCause(entry) || (at >= 0 && isCause(entry.slice(0, at)) && isListed);
+}
+
+/** Adds the route to the `accept` entry that a finding's notes suggest. */
+export function withRouteInEntry(finding: TrialFinding, route: string): TrialFinding {
+  const { cause = "", notes } = finding;
+  if (!isCauseText(cause)) return finding;
+  const entry = JSON.stringify(acceptEntry(cause, [route]));
+  return { ...finding, notes: notes.map((note) => note.replace(JSON.stringify(cause), () => entry)) };
+}
+
+/**
  * Removes the findings that the user has listed under `accept`. Returns null if none remains.
  * @param confirms false before confirmation, when a suspected failure is kept because confirming it may find
  * further causes
@@ -94,13 +122,14 @@ export const UNTESTED: TriedPair = { orderCount: 0, isUntested: true, suspect: n
 export function withoutAccepted(
   tried: TriedPair,
   accept: readonly string[],
+  route: string,
   confirms: boolean,
 ): TriedPair | null {
   const { suspect, others } = tried;
   if (suspect === null || !accept.some(isCauseText) || (!confirms && suspect.warning === undefined))
     return tried;
   const [first, ...rest] = [suspect.describe(), ...(others?.() ?? [])].filter(
-    ({ cause }) => cause === undefined || !isCoveredBy(accept, cause),
+    ({ cause }) => cause === undefined || !accept.some((entry) => accepts(entry, cause, route)),
   );
   return first === undefined
     ? null

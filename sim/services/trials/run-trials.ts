@@ -20,6 +20,7 @@ import {
   type TrialFinding,
   type TriedPair,
   withoutAccepted,
+  withRouteInEntry,
   type PairResult,
   type TryPair,
 } from "./results.ts";
@@ -87,7 +88,7 @@ export async function runTrials(
     const isPairAccepted = accept.some((each) => isSamePair(each, name));
     const confirms = trials.isSearch !== true && !isPairAccepted;
     const tried = await tryOne(pair, confirms);
-    const unaccepted = isPairAccepted ? null : withoutAccepted(tried, accept, confirms);
+    const unaccepted = isPairAccepted ? null : withoutAccepted(tried, accept, name, confirms);
     const isAccepted = unaccepted === null;
     const { suspect, others, ...result } = unaccepted ?? tried;
     const { warning } = suspect ?? {};
@@ -105,16 +106,17 @@ export async function runTrials(
     const test = pair.before[0] && site.tests?.testOf(requestOf(pair.before[0]).input);
     const report = (finding: TrialFinding): number =>
       found.push(test ? { ...finding, notes: [`From the test: ${test}`, ...finding.notes] } : finding);
+    const suggesting = (finding: TrialFinding): TrialFinding => withRouteInEntry(finding, name);
     const { warningCause: cause } = result;
     if (trials.isSearch === true && isReported && cause !== undefined && !described.has(cause)) {
       described.add(cause);
-      const { evidence: _evidence, ...finding } = suspect.describe();
+      const { evidence: _evidence, ...finding } = suggesting(suspect.describe());
       report({ ...finding, invariant: warningName, summary: warning ?? finding.summary, cause });
     }
     if (afterPair?.(pairs.at(-1) as PairResult) === false) break;
     if (result.isUntested === true && confirms) found.push(untestedFinding(pair, name, checks[0]));
     if (!isReported || !confirms) continue;
-    const { evidence, ...finding } = suspect.describe();
+    const { evidence, ...finding } = suggesting(suspect.describe());
     if (evidence !== undefined) pairs.push({ ...(pairs.pop() as PairResult), evidence });
     if (warning !== undefined) {
       const invariant = result.isUnconfirmed === true ? unconfirmed : warningName;
@@ -122,7 +124,10 @@ export async function runTrials(
       continue;
     }
     const advice = `To make this finding fail the run, add to your .sim.ts file: checks: { "${finding.invariant}": "fail" }.`;
-    for (const each of [finding, ...(others?.() ?? []).map((other) => without(other, "evidence"))]) {
+    for (const each of [
+      finding,
+      ...(others?.() ?? []).map((other) => without(suggesting(other), "evidence")),
+    ]) {
       const notes = plan.invariants.includes(each.invariant) ? each.notes : [...each.notes, advice];
       report({ ...each, notes, route: name, ...(pair.suspect && { suspect: pair.suspect }) });
     }

@@ -5,8 +5,8 @@ import type { CheckLevels } from "../calls/checks/check-levels.ts";
 
 export interface RaceSettings {
   /**
-   * Known causes not to report, as findings print them: `"lost-update: posts.likes"`. A request pair such as
-   * `"POST /likes"` or `"DELETE /posts/{id} + POST /likes"` accepts all of its races.
+   * Known causes not to report, as findings print them: `"lost-update: posts.likes @ POST /likes"`. A request
+   * pair alone, such as `"DELETE /posts/{id} + POST /likes"`, accepts all of its races.
    */
   readonly accept?: readonly string[];
   /** Tables, collections or key patterns whose content is not compared. */

@@ -1,6 +1,7 @@
 /** The causes that searches give their findings, and how `accept` matches them. */
 import { expect, test } from "vitest";
 import { warningOf } from "../../../sim/services/search/run-pairs.ts";
+import { accepts } from "../../../sim/services/trials/results.ts";
 import { listing, type Routes, search, SETUP } from "./scripted-site.ts";
 
 /** Reads a row, and writes it back with larger values in these columns. */
@@ -31,10 +32,27 @@ test.each([
   [["lost-update: a.m"], ["lost-update: a.m, a.n"]],
   [["orphan: a.m, a.n"], ["lost-update: a.m, a.n"]],
   [["lost-update: a.n,a.m"], []],
-  [["lost-update: a.m", "lost-update: a.n"], []],
+  [["lost-update: a.m", "lost-update: a.n"], ["lost-update: a.m, a.n"]],
+  [["lost-update: a.m, a.n @ POST /a"], []],
   [["POST /a"], []],
 ])("with the accept list %j, a lost update of two columns is reported as %j", async (accept, expected) => {
   expect(await causesOf({ ...seeded, "POST /a": increment("m", "n") }, accept)).toEqual(expected);
+});
+
+test.each([
+  ["lost-update: a.m, a.n", "lost-update: a.n", "POST /b", false],
+  ["lost-update: a.m, a.n @ POST /a", "lost-update: a.n", "POST /a", false],
+  ["lost-update: a.n @ POST /a", "lost-update: a.n", "POST /b", false],
+  ["lost-update: a.n @ POST /a + POST /b", "lost-update: a.n", "POST /b", false],
+  ["lost-update: a.n @ POST /a, PUT /b/:id + POST /a", "lost-update: a.n", "POST /a + PUT /b/{id}", true],
+  ["stored-twice after a redelivery: a @ POST /a", "stored-twice after a kill: a", "POST /a", true],
+])("the entry %j accepts %j on %s: %s", (entry, cause, route, expected) => {
+  expect(accepts(entry, cause, route)).toBe(expected);
+});
+
+test("a finding suggests an entry with its route", async () => {
+  const { findings } = await search("races", { ...seeded, "POST /a": increment("n") });
+  expect(String(findings[0]?.notes)).toContain('accept: ["lost-update: a.n @ POST /a"]');
 });
 
 test("suppressing a partial-write finding caused by a kill does not suppress the same one caused by a failed call", async () => {

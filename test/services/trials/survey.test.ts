@@ -316,7 +316,7 @@ describe("the list of requests that a search will test", () => {
       "POST /c": () => Promise.resolve({ error: "no" }),
       "POST /d": listing(),
     };
-    const settings = { partialFailures: { accept: ["POST /a", "POST /z"] } };
+    const settings = { partialFailures: { accept: ["POST /a", "POST /z", "x: a", "x: a @ POST /d"] } };
     const { skipped, notes } = await catalogOf("partial-failures", routes, { settings });
     expect(skipped).toEqual([
       { request: "POST /b", why: "never accepted (HTTP 403)" },
@@ -328,8 +328,8 @@ describe("the list of requests that a search will test", () => {
         /^never accepted.*body.*\/c/,
         /^no faults are injected.*have no effect.*: POST \/d$/,
         /^these routes were not recognized as webhooks.*partialFailures.webhooks.*: POST \/a$/,
-        /^accepted by.*: POST \/a$/,
-        /^too broad in partialFailures.accept.*: POST \/a$/,
+        /^accepted by.*: POST \/a, x: a, x: a @ POST \/d$/,
+        /^too broad in partialFailures.accept.*: POST \/a, x: a$/,
         /has this name: POST \/z$/,
       ].map((pattern): unknown => expect.stringMatching(pattern)),
     );

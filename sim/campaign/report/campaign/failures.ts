@@ -17,7 +17,7 @@ import type { Page } from "../text/page.ts";
 import { count, counted } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
 import { INDENT, indented, innerPage, paragraph, wrap } from "../text/wrap.ts";
-import { groupComparisons, groupHeading, groupNotes, groupOthers } from "./group-text.ts";
+import { acceptList, groupComparisons, groupHeading, groupNotes, groupOthers } from "./group-text.ts";
 
 export type ReplayCommand = (finding: Finding) => string;
 
@@ -52,7 +52,7 @@ export function renderFailures(
     const same = failures.filter((group) => isSameBug(finding, group));
     const saved = printed.includes(finding) ? same.find((group) => group.finding.savedPlan) : undefined;
     return [
-      ...laterLines(finding, same, page),
+      ...laterLines(finding, same, page, finding === shown[0]),
       ...(saved ? [`To replay the ${bugName(finding)}: ${replayCommand(saved.finding)}`] : []),
     ];
   });
@@ -102,9 +102,9 @@ const AFTER_FAULT = /(?<=^\S+) after [^:]+/;
 
 /**
  * Lists the other routes, faults and checks that show a printed finding's bug, and how it compares with the
- * base commit.
+ * base commit. @param isFirst only the first finding of a report says how to accept it
  */
-function laterLines(finding: Finding, same: readonly FindingGroup[], page: Page): string[] {
+function laterLines(finding: Finding, same: readonly FindingGroup[], page: Page, isFirst: boolean): string[] {
   const findings = same.flatMap((group) => group.findings);
   const faultOf = (each: Finding): string[] => AFTER_FAULT.exec(trialCauseOf(each) ?? "")?.slice(0, 1) ?? [];
   const checks = findings.map(({ name }) => name);
@@ -118,6 +118,7 @@ function laterLines(finding: Finding, same: readonly FindingGroup[], page: Page)
     ...also("affects", routeNames(findings), finding.violation?.route),
     ...also("occurs", findings.flatMap(faultOf), faultOf(finding)[0], tally),
     ...also("violates the check", checks, finding.name),
+    ...(isFirst ? acceptList(findings) : []).map((list) => `needs these accept entries: ${list}`),
     ...same.flatMap(groupComparisons).map((text) => `in ${text}`),
   ].flatMap((text) => wrap(visible(`The ${bugName(finding)} ${text}`), page.width));
 }

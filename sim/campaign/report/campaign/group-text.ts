@@ -1,5 +1,8 @@
-import { sumOf } from "../../../engine/kernel/collections.ts";
+import { groupBy, sumOf } from "../../../engine/kernel/collections.ts";
 import { routeNames } from "../../search/failure-extent.ts";
+import { trialCauseOf } from "../../search/finding-causes.ts";
+import { acceptEntry, isCauseText } from "../../trials/trial-cause.ts";
+import { SCALE_OUT } from "../../trials/trials.ts";
 import type { FindingGroup } from "../../search/finding-groups.ts";
 import type { Finding } from "../../search/findings.ts";
 import { subjectName, subjectTitle } from "../../../engine/contract/subject.ts";
@@ -72,7 +75,19 @@ export function groupNotes(group: FindingGroup): string[] {
   const places = Object.entries({ scenarios: placesOf(findings).scenarios, routes: routeNames(findings) })
     .filter(([, names]) => names.length > 1)
     .map(([title, names]) => `${title}: ${names.join(", ")}`);
-  return [...places, ...groupComparisons(group).slice(0, COMPARISONS_SHOWN)];
+  const entries = acceptList(findings).map((list) => `accept entries: ${list}`);
+  return [...places, ...entries, ...groupComparisons(group).slice(0, COMPARISONS_SHOWN)];
+}
+
+/** The `accept` list for all these findings. Empty if the entry that a finding suggests is already enough. */
+export function acceptList(findings: readonly Finding[]): string[] {
+  const own = findings.filter(
+    (each) => each.routes && each.scenario !== SCALE_OUT && isCauseText(trialCauseOf(each) ?? ""),
+  );
+  const entries = [...groupBy(own, (each) => trialCauseOf(each) as string)].map(([cause, same]) =>
+    JSON.stringify(acceptEntry(cause, routeNames(same))),
+  );
+  return entries.length > 1 || routeNames(own).length > 1 ? [`[${entries.join(", ")}]`] : [];
 }
 
 const COMPARISONS_SHOWN = 5;
