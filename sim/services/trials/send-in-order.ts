@@ -2,6 +2,7 @@
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import type { HoldPoint } from "../../campaign/trials/trials.ts";
 import { holdKindOf, inSequence, type Order } from "./observation.ts";
+import { postponeJobs } from "./postponed-jobs.ts";
 import { type InFlight, QUIET_MS, type Requester } from "./requester.ts";
 import type { Site } from "./site.ts";
 
@@ -12,6 +13,8 @@ export interface Trial {
   readonly settleMs: number;
   /** The pause between the requests of a sequence. Default: `settleMs`. */
   readonly pauseMs?: number;
+  /** If set, the jobs of a sequence run after its requests. See `postponeJobs`. */
+  readonly turnMs?: number;
   /**
    * Waits for the next clock second after the setup or after now, since tokens signed in one second may be
    * identical.
@@ -62,7 +65,7 @@ async function waitForPausedWork(site: Site, { request, startUs, holdMs }: Pause
 export async function sendInOrder(
   site: Site,
   requester: Requester,
-  { requests, order, isApart, settleMs, pauseMs = settleMs, endsAtRefusal, followUp }: Trial,
+  { requests, order, isApart, settleMs, pauseMs = settleMs, turnMs, endsAtRefusal, followUp }: Trial,
 ) {
   const open: (InFlight | undefined)[] = requests.map(() => undefined);
   const send = (index: number): InFlight =>
@@ -71,6 +74,10 @@ export async function sendInOrder(
       index === 0 ? "A" : "B",
       isApart === true ? index : 0,
     ));
+  if (order.kind === "sequence" && turnMs !== undefined) {
+    const sends = order.requests.map((index) => () => send(index));
+    return { open, ...(await postponeJobs(site, requester, turnMs, sends)) };
+  }
   let isAsOrdered = true;
   let release: (() => void) | undefined;
   let pause: Pause | undefined;

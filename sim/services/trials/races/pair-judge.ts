@@ -5,6 +5,7 @@
 import { isDistinctive } from "../aliases.ts";
 import { answersOf, inSequence, type Observation, statusesOf } from "../observation.ts";
 import { type Outcome, valuesIn, withReadsAsState } from "../outcome.ts";
+import { isBatch, turnMsOf } from "../postponed-jobs.ts";
 import type { TrialContext } from "../trial-context.ts";
 import type { Controls, LimitCounts } from "./controls.ts";
 import { type Difference, differencesOf, placeOf, placesIn } from "./differences.ts";
@@ -87,6 +88,8 @@ export class PairJudge {
   private readonly unexplained = new Set<string>();
   /** The races that showed the same damage with a longer pause, which counts as one of their reruns. */
   private readonly repeatedOnce = new Set<Observation>();
+  /** The runs with postponed jobs that have explained a race. */
+  private readonly batches = new Set<Observation>();
 
   constructor(context: TrialContext, runs: PairRuns) {
     this.context = context;
@@ -121,7 +124,7 @@ export class PairJudge {
   }
 
   private async losesAmount(race: Observation): Promise<boolean> {
-    const orders = ordersFor(race, this.runs.sequences);
+    const orders = [...ordersFor(race, this.runs.sequences), ...this.batches];
     const lost = await this.amounts.lostIn(this.context.variation.outcomeOf(race), orders);
     this.lostAmounts.set(JSON.stringify(race.order), lost);
     return lost !== undefined;
@@ -265,6 +268,7 @@ export class PairJudge {
    */
   async judgeFully(race: Observation, sequences: Map<string, Observation>): Promise<Suspect | null> {
     const suspect = this.judge(race, sequences);
+    if (chanceNameOf(suspect) !== null && (await this.endsAsBatch(race, sequences))) return null;
     if (suspect?.verdict.kind !== "duplicate-value" || sequences.has(IN_ONE_SECOND)) return suspect;
     const timing = {
       pauseMs: Math.min(SHORT_PAUSE_MS, this.runs.pair.settleMs),
@@ -272,6 +276,20 @@ export class PairJudge {
     } as const;
     sequences.set(IN_ONE_SECOND, await this.runs.observe(inSequence(0, 1), timing));
     return this.judge(race, sequences);
+  }
+
+  private async endsAsBatch(race: Observation, sequences: Map<string, Observation>): Promise<boolean> {
+    const outcomeOf = (seen: Observation): Outcome => this.random.outcomeOf(this.keys.applyTo(seen));
+    for (const usual of race.order.kind === "overlap" ? ordersFor(race, sequences) : []) {
+      const [name, turnMs] = [JSON.stringify(usual.order), turnMsOf(usual, this.runs.pair.settleMs)];
+      if (turnMs === null) continue;
+      const seen = sequences.get(name) ?? (await this.runs.observe(usual.order, { turnMs }));
+      sequences.set(name, seen);
+      if (!isBatch(outcomeOf(race), outcomeOf(seen), outcomeOf(usual))) continue;
+      this.batches.add(seen);
+      return true;
+    }
+    return false;
   }
 
   /**

@@ -28,7 +28,9 @@ interface Control {
 /** The results of sequential orders, shared between pairs and keyed by everything that they depend on. */
 export type SharedControls = Map<string, Control>;
 
-interface Timing extends Partial<Pick<Trial, "settleMs" | "pauseMs" | "inSecondAfter" | "followUp">> {
+interface Timing extends Partial<
+  Pick<Trial, "settleMs" | "pauseMs" | "turnMs" | "inSecondAfter" | "followUp">
+> {
   /** Whether to record the source line of each call, which is several times slower. */
   readonly hasSources?: boolean;
   /** Whether to open two connections first. Default: true if the second request starts at a time offset. */
