@@ -87,6 +87,8 @@ const KNOWN: Readonly<Record<string, string>> = {
   "sim/services/nodejs/program/module-code.ts texts": "by the path, in a project that no run changes",
   "sim/services/nodejs/program/module-code.ts ofProject": "as above",
   "sim/services/nodejs/program/resolve/packages.ts packages": "as above",
+  "sim/services/nodejs/program/resolve/module-files.ts kinds": "as above",
+  "sim/services/nodejs/program/resolve/module-files.ts realPaths": "as above",
   "sim/services/nodejs/program/resolve/tsconfig.ts reads": "as above",
   "sim/services/nodejs/program/resolve/tsconfig.ts byFile": "as above",
   "sim/services/nodejs/program/transform/runtime-types.ts declarations": "as above",

@@ -34,9 +34,11 @@ const BYTES_MAX = 2 ** 30;
 const ENTRY_BYTES_MAX = BYTES_MAX / 4;
 /**
  * Eviction scans all entries, so it runs only after writing an entry of at least this size, and after one in
- * 256 smaller ones.
+ * 256 smaller ones. A thread scans again only after it has written `RESCAN_BYTES`.
  */
 const LARGE_BYTES = 2 ** 20;
+const RESCAN_BYTES = BYTES_MAX / 32;
+let unscannedBytes = RESCAN_BYTES;
 const BLOCK_BYTES = 4096;
 const CHECKSUM_BYTES = 32;
 
@@ -151,7 +153,11 @@ export function writeEntry(key: EntryKey, value: unknown, options: EntryOptions 
     const path = put(folder, name, Buffer.concat([checksumOf(name, bytes), bytes]));
     if (path === undefined || folder === temporaryFolder()) return path;
     rmSync(join(temporaryFolder(), name), { force: true });
-    if (bytes.length >= LARGE_BYTES || name.endsWith("00")) removeOldest(folder, BYTES_MAX);
+    unscannedBytes += bytes.length;
+    if (unscannedBytes >= RESCAN_BYTES && (bytes.length >= LARGE_BYTES || name.endsWith("00"))) {
+      unscannedBytes = 0;
+      removeOldest(folder, BYTES_MAX);
+    }
     return path;
   });
 }

@@ -5,6 +5,7 @@
 import { type Entry, type FileTree, GONE } from "../../../../engine/world/disks/file-tree.ts";
 import { ProjectFile } from "../../files/project-files.ts";
 import { noteRead, readInputText, realInputPath, statInput } from "../../files/inputs.ts";
+import { memoized } from "../../../../engine/kernel/collections.ts";
 import { tryOr } from "../../../../engine/kernel/try-or.ts";
 
 export interface ModuleFiles {
@@ -17,13 +18,22 @@ export interface ModuleFiles {
   realPath(path: string): string;
 }
 
+/** The files and folders found in installed packages, which many modules look up again. */
+const kinds = new Map<string, "file" | "folder">();
+const realPaths = new Map<string, string>();
+
+const isOfPackages = (path: string): boolean => path.includes("/node_modules");
+
 /** The host's files, which are assumed not to change while the simulator runs. */
 export const projectFiles: ModuleFiles = {
   isChanged: () => false,
   kindOf(path) {
-    const found = tryOr(() => statInput(path), undefined);
-    if (found === undefined) return null;
-    return found.isDirectory() ? "folder" : "file";
+    const known = kinds.get(path);
+    const found = known === undefined ? tryOr(() => statInput(path), undefined) : undefined;
+    if (found === undefined) return known ?? null;
+    const kind = found.isDirectory() ? "folder" : "file";
+    if (isOfPackages(path)) kinds.set(path, kind);
+    return kind;
   },
   read(path) {
     noteRead(path);
@@ -31,7 +41,8 @@ export const projectFiles: ModuleFiles = {
     // Normalize CRLF, because a program could see the line endings through `Function.prototype.toString`.
     return path.includes("/node_modules/") ? text : text.replaceAll("\r\n", "\n");
   },
-  realPath: realInputPath,
+  realPath: (path) =>
+    isOfPackages(path) ? memoized(realPaths, path, () => realInputPath(path)) : realInputPath(path),
 };
 
 /** The project's files, overlaid with whatever a simulated machine has written, moved or deleted. */
