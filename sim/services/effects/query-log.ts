@@ -6,6 +6,8 @@ export interface SeenQuery {
   /** The query text, including its parameter values. */
   readonly text: string;
   readonly tables: readonly string[];
+  /** The tables that the query tries to change, even if no row matches or it is rolled back. */
+  readonly written: readonly string[];
   readonly isInsert: boolean;
   /** The referenced table, if the query failed because a foreign key found no row there. */
   readonly missingIn?: string | undefined;
@@ -38,6 +40,7 @@ function queryOf({ request, answer }: LiveCall): SeenQuery[] {
         {
           text: `${summary} ${body}`,
           tables,
+          written: access.writes,
           isInsert: onlyAdds(request) || action?.write === "upsert",
           missingIn,
         },

@@ -127,6 +127,8 @@ export interface Outcome {
   readonly refusal?: { readonly status: number; readonly text: string };
   /** True if the request was accepted, but no change was observed. */
   readonly isWithoutEffect?: boolean;
+  /** True for a POST request that counts as a read. */
+  readonly isPostedRead?: boolean;
   /**
    * True for a write that succeeds only once per account, so runs with random faults send it while signing
    * in.

@@ -164,6 +164,8 @@ export interface RequestSource {
    * client machine.
    */
   readonly listeners?: readonly string[];
+  /** The operations that use POST, but were seen only to read. The survey checks that again. */
+  readonly postedReads?: ReadonlySet<string>;
   readonly styleCount: number;
   /**
    * For recordings: the states from which to search an operation, best first. Each state is given as the

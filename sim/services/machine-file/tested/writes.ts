@@ -75,6 +75,8 @@ export interface Inventory {
   readonly withoutEffect: readonly string[];
   /** The requests that were accepted without an effect. Unlike `withoutEffect`, it has no redirects. */
   readonly accepted?: readonly string[];
+  /** The POST requests that count as reads. */
+  readonly postedReads?: readonly string[];
 }
 
 export function inventoryOf(outcomes: readonly Outcome[]): Inventory {
@@ -89,6 +91,7 @@ export function inventoryOf(outcomes: readonly Outcome[]): Inventory {
     ...(sentAtSignIn.length > 0 && { sentAtSignIn }),
     working: labelsOf(outcomes.filter((each) => causeOf(each) === undefined)),
     accepted: labelsOf(outcomes.filter((each) => causeOf(each) === "no-effect")),
+    postedReads: labelsOf(outcomes.filter(({ isPostedRead }) => isPostedRead)),
     unsent: labelsOf(outcomes).filter((label) => !sent.has(label)),
     withoutEffect: labelsOf(writes.filter((each) => ["no-effect", "redirect"].includes(causeOf(each) ?? ""))),
   };

@@ -198,7 +198,9 @@ export async function loadRecorded(
     trials: {
       labels: new Map(steps.map((step) => [step.name, labelOf(step)])),
       createSource: () =>
-        Promise.resolve(createRecordedRequests(first.service, templates, login !== undefined)),
+        Promise.resolve(
+          createRecordedRequests(first.service, templates, login !== undefined, first.postedReads),
+        ),
       start: (client) => createTrialClient(first.service, templates, client),
     },
     planning: {

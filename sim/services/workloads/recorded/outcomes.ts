@@ -84,7 +84,9 @@ export function routeOutcomes(operations: Operations, baseline: Baseline): Outco
       return { ...outcomeOf(same[0], undefined, hasEffect), isWithoutEffect: true };
     const outcome = outcomeOf(same[0], failure, hasEffect);
     if (outcome.isWrite !== true || hasEffect) return outcome;
-    if (READ_WORDS.test(outcome.label) && same[0].method === "POST") return { ...outcome, isWrite: false };
+    const isSeenToRead = same.some(({ name }) => baseline.postedReads.has(name));
+    if (isSeenToRead || (READ_WORDS.test(outcome.label) && same[0].method === "POST"))
+      return { ...outcome, isWrite: false, isPostedRead: true };
     return outcome.refusal === undefined ? { ...outcome, isWithoutEffect: true } : outcome;
   });
 }
@@ -131,6 +133,10 @@ export function notesOn(operations: Operations, baseline: Baseline): string[] {
       routeOutcomes(operations, baseline).flatMap(({ label, isWithoutEffect }) =>
         isWithoutEffect ? label : [],
       ),
+    ),
+    ...noteOf(
+      "treated as reads, since they return records and try to change none",
+      labelsWhere(({ step }) => baseline.postedReads.has(step.name)),
     ),
     ...noteOf(
       "these requests work only while the ids of different tables are equal, so correct their links",

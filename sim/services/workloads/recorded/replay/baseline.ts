@@ -15,7 +15,7 @@ import { createNumberLinker } from "./link-numbers.ts";
 import { type Known, type Played, type Player } from "./player.ts";
 import { expectedResource, playAbout, readerOf } from "./resource-reads.ts";
 import { withFewerRecorded } from "./recorded-values.ts";
-import { seeEffects, WatchingPlayer } from "./see-effects.ts";
+import { postedReadsOf, seeEffects, WatchingPlayer } from "./see-effects.ts";
 import { findSetupWrites } from "./setup-writes.ts";
 import { isDeletion, isReady, linksTo, sourcesOf } from "./sources.ts";
 import { hasKeys, type Template } from "./template.ts";
@@ -40,6 +40,8 @@ export interface Baseline {
   readonly deleting: ReadonlySet<string>;
   /** The writes that were seen to have an effect. */
   readonly effective: ReadonlySet<string>;
+  /** The POST requests that were seen only to read. */
+  readonly postedReads: ReadonlySet<string>;
   /**
    * The labels of requests that got no response. Of consecutive ones, as during a restart, only the first is
    * listed.
@@ -181,6 +183,7 @@ export async function measureBaseline(
   return {
     service,
     effective,
+    postedReads: postedReadsOf(player, effective),
     behaviours,
     doubtfulLinks,
     unanswered: player.log.played.flatMap(({ reply, template }, at, all) =>

@@ -63,6 +63,7 @@ function adjustmentsOf(template: Template): Adjustment[] {
 export class Checkpoints implements RecordedSession {
   private readonly builder: RequestBuilder;
   private readonly templates: readonly Template[];
+  private readonly postedReads: ReadonlySet<string>;
   private byName = new Map<string, Checkpoint>();
   /**
    * The recorded requests that repeat an earlier one: writes, and reads of different rows. Set after the
@@ -73,8 +74,8 @@ export class Checkpoints implements RecordedSession {
   private readonly copies = new Map<string, PlanOperation | null>();
 
   /** @param templates in recorded order, excluding the sign-in and the logout */
-  constructor(builder: RequestBuilder, templates: readonly Template[]) {
-    [this.builder, this.templates] = [builder, templates];
+  constructor(builder: RequestBuilder, templates: readonly Template[], postedReads: ReadonlySet<string>) {
+    [this.builder, this.templates, this.postedReads] = [builder, templates, postedReads];
   }
 
   async replay(send: Replay, { keepsReads }: { readonly keepsReads: boolean }): Promise<SessionReplay> {
@@ -87,11 +88,12 @@ export class Checkpoints implements RecordedSession {
     let before: readonly PlanOperation[] = [];
     let [rowCount, missCount] = [0, 0];
     for (const template of templates) {
-      const { step, isRead, isRefused } = template;
+      const { step, isRefused } = template;
       const result = await this.replayOne(send, template, before);
       byName.set(step.name, { before, rowCount, result });
       const stores = (result?.effects.length ?? 0) > 0;
-      const isWrite = !isRead && !isReadOnlyPost(step) && !isMeantToFail(step) && !isSessionStep(template);
+      const isWrite =
+        this.isWrite(step.name) && !isReadOnlyPost(step) && !isMeantToFail(step) && !isSessionStep(template);
       if (isRefused !== true) missCount += Number(result === null) + Number(isWrite && !stores);
       const isNeeded = isWrite || stores || linked.has(template) || template.leadsToSession === true;
       if (result === null || !(keepsReads || isNeeded)) continue;
@@ -173,7 +175,8 @@ export class Checkpoints implements RecordedSession {
       const first = group[0].step.name;
       const [targets, conflicts] = [new Set<string>(), new Set([own])];
       for (const template of group) {
-        const { step, isRead } = template;
+        const { step } = template;
+        const isRead = !this.isWrite(step.name);
         if (!this.hasWorked(step.name) || isMeantToFail(step) || step.account === VISITOR) continue;
         if (isSessionStep(template)) continue;
         if (isRead && targets.has(targetOf(step))) continue;
@@ -210,7 +213,7 @@ export class Checkpoints implements RecordedSession {
   }
 
   isWrite(f: string): boolean {
-    return !this.templateOf(f).isRead;
+    return !this.templateOf(f).isRead && !this.postedReads.has(f);
   }
 
   accountsOf(f: string): string[] {

@@ -4,8 +4,10 @@
  */
 import { groupBy } from "../../../../engine/kernel/collections.ts";
 import { hasEffect, type SeenChange } from "../../../effects/has-effect.ts";
+import type { SeenQuery } from "../../../effects/query-log.ts";
 import { waitUntilListening } from "../../listening.ts";
 import { isReadOnlyPost } from "../http-request.ts";
+import { isIdOffer, offersOf } from "../script/offers.ts";
 import { type Known, type Played, Player } from "./player.ts";
 import { isDeletion, isReady, sourcesOf } from "./sources.ts";
 import type { Template } from "./template.ts";
@@ -22,10 +24,13 @@ const READS_MAX = 4;
 export class WatchingPlayer extends Player {
   /** The storage changes seen while each request was in flight. */
   readonly changes = new Map<Played, readonly SeenChange[]>();
+  readonly queries = new Map<Played, readonly SeenQuery[]>();
 
   override async play(...args: Parameters<Player["play"]>): Promise<Played> {
     const changes = this.user.client.watchChanges?.();
+    const queries = this.user.client.watchQueries?.();
     const played = await super.play(...args);
+    this.queries.set(played, queries?.() ?? []);
     this.changes.set(played, changes?.() ?? []);
     return played;
   }
@@ -112,6 +117,45 @@ export async function seeEffects(
       seen.add(template.step.name);
   return seen;
 }
+
+/**
+ * Finds the routes that use POST to read. Whenever such a route was sent, it queried a database, tried to
+ * change nothing there that reads do not change, and returned records. A write that finds nothing to change
+ * seldom does all three.
+ *
+ * @param effective the names of the steps that have an effect
+ * @returns the names of the routes' steps
+ */
+export function postedReadsOf(
+  { queries }: Pick<WatchingPlayer, "queries">,
+  effective: ReadonlySet<string>,
+): Set<string> {
+  const accepted = [...queries.keys()].filter(({ refusal }) => refusal === undefined);
+  const attemptsOf = (played: Played): SeenChange[] =>
+    (queries.get(played) ?? []).flatMap(({ written }) =>
+      written.map((target) => ({ place: target, target, isInDatabase: true })),
+    );
+  const ofReads = accepted.filter(({ template }) => template.isRead).map(attemptsOf);
+  const mayWrite = (played: Played): boolean =>
+    effective.has(played.template.step.name) || hasEffect(played.template.label, attemptsOf(played), ofReads);
+  const returnsRecords = (played: Played): boolean =>
+    (queries.get(played) ?? []).length > 0 &&
+    played.reply.status === 200 &&
+    (hasList(played.parts.body) ||
+      offersOf(played.template.step, { body: played.parts.body }).some(isIdOffer));
+  const posted = accepted.filter(
+    ({ template: { step, isRead } }) =>
+      step.method === "POST" && !isRead && !step.isSignIn && !step.isSignOut,
+  );
+  return new Set(
+    [...groupBy(posted, ({ template }) => template.label).values()]
+      .filter((same) => same.some(returnsRecords) && !same.some(mayWrite))
+      .flatMap((same) => same.map(({ template }) => template.step.name)),
+  );
+}
+
+const hasList = (value: unknown): boolean =>
+  Array.isArray(value) || Object.values(fieldsOf(value)).some(hasList);
 
 /** Whether this is a socket message with no arguments that gets a reply, such as a request for a list. */
 const isSocketQuery = ({ step: { method, body } }: Template): boolean =>

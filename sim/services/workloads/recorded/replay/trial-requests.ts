@@ -44,6 +44,7 @@ export function createRecordedRequests(
   learned: Service,
   ordinary: ReadonlyMap<string, Template>,
   hasLogin: boolean,
+  postedReads: ReadonlySet<string> = new Set(),
 ): RequestSource {
   const ordered = inRecordedOrder(learned);
   const until = firstSetupWrite(ordered);
@@ -60,6 +61,7 @@ export function createRecordedRequests(
         ? step.account !== VISITOR || isRead || isMeantToFail(step)
         : own.step.name === step.name;
     }),
+    postedReads,
   );
 
   return {
@@ -72,7 +74,7 @@ export function createRecordedRequests(
           (each) =>
             !others.includes(each) && !isSessionStep(each) && !(each.step.account === VISITOR && each.isRead),
         )
-        .sort((a, b) => Number(b.isRead) - Number(a.isRead));
+        .sort((a, b) => Number(session.isWrite(a.step.name)) - Number(session.isWrite(b.step.name)));
       return [...searched, ...others].map(({ step }) => step.name);
     },
     get repeats() {
@@ -81,6 +83,7 @@ export function createRecordedRequests(
     onlyForRaces: new Map(
       others.map(({ step }) => [step.name, isMeantToFail(step) ? (step.status as number) : null]),
     ),
+    postedReads,
     styleCount: STYLE_COUNT,
     withField(input, field) {
       const earlier = fieldsOf(input)["$set"] as Data | undefined;
