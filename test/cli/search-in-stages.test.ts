@@ -31,10 +31,8 @@ async function reported(early: Stage, late: Stage) {
   const whole = {
     jobs: [jobOf("late", "races", late.failure), jobOf("faults", "partial-failures", late.failure)],
   };
-  // A list of first pairs that no later catalog has.
-  const pairs = { slice: () => ({ map: () => ["other plan"] }) };
-  const job = { ...jobOf("early", "races"), trials: { scenario: "races", pairs } };
-  const first = { jobs: [job], whole: () => Promise.resolve(whole) } as unknown as PreparedCampaign;
+  const job = jobOf("early", "races");
+  const first = { jobs: [job], next: () => Promise.resolve(whole) } as unknown as PreparedCampaign;
   let { jobs } = first;
   function search(stage: PreparedCampaign, begun?: FinishedCampaign): Promise<FinishedCampaign> {
     jobs = stage.jobs;
@@ -42,7 +40,7 @@ async function reported(early: Stage, late: Stage) {
     const [violations, warnings] = [problemsOf(own.violations), problemsOf(own.warnings)];
     const tally = { ...emptyTally, violations, warnings, races: { pairs: own.pairs } };
     const report = { rows: [{ tally, isComplete: own.isComplete === true }], timings: { rows: [{}] } };
-    return Promise.resolve({ report, firstResults: begun ? undefined : [] } as unknown as FinishedCampaign);
+    return Promise.resolve({ report, goesOn: begun === undefined } as unknown as FinishedCampaign);
   }
   const ran = await searchInStages(first, startBudget(60_000), search, () => catchInterrupt(signals()));
   return [(ran.jobs ?? jobs).map(({ file }) => file).join(), ran.report.rows[0]?.tally.races?.pairs];
@@ -68,14 +66,14 @@ test("the first stage's search results are reported without an error if probing 
 
 test("SIGTERM between the stages stops the survey, and reports the first stage as interrupted", async () => {
   const source = signals();
-  const whole = (signal: AbortSignal): Promise<never> => {
+  const next = (signal: AbortSignal): Promise<never> => {
     source.emit("SIGTERM");
     return Promise.reject(signal.reason as Error);
   };
   const rows = [{ tally: { ...emptyTally, violations: problemsOf(["a"]) } }];
-  const early = { report: { rows, stoppedBy: "time" }, exitCode: null, firstResults: [] };
+  const early = { report: { rows, stoppedBy: "time" }, exitCode: null, goesOn: true };
   const ran = await searchInStages(
-    { jobs: [], whole } as unknown as PreparedCampaign,
+    { jobs: [], next } as unknown as PreparedCampaign,
     startBudget(),
     () => Promise.resolve(early as unknown as FinishedCampaign),
     () => catchInterrupt(source),

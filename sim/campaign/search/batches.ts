@@ -50,12 +50,16 @@ export const PAIRS_PER_RUN = 16;
 type Pairs = NonNullable<Job["trials"]>;
 
 /**
- * The size of the batch that begins with this pair. The likeliest pairs, which may be searched before the
- * others are listed, form their own batch. Later batches end at a multiple of `PAIRS_PER_RUN`, and have about
- * that many pairs that `--changed` does not skip.
+ * The size of the batch that begins with this pair. No batch goes beyond a stage, which may be searched
+ * before the next is listed. Otherwise batches end at a multiple of `PAIRS_PER_RUN`, and have about that many
+ * pairs that `--changed` does not skip.
  */
-export function pairsInBatch({ pairs, firstCount = 0 }: Pairs, first: number): number {
-  if (first <= firstCount) return firstCount - first + 1;
+export function pairsInBatch({ pairs, stages = [] }: Pairs, first: number): number {
+  const stage = stages.find(({ lastSeed }) => first <= lastSeed);
+  if (stage !== undefined) {
+    const before = stages[stages.indexOf(stage) - 1]?.lastSeed ?? 0;
+    return Math.min(stage.lastSeed - first + 1, PAIRS_PER_RUN - ((first - before - 1) % PAIRS_PER_RUN));
+  }
   const searched = pairs.filter(({ isUnchanged }) => isUnchanged !== true).length;
   const size = PAIRS_PER_RUN * Math.max(1, Math.round(pairs.length / Math.max(1, searched)));
   return size - ((first - 1) % size);

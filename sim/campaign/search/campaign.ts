@@ -35,8 +35,6 @@ export interface CampaignOptions {
   readonly schedule?: Schedule | undefined;
   /** The results of these jobs from earlier seeds, which are included in the report and the progress. */
   readonly earlier?: Pick<CampaignReport, "rows" | "timings"> | undefined;
-  /** The results of the first job's first batch, if that has run already. */
-  readonly done?: readonly SeedResults[] | undefined;
   /** Whether every violation is a failure, even if the policy does not guarantee the invariant. */
   readonly isStrict?: boolean | undefined;
   /**
@@ -286,10 +284,9 @@ class RunningCampaign {
    */
   private async runBatch(slot: number, batch: Batch, queue: Queue): Promise<readonly SeedResults[]> {
     const { executor, watchdog } = this;
-    const { jobs, seeds: campaign, known, done, isStrict = false, failuresMax = null } = this.options;
+    const { jobs, seeds: campaign, known, isStrict = false, failuresMax = null } = this.options;
     const job = jobs[batch.jobIndex] as Job;
     const { first, last } = batch.seeds;
-    if (done !== undefined && batch.jobIndex === 0 && first === 1) return done;
     const generations = queue.generationsOf(batch);
     try {
       const task = {

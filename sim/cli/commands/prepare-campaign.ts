@@ -59,8 +59,8 @@ export interface UsualJobs {
    * so, no request may be skipped to save time.
    */
   readonly needsAllPairs?: boolean;
-  /** Whether to search the likeliest races before the others are listed. */
-  readonly triesFirstPairs?: boolean;
+  /** Whether to search races as soon as they are listed, while the survey waits. */
+  readonly searchesStages?: boolean;
 }
 
 type CampaignFlags = JobFlags &
@@ -77,11 +77,11 @@ export interface PreparedCampaign {
   /** Messages that list the scenarios that each policy skips. */
   readonly skipped: readonly string[];
   /**
-   * Set if `jobs` has only the likeliest races. Prepares the whole campaign, which begins with the same
-   * pairs. Rejects if the signal aborts it.
+   * Set if `jobs` has only the races listed so far. Continues the survey up to its next stage, or to the whole
+   * campaign. Rejects if the signal aborts it.
    */
-  readonly whole?: (signal: AbortSignal) => Promise<PreparedCampaign>;
-  /** With `whole`: the scenarios and policies of the whole campaign, which select its regression plans. */
+  readonly next?: (signal: AbortSignal) => Promise<PreparedCampaign>;
+  /** With `next`: the scenarios and policies of the whole campaign, which select its regression plans. */
   readonly outline?: readonly FileJob[];
 }
 
@@ -134,24 +134,21 @@ export async function prepareCampaign(
       await preparer?.start(subject);
   // All searches use the same analysis of the service's requests, so print each of its notes only once.
   const printed = new Set<string>();
-  async function trialJobsOf(
-    subject: string,
-    onlyFirstPairs: boolean,
-    signal?: AbortSignal,
-  ): Promise<FileJob[]> {
+  async function trialJobsOf(subject: string, stagesDone?: number, signal?: AbortSignal): Promise<FileJob[]> {
     const tested = findSubject(registry.systems, subject)?.system;
     const hasReplicas = tested?.machines?.addedInstance === undefined;
     const own = searches.filter((name) => name !== SCALE_OUT || hasReplicas || words.includes(name));
-    const options = { isBesideOthers: isBySystemAlone, tracksCode, onlyFirstPairs };
-    const limits = { ...options, mayCut: usual.needsAllPairs !== true };
-    const { failed, unchanged } =
+    const options = { isBesideOthers: isBySystemAlone, tracksCode };
+    const limits = { ...options, stagesDone, mayCut: usual.needsAllPairs !== true };
+    const { failed, stage, unchanged } =
       (searches.length > 0 ? await preparer?.survey(subject, own, limits, signal) : undefined) ?? {};
     const trialJobs: FileJob[] = [];
     for (const name of own) {
       const { trialJobOf } = await import("../../services/trials/trial-job.ts");
       const path = subjectPath(subject, cwd);
-      const job = await trialJobOf(registry, path, name, { failed, ...options });
-      const shortfall = failed ? undefined : await tested?.trials?.searchShortfall(path, options);
+      const surveyed = failed ?? stage;
+      const job = await trialJobOf(registry, path, name, { surveyed, ...options });
+      const shortfall = surveyed ? undefined : await tested?.trials?.searchShortfall(path, options);
       if (shortfall !== undefined) throw new UsageError(shortfall);
       if (typeof job === "string" && !isBySystemAlone)
         throw new UsageError(`${subject}: no search for ${TRIAL_SCENARIOS[name].subject}: ${job}`);
@@ -165,24 +162,24 @@ export async function prepareCampaign(
         file: name,
         ...(selection.reportsCode && { reportsCode: true }),
       });
-      if (job.trials?.isFirstStage === true) break;
+      if (stage !== undefined) break;
     }
     return trialJobs;
   }
-  async function prepare(onlyFirstPairs: boolean, signal?: AbortSignal): Promise<PreparedCampaign> {
+  async function prepare(stagesDone?: number, signal?: AbortSignal): Promise<PreparedCampaign> {
     const trialJobs: FileJob[] = [];
     for (const [at, subject] of subjects.entries()) {
-      trialJobs.push(...(await trialJobsOf(subject, onlyFirstPairs && at === 0, signal)));
+      trialJobs.push(...(await trialJobsOf(subject, at === 0 ? stagesDone : undefined, signal)));
       const [first] = trialJobs;
-      if (first?.trials?.isFirstStage !== true) continue;
+      if (first?.trials?.isPartial !== true) continue;
       const later = searches.map((name) => ({ ...first, scenario: { ...first.scenario, name } }));
-      const whole: PreparedCampaign["whole"] = (interrupt) => prepare(false, interrupt);
-      return { registry, invariantFiles, skipped, jobs: [first], whole, outline: [...jobs, ...later] };
+      const next: PreparedCampaign["next"] = (interrupt) => prepare((stagesDone ?? 0) + 1, interrupt);
+      return { registry, invariantFiles, skipped, jobs: [first], next, outline: [...jobs, ...later] };
     }
     if (trialJobs.length + jobs.length === 0) throw nothingToRun(registry, trialsOnly);
     return { registry, invariantFiles, skipped, jobs: [...trialJobs, ...scheduleBuiltInJobs(jobs)] };
   }
-  return prepare(usual.triesFirstPairs === true && searches[0] === RACES);
+  return prepare(usual.searchesStages === true && searches[0] === RACES ? 0 : undefined);
 }
 
 const nothingToRun = (registry: Registry, trialsOnly: FileJob | undefined): UsageError =>

@@ -3,7 +3,7 @@ import { counted, span } from "../../campaign/report/text/units.ts";
 import { RUN_LIMIT_MS } from "../../campaign/search/campaign.ts";
 import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
 import type { TrialScenario } from "../../campaign/trials/trials.ts";
-import type { FailedSurvey, SurveyOptions } from "../../services/trials/trial-catalog.ts";
+import type { FailedSurvey } from "../../services/trials/trial-catalog.ts";
 import { watchForFullDisk } from "../../engine/files/full-disk.ts";
 import { startRunLimit } from "../../engine/threads/run-limit.ts";
 import { trustedEntries } from "../../services/nodejs/files/cached-result.ts";
@@ -12,6 +12,7 @@ import { printNote } from "../notes.ts";
 import { createStatusLine, showWhile } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
 import type { Prepared, PrepareTask } from "./prepare-task.ts";
+import type { SurveyTask } from "./survey-task.ts";
 import { startBudget, type TimeBudget } from "./time-budget.ts";
 
 export interface PreparationFlags {
@@ -19,7 +20,7 @@ export interface PreparationFlags {
   readonly changed?: boolean;
 }
 
-export interface SurveyLimits extends Pick<SurveyOptions, "onlyFirstPairs"> {
+export interface SurveyLimits extends Pick<SurveyTask, "stagesDone"> {
   /**
    * Whether other scenarios run afterwards. If so, the initial survey that tries each of the service's
    * requests gets only part of the time budget, or is abandoned.
@@ -49,7 +50,7 @@ export interface Preparer {
     scenarios: readonly TrialScenario[],
     limits: SurveyLimits,
     signal?: AbortSignal,
-  ): Promise<Pick<Prepared, "unchanged"> & { readonly failed?: FailedSurvey }>;
+  ): Promise<Pick<Prepared, "unchanged" | "stage"> & { readonly failed?: FailedSurvey }>;
 }
 
 /**

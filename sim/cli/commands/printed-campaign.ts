@@ -12,7 +12,7 @@ import { progressText, slowRunText } from "../progress.ts";
 import type { FileJob } from "./campaign-jobs.ts";
 import { type CorpusFailure, type LoadedPlan, runCorpus, runRegressions } from "./kept-plans.ts";
 import type { RunFlags } from "../routes/run.ts";
-import { routesFirst } from "./routes-first.ts";
+import { isIncomplete, routesFirst } from "./routes-first.ts";
 import type { TimeBudget } from "./time-budget.ts";
 import { beginWork } from "../interrupt.ts";
 
@@ -21,10 +21,7 @@ export interface CampaignParts {
   /** The seeds of this shard, or null if it has none because there are more shards than seeds. */
   readonly slice: SeedRange | null;
   readonly regressions: readonly LoadedPlan[];
-  /**
-   * The search of the likeliest races, if this campaign continues it. Neither they nor the saved plans are
-   * run again.
-   */
+  /** The search of the previous stage of races, if any. The saved plans are not run again. */
   readonly begun?: FinishedCampaign | undefined;
   readonly budget: TimeBudget;
   /**
@@ -52,8 +49,12 @@ export interface FinishedCampaign {
   readonly remarks?: readonly string[] | undefined;
   /** The plans of the corpus that still fail. */
   readonly corpus: readonly CorpusFailure[];
-  /** The results of the likeliest races, if only they were searched and nothing has ended the command. */
-  readonly firstResults?: readonly SeedResults[] | undefined;
+  /** How many request pairs and faults were not tried again, because an unfinished search had tried them. */
+  readonly reusedCount?: number;
+  /** The last seed of the races that this command has searched in its stages so far. */
+  readonly stagedCount?: number;
+  /** Set if only a stage of races was searched, and nothing has ended the command. */
+  readonly goesOn?: boolean;
 }
 
 /**
@@ -74,10 +75,9 @@ export async function printedCampaign(
   const work = beginWork(context, "when slow");
   const replay = { workers: executor, limitMs: flags.runLimit, signal: work.signal };
   const announced = new Set<FileJob>();
-  let reservedMs = 0;
+  let [reservedMs, reusedCount] = [0, begun?.reusedCount ?? 0];
   const failuresMax = flags.failFast ? 1 : flags.maxFailures;
-  const firstResults: SeedResults[] = [];
-  const isFirstStage = begun === undefined && jobs[0]?.trials?.isFirstStage === true;
+  let failedCount = 0;
   function announce(lines: readonly string[]): void {
     work.clear();
     printLines(process.stderr, lines);
@@ -99,20 +99,21 @@ export async function printedCampaign(
             schedule: scheduleOf(slice, parts),
             isStrict: flags.strict,
             failuresMax,
-            done: begun?.firstResults,
             known,
             timeBudgetMs,
             mustEnd: () => hasServices && budget.leftMs() <= reservedMs,
             onResults(jobIndex, part) {
               const [job, { violations, warnings = [] }] = [jobs[jobIndex] as FileJob, part.tally];
-              if (isFirstStage) firstResults.push(part);
+              failedCount += part.failedSeeds.length;
+              // The results of this command's earlier stages come from the disk cache too.
+              if (part.isReused === true && jobIndex === 0 && part.seeds.last <= (begun?.stagedCount ?? 0))
+                return;
+              if (part.isReused === true) reusedCount += part.tally.seedCount;
               if (part.failedSeeds.length > 0) parts.keepFailures(job, part);
               // Reserve time for diagnosis, except for trials, whose findings already include an explanation.
               if (!job.trials && violations.length + warnings.length > 0 && flags.shrinkBudget === undefined)
                 reservedMs = DIAGNOSIS_SHARE * (timeBudgetMs ?? 0);
-              const isDue = job.trials
-                ? !begun?.firstResults?.includes(part)
-                : !announced.has(job) && performance.now() >= LONG_MS;
+              const isDue = job.trials !== undefined || (!announced.has(job) && performance.now() >= LONG_MS);
               if (!isDue || part.failedSeeds.length === 0 || failuresMax === 1) return;
               announced.add(job);
               work.clear();
@@ -126,13 +127,20 @@ export async function printedCampaign(
             onSlowRun: (slow) => announce([slowRunText(slow)]),
             onCheckpoint: (soFar) => keep({ report: sinceStart(soFar), wrong, corpus: failing }),
           });
-    const isAtLimit =
-      firstResults.flatMap(({ failedSeeds }) => failedSeeds).length >= (failuresMax ?? Infinity);
+    const isAtLimit = failedCount >= (failuresMax ?? Infinity);
     const cut = withCutSurveys(flags.fillsBudget === true ? withSeedsRun(report) : report, jobs, isAtLimit);
-    const ran = { report: sinceStart(cut), exitCode: work.exitCode, wrong, remarks, corpus: failing };
-    if (!isFirstStage || !report.isComplete || isAtLimit || ran.exitCode !== null) return ran;
+    const ran = {
+      report: sinceStart(cut),
+      exitCode: work.exitCode,
+      wrong,
+      remarks,
+      corpus: failing,
+      reusedCount,
+    };
+    const stage = jobs[0]?.trials;
+    if (stage?.isPartial !== true || !report.isComplete || isAtLimit || ran.exitCode !== null) return ran;
     keep({ ...ran, report: { ...ran.report, stoppedBy: "signal" } });
-    return { ...ran, firstResults };
+    return { ...ran, stagedCount: stage.pairs.length, goesOn: true };
   } finally {
     work.release();
   }
@@ -159,12 +167,13 @@ const SEARCH_SHARE_MIN = 0.25;
 function searchBudgetMs(
   { process }: CliContext,
   budgetMs: number | undefined,
-  { budget, hasServices, begun }: CampaignParts,
+  { budget, hasServices, begun, jobs }: CampaignParts,
 ): number | undefined {
   if (budgetMs === undefined) return undefined;
   const spentMs = budgetMs - budget.leftMs();
   const leftMs = Math.max(budgetMs - spentMs, hasServices ? 1 : SEARCH_SHARE_MIN * budgetMs);
-  if (spentMs > Math.max(LONG_MS, budgetMs / 2)) {
+  const isBetweenStages = begun !== undefined && jobs[0]?.trials?.isPartial === true;
+  if (!isBetweenStages && spentMs > Math.max(LONG_MS, budgetMs / 2)) {
     printLines(process.stderr, [
       begun === undefined
         ? `--time-budget: preparing took ${span(spentMs)}, so the search gets only ${span(leftMs)}`
@@ -190,7 +199,7 @@ function withCutSurveys(
   jobs: readonly FileJob[],
   isAtLimit: boolean,
 ): CampaignReport {
-  const cut = jobs.filter(({ trials }) => trials?.isCut ?? trials?.isFirstStage);
+  const cut = jobs.filter(({ trials }) => isIncomplete(trials));
   if (cut.length === 0) return report;
   const rows = report.rows.map((row) =>
     cut.some(({ scenario, policy }) => scenario.name === row.scenario && policy === row.policy)

@@ -8,9 +8,13 @@ import type { Job, SeedRange } from "../../engine/registry/job.ts";
 
 const NO_SEEDS: SeedRange = { first: 1, last: 0 };
 
+/** Whether a survey was cut short, or is not over. */
+export const isIncomplete = (trials: Job["trials"]): boolean =>
+  trials?.isCut === true || trials?.isPartial === true;
+
 /** Whether the time ran out before a search had listed a trial for each route. */
 function lacksRoutes({ trials }: Job): boolean {
-  if (trials === undefined || (trials.isCut !== true && trials.isFirstStage !== true)) return false;
+  if (trials === undefined || !isIncomplete(trials)) return false;
   const listed = new Set(trials.pairs.flatMap(({ routes = [] }) => routes));
   return (trials.skipped ?? []).some(
     ({ request, why }) => (why === UNSURVEYED || why === UNLISTED) && !listed.has(request),
@@ -96,7 +100,7 @@ export function restOfSearchesMs(jobs: readonly Job[], { rows, timings }: Campai
   const listed = new Set(
     jobs.flatMap(({ trials }) => trials?.pairs.flatMap(({ routes = [] }) => routes) ?? []),
   );
-  const cut = jobs.flatMap(({ trials }) => ((trials?.isCut ?? trials?.isFirstStage) ? (trials ?? []) : []));
+  const cut = jobs.flatMap(({ trials }) => (isIncomplete(trials) ? (trials ?? []) : []));
   const unlisted = new Set(
     cut.flatMap(({ requests, skipped = [] }) => {
       const unfinished = new Set(skipped.flatMap(({ request, why }) => (why === UNLISTED ? request : [])));

@@ -8,7 +8,7 @@ import {
 import { commandLine } from "../../campaign/report/text/command-line.ts";
 import { type Page, plainPage } from "../../campaign/report/text/page.ts";
 import { nextLines, SCREEN } from "../../campaign/report/text/screen.ts";
-import { span } from "../../campaign/report/text/units.ts";
+import { counted, span } from "../../campaign/report/text/units.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import { campaignSummary } from "../../campaign/report/campaign/findings.ts";
 import { isFailure, isOutOfTime } from "../../campaign/report/campaign/verdict.ts";
@@ -42,9 +42,10 @@ import { earlyFindings, keepFindings } from "./keep-findings.ts";
 import { regressionsFor } from "./kept-plans.ts";
 import { addToCorpus, type FindingPlans, findingPlans, saveFindings } from "./save-findings.ts";
 import { shardCodeOf, sharedArguments } from "./repeat-shards.ts";
-import { restOfSearchesMs } from "./routes-first.ts";
+import { isIncomplete, restOfSearchesMs } from "./routes-first.ts";
 import { searchInStages } from "./search-in-stages.ts";
 import type { TimeBudget } from "./time-budget.ts";
+import { forgetFinishedSearches, withSearchIds } from "./unfinished-search.ts";
 import { createCheckpoints, detailsOf, writeOutputs } from "./write-outputs.ts";
 import { isTrialScenario } from "../../campaign/trials/trials.ts";
 import { pairsOfShard } from "../../campaign/search/batches.ts";
@@ -84,7 +85,7 @@ export async function runScenarios(
   const early = earlyFindings(flags.reports);
   function search(stage: PreparedCampaign, begun?: FinishedCampaign): Promise<FinishedCampaign> {
     prepared = stage;
-    const ofShard = jobsOfShard(prepared.jobs, flags, slice, hasSeeds);
+    const ofShard = withSearchIds(jobsOfShard(prepared.jobs, flags, slice, hasSeeds));
     printSeeds(context, flags, slice === null ? prepared.jobs : ofShard, slice);
     return printedCampaign(context, flags, {
       jobs: ofShard,
@@ -103,6 +104,7 @@ export async function runScenarios(
   const ran = await searchInStages(prepared, budget, search, () => catchInterrupt(process, context.takeOver));
 
   prepared = { ...prepared, jobs: ran.jobs ?? prepared.jobs };
+  forgetFinishedSearches(jobsOfShard(prepared.jobs, flags, slice, hasSeeds), ran.report);
   const outOfTime = isOutOfTime(ran.report) ? budget.usedUpLines() : null;
   await checkpoints.end();
   const searched = campaignDocument(ran, prepared, flags, regressions.length, process.argv);
@@ -132,7 +134,7 @@ export async function runScenarios(
   const report = { document, comparison, pageFolders: flags.html ? [flags.reports] : [] };
   const index = { format: "html", file: join(flags.reports, "index.html") } as const;
   const rest = restOf(prepared, ran.report, flags);
-  const remarks = [...oneSeedRemark(process.argv), ...rest.lines];
+  const remarks = [...oneSeedRemark(process.argv), ...continuedLines(ran), ...rest.lines];
   const hasIndex = hasServices && flags.html && (await writeOutputs(context, [index], report));
   printClosing(context, page, printed.lineCount + body.length, [
     ...saved,
@@ -193,6 +195,13 @@ function scenarioNaming({ jobs, outline = jobs }: PreparedCampaign, { full, shar
   };
 }
 
+const continuedLines = ({ reusedCount = 0 }: FinishedCampaign): string[] =>
+  reusedCount === 0
+    ? []
+    : [
+        `This continues an unfinished search of the same code, and includes its ${counted(reusedCount, "trial")}.`,
+      ];
+
 interface Rest {
   /** Says how much time a service's searches still need. Empty if that is not known. */
   readonly lines: readonly string[];
@@ -206,8 +215,9 @@ function restOf(
   { timeBudget = 0, shard }: RunFlags,
 ): Rest {
   const restMs = report.stoppedBy === "time" && shard === undefined ? restOfSearchesMs(jobs, report) : null;
-  // The next command repeats this one's pairs, and only a part of its budget goes to the survey.
-  const budgetMs = restMs === null ? 4 * timeBudget : 2 * (timeBudget + restMs);
+  // The next command continues the search, but repeats a survey that was cut short.
+  const repeatedMs = jobs.some(({ trials }) => isIncomplete(trials)) ? timeBudget : 0;
+  const budgetMs = restMs === null ? 4 * timeBudget : 2 * (repeatedMs + restMs);
   const budget = `${Math.ceil(budgetMs / 60_000)}m`;
   if (restMs === null) return { lines: [], budget };
   return {
@@ -247,7 +257,7 @@ function nextStepLines(
 /** A command that selects pairs by their numbers or by their code lists them all at once. */
 function pairListing({ shard, changed }: RunFlags, words: readonly string[], hasSeeds: boolean): UsualJobs {
   const needsAllPairs = shard !== undefined || (hasSeeds && words.length > 0);
-  return { needsAllPairs, triesFirstPairs: shard === undefined && !hasSeeds && !changed };
+  return { needsAllPairs, searchesStages: shard === undefined && !hasSeeds && !changed };
 }
 
 function prepareFolders({ reports, corpus }: RunFlags): void {

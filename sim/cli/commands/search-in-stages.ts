@@ -1,9 +1,7 @@
-/** Searches the likeliest races as soon as they are listed, and then the rest of the campaign. */
-import { isDeepStrictEqual } from "node:util";
+/** Searches each stage of races as soon as it is listed, and then the rest of the campaign. */
 import type { CampaignRow } from "../../campaign/search/ledger.ts";
 import { identityOf } from "../../campaign/search/tally.ts";
 import { RACES } from "../../campaign/trials/trials.ts";
-import { planOf } from "../../engine/registry/registry.ts";
 import type { Interrupt } from "../interrupt.ts";
 import { UsageError } from "../usage-error.ts";
 import type { PreparedCampaign } from "./prepare-campaign.ts";
@@ -20,43 +18,55 @@ export async function searchInStages(
   search: (stage: PreparedCampaign, begun?: FinishedCampaign) => Promise<FinishedCampaign>,
   catchInterrupt: () => Interrupt,
 ): Promise<FinishedCampaign & Partial<Pick<PreparedCampaign, "jobs">>> {
-  const ran = await search(first);
-  if (ran.firstResults === undefined) return ran;
-  const interrupt = catchInterrupt();
-  const whole = await first
-    .whole?.(interrupt.signal)
-    .catch((error: unknown) => {
-      const isOutOfTime = error instanceof UsageError && budget.leftMs() <= 0;
-      if (!isOutOfTime && !interrupt.signal.aborted) throw error;
-    })
-    .finally(interrupt.release);
-  const { exitCode } = interrupt;
-  if (exitCode !== null) return { ...ran, exitCode, report: { ...ran.report, stoppedBy: "signal" } };
-  if (whole === undefined) return ran;
-  const subject = first.jobs[0]?.policy;
-  const catalog = whole.jobs[0]?.policy === subject ? whole.jobs[0]?.trials : undefined;
-  if (budget.leftMs() < Infinity && (catalog?.scenario !== RACES || catalog.failure !== undefined)) {
-    // The second survey ran out of time, so the first pairs stand for this system's searches.
-    const others = whole.jobs.filter((job) => job.policy !== subject || job.trials?.failure === undefined);
-    return search({ ...whole, jobs: [...first.jobs, ...others] }, ran);
+  let stage = first;
+  let ran: FinishedCampaign & Partial<Pick<PreparedCampaign, "jobs">> = await search(stage);
+  while (ran.goesOn === true) {
+    const interrupt = catchInterrupt();
+    const next = await stage
+      .next?.(interrupt.signal)
+      .catch((error: unknown) => {
+        const isOutOfTime = error instanceof UsageError && budget.leftMs() <= 0;
+        if (!isOutOfTime && !interrupt.signal.aborted) throw error;
+      })
+      .finally(interrupt.release);
+    const { exitCode } = interrupt;
+    if (exitCode !== null) return { ...ran, exitCode, report: { ...ran.report, stoppedBy: "signal" } };
+    if (next === undefined) return ran;
+    const later = withRacesOf(stage, next, budget);
+    ran = furthest(ran, await search(later, ran), stage, later);
+    if (next.next === undefined) return ran;
+    stage = later;
   }
-  const plansOf = ({ registry, jobs: [job] }: PreparedCampaign): unknown =>
-    job?.trials?.pairs.slice(0, job.trials.firstCount ?? 0).map((_, at) => planOf(registry, job, at + 1));
-  if (catalog !== undefined && isDeepStrictEqual(plansOf(first), plansOf(whole))) {
-    const { recounted } = await import("../../services/search/pair-counts.ts");
-    return search(whole, { ...ran, firstResults: ran.firstResults.map((part) => recounted(part, catalog)) });
-  }
-  // The two surveys have seen different routes, so the search starts again with what the second one knows.
-  const again = await search(whole, { ...ran, firstResults: undefined });
+  return ran;
+}
+
+/** If the survey ran out of time after a stage, that stage stands for the system's searches. */
+function withRacesOf(stage: PreparedCampaign, next: PreparedCampaign, budget: TimeBudget): PreparedCampaign {
+  const subject = stage.jobs[0]?.policy;
+  const catalog = next.jobs[0]?.policy === subject ? next.jobs[0]?.trials : undefined;
+  if (budget.leftMs() === Infinity || (catalog?.scenario === RACES && catalog.failure === undefined))
+    return next;
+  const others = next.jobs.filter((job) => job.policy !== subject || job.trials?.failure === undefined);
+  return { ...next, jobs: [...stage.jobs, ...others] };
+}
+
+/** Keeps the races of the earlier stage if the later search was stopped before it had got as far. */
+function furthest(
+  ran: FinishedCampaign,
+  again: FinishedCampaign,
+  stage: PreparedCampaign,
+  next: PreparedCampaign,
+): FinishedCampaign & Partial<Pick<PreparedCampaign, "jobs">> {
   const [[earlier], [later, ...others]] = [ran.report.rows, again.report.rows];
-  if (earlier === undefined || (later !== undefined && supersedes(later, earlier))) return again;
+  if (earlier === undefined || again.goesOn === true || (later !== undefined && supersedes(later, earlier)))
+    return again;
   const timings = (later === undefined ? ran : again).report.timings;
   const report = { ...again.report, rows: [earlier, ...others], timings };
-  return { ...again, report, jobs: [...first.jobs, ...whole.jobs.slice(1)] };
+  return { ...again, report, jobs: [...stage.jobs, ...next.jobs.slice(1)] };
 }
 
 /**
- * A search that was stopped replaces the first stage only if it has got further. Failures count before
+ * A search that was stopped replaces the earlier stage only if it has got further. Failures count before
  * warnings and pairs.
  */
 function supersedes({ tally: later, isComplete }: CampaignRow, { tally: earlier }: CampaignRow): boolean {

@@ -81,6 +81,7 @@ function searchOf(system: HookedSystem): TrialSearch {
     },
     searchShortfall: async (...survey) =>
       (system.searchShortfall ? system : system.trials)?.searchShortfall?.(...survey),
+    cached: (key, compute, options) => system.trials?.cached?.(key, compute, options) ?? compute(),
     jobOf: async (...job) => (await loadJobs()).trialJobOf(...job),
     async *suspects(...search) {
       yield* (await loadJobs()).suspects(...search);

@@ -7,7 +7,7 @@ import { variablesKey } from "../nodejs/files/cached-result.ts";
 import { cachedRuns, systemKey } from "./cached-runs.ts";
 import type { TrackedSurvey } from "./changes/tracked-survey.ts";
 import type { Deployment } from "./deployment.ts";
-import { type Catalogs, hasCatalogs, isFirstStage, type RunSurvey } from "./surveyor.ts";
+import { type Catalogs, hasCatalogs, type RunSurvey } from "./surveyor.ts";
 
 interface SurveyParts {
   readonly deployment: Deployment;
@@ -25,7 +25,7 @@ interface SurveyParts {
 
 export async function surveyed(
   { deployment, key, workloadKey, run, codeOfFirstStart }: SurveyParts,
-  { tracksCode = false, leftMs, onlyFirstPairs = false }: SurveyOptions = {},
+  { tracksCode = false, leftMs }: SurveyOptions = {},
 ): Promise<Catalogs> {
   const systemKeys = [systemKey(deployment), variablesKey()];
 
@@ -34,14 +34,12 @@ export async function surveyed(
     const surveyor =
       leftMs === undefined
         ? findPairs
-        : (await import("./cut-survey.ts")).cutShort(findPairs, [key, systemKeys, onlyFirstPairs], leftMs);
-    if (!tracksCode)
-      return { found: await run((site, given) => surveyor(site, { ...given, onlyFirstPairs })) };
+        : (await import("./cut-survey.ts")).cutShort(findPairs, [key, systemKeys], leftMs);
+    if (!tracksCode) return { found: await run(surveyor) };
     return (await import("./changes/tracked-survey.ts")).trackSurvey(run, surveyor, await codeOfFirstStart());
   }
 
   const { found, tracked } = await cachedRuns<TrackedSurvey>(deployment, key, survey, {
-    accepts: (kept) => onlyFirstPairs || !isFirstStage(kept.found),
     isTemporary: (result) => hasCatalogs(result.found) && result.found.some(({ isCut }) => isCut),
     renew: tracksCode
       ? async (earlier, paths) =>

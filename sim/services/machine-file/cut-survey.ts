@@ -4,7 +4,6 @@
  */
 import { UNSURVEYED } from "../../campaign/trials/trials.ts";
 import { type EntryKey, readEntry, writeEntry } from "../../engine/files/disk-cache.ts";
-import { mayRaceWithItself } from "../trials/races/likelihood.ts";
 import { noteOf } from "../workloads/generated-workload.ts";
 import type { Surveyor } from "./surveyor.ts";
 
@@ -23,11 +22,6 @@ const SEARCH_SHARE = 0.25;
  * take this long.
  */
 const SEARCH_MS_MIN = 10_000;
-/**
- * After this fraction of the time budget, the first round of race testing stops probing routes as soon as it
- * has one to test.
- */
-const FIRST_STAGE_SHARE = 0.1;
 /**
  * If the time budget has grown by this factor, saved progress is discarded and all operations are tried
  * again.
@@ -51,21 +45,27 @@ export function cutShort(surveyor: Surveyor, surveyKey: EntryKey, leftMs: () => 
 
   return async (site, options) => {
     const [leftOut, writes]: [string[], string[]] = [[], []];
-    let [wasLate, endsEarly] = [false, false];
+    const { pause } = options;
+    let [wasLate, searchedMs] = [false, 0];
     const catalogs = await surveyor(site, {
       ...options,
-      isOutOfTime: () => endsEarly || leftMs() < Math.max(SEARCH_SHARE * limitMs, SEARCH_MS_MIN),
+      isOutOfTime: () => leftMs() < Math.max(SEARCH_SHARE * limitMs, SEARCH_MS_MIN),
+      ...(pause && {
+        async pause(races) {
+          const fromMs = leftMs();
+          const next = await pause(leftOut.length > 0 ? { ...races, isCut: true } : races);
+          searchedMs += fromMs - leftMs();
+          return next;
+        },
+      }),
       *choose(operations, survey) {
         // Save half of the time allowance in advance, so that the next command tries fewer operations if this
         // one runs out.
         writeEntry(key, { done, share: share / 2, limitMs } satisfies Progress);
         const reservedMs = (1 - share) * leftMs();
         for (const [source, f] of operations) {
-          endsEarly ||=
-            options.onlyFirstPairs === true &&
-            leftMs() < (1 - FIRST_STAGE_SHARE) * limitMs &&
-            survey.operations.some(mayRaceWithItself);
-          const isLate = endsEarly || (writes.length > 0 && leftMs() < reservedMs);
+          // The searches of the stages do not count against the probing's share.
+          const isLate = writes.length > 0 && leftMs() + searchedMs < reservedMs;
           wasLate ||= isLate && !done.includes(f);
           if (isLate || done.includes(f)) leftOut.push(f);
           else yield [source, f];
@@ -87,9 +87,7 @@ export function cutShort(surveyor: Surveyor, surveyKey: EntryKey, leftMs: () => 
       ...catalog,
       isCut: true,
       skipped: [...(catalog.skipped ?? []), ...labels.map((request) => ({ request, why: UNSURVEYED }))],
-      // Add no note about unprobed operations in the first round of testing, because the next round probes
-      // more of them.
-      notes: [...noteOf(`${UNSURVEYED} (${advice})`, catalog.isFirstStage ? [] : labels), ...catalog.notes],
+      notes: [...noteOf(`${UNSURVEYED} (${advice})`, labels), ...catalog.notes],
     }));
   };
 }

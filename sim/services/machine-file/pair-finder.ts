@@ -2,7 +2,6 @@
  * Adds to a system the ability to list the request pairs that the race, partial-failure and scale-out
  * searches try.
  */
-import { unreachedWrites } from "../../engine/contract/code-coverage.ts";
 import {
   PARTIAL_FAILURES,
   RACES,
@@ -13,19 +12,17 @@ import {
 import type { SurveyOptions, TrialCatalog, TrialSearch } from "../trials/trial-catalog.ts";
 import type { EntryKey } from "../../engine/files/disk-cache.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
-import { pairPlan, trialPlan } from "../trials/trial-plan.ts";
+import { pairPlan } from "../trials/trial-plan.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
-import { run } from "../../engine/run/run.ts";
 import { didYouMean } from "../../engine/text/suggest.ts";
-import { noteUnknownInput } from "../nodejs/files/inputs.ts";
 import { type GeneratedWorkload, noteOf } from "../workloads/generated-workload.ts";
 import { type RequestSource, type TrialRequest, USUAL_CHOICE } from "../workloads/request-source.ts";
-import { hasCachedRuns } from "./cached-runs.ts";
+import { cachedRuns, hasCachedRuns } from "./cached-runs.ts";
 import { surveyed } from "./cached-survey.ts";
 import { type Deployment, variantOf } from "./deployment.ts";
-import type { ServiceExtras } from "./service-host.ts";
+import { runSurvey, type SurveyRuns } from "./run-survey.ts";
 import type { ServiceSystem } from "./service-system.ts";
-import { type Catalogs, hasCatalogs, isFirstStage, type Surveyor } from "./surveyor.ts";
+import { type Catalogs, hasCatalogs, type Surveyor } from "./surveyor.ts";
 import { searchShortfallOf, withInventory } from "./tested/searched-writes.ts";
 import type { Inventory } from "./tested/writes.ts";
 import type { ProgramSystem } from "./fit-plan.ts";
@@ -70,8 +67,18 @@ export function withPairFinder(
   ): Promise<Catalogs> {
     const name = JSON.stringify([subject, options?.tracksCode === true]);
     let latest = known.get(name);
-    const lacksPairs = latest !== undefined && !options?.onlyFirstPairs && isFirstStage(latest.found);
-    if (latest === undefined || lacksPairs || (listsRaces && !latest.listsRaces)) {
+    const inventory = generated?.inventories.get(variantOf(deployment, subject));
+    const completed = (catalog: TrialCatalog): TrialCatalog => ({
+      ...catalog,
+      ...(catalog.requests && { requests: withInventory(catalog.requests, generated?.labels, inventory) }),
+    });
+    async function onStage(partial: TrialCatalog): Promise<void> {
+      const stage = completed(partial);
+      // A shortfall ends the command, so do not search before it is reported.
+      if (listsRaces && searchShortfallOf(stage, services.searchedWrites ?? 0) === undefined)
+        await options?.onStage?.(stage);
+    }
+    if (latest === undefined || (listsRaces && !latest.listsRaces)) {
       const keyOf = (withRaces: boolean): EntryKey => ["survey", name, withRaces, generated?.key];
       // Reuse a saved list that includes races even if they are not needed, since it also has the fault
       // injection points.
@@ -81,7 +88,8 @@ export function withPairFinder(
           deployment,
           key: keyOf(withRaces),
           workloadKey: generated?.key,
-          run: (surveyor) => survey({ services, system, generated }, subject, withRaces, surveyor, isAborted),
+          run: (surveyor) =>
+            survey(services, generated, { system, subject, isAborted, onStage }, withRaces, surveyor),
           codeOfFirstStart: async () => (await system.firstStart?.(subject, isAborted, true))?.code ?? [],
         },
         options,
@@ -89,16 +97,12 @@ export function withPairFinder(
       known.set(name, (latest = { listsRaces: withRaces, found }));
     }
     const { found } = latest;
-    if (!hasCatalogs(found)) return found;
-    const inventory = generated?.inventories.get(variantOf(deployment, subject));
-    return found.map((catalog) => ({
-      ...catalog,
-      ...(catalog.requests && { requests: withInventory(catalog.requests, generated?.labels, inventory) }),
-    }));
+    return hasCatalogs(found) ? found.map(completed) : found;
   }
 
   const trials: TrialSearch = {
     onlyBecause: generated?.onlyTrials,
+    cached: (key, compute, options) => cachedRuns(deployment, [...key, generated?.key], compute, options),
     jobOf: trialJobOf,
     suspects,
     pairPlan,
@@ -129,19 +133,13 @@ export function withPairFinder(
   return { ...system, trials };
 }
 
-interface Searched {
-  readonly services: ServiceSystem;
-  readonly system: ProgramSystem;
-  readonly generated: GeneratedRequests | undefined;
-}
-
-/** Starts the system, and lets `findPairs` list its request pairs. */
+/** Starts the system, and lets `surveyor` list its request pairs. */
 async function survey(
-  { services, system, generated }: Searched,
-  subject: string,
+  services: ServiceSystem,
+  generated: GeneratedRequests | undefined,
+  runs: SurveyRuns,
   listsRaces: boolean,
-  findPairs: Surveyor,
-  isAborted?: () => boolean,
+  surveyor: Surveyor,
 ): Promise<Catalogs> {
   const { model, isolation } = services;
   if ((model ?? isolation) !== undefined)
@@ -149,29 +147,8 @@ async function survey(
   const sources = [...(generated ? [await generated.createSource()] : []), handWritten(services)];
   if (sources.every((source) => source.operations.length === 0))
     return "tests() runs whole tests, but this search needs single requests: add routes() in another machine file";
-  const { NotReadyError } = await import("../trials/trial-runner.ts");
-  const firstReadyMs = (await system.startupMs?.(subject, isAborted)) ?? 0;
-  const after = await system.firstStart?.(subject, isAborted);
-  const times = after ? { readyMs: after.startupMs, firstReadyMs } : { readyMs: firstReadyMs };
-  const { readyMs } = times;
   const labelOf = (f: string): string => generated?.labels.get(f) ?? f;
-  let found: Catalogs = { failure: "the system did not start" };
-  const work: ServiceExtras["survey"] = async (site) => {
-    found = await findPairs(site, { sources, readyMs, labelOf, settings: services, listsRaces }).catch(
-      (error: unknown) => {
-        if (error instanceof NotReadyError) return { failure: error.message };
-        throw error;
-      },
-    );
-  };
-  const empty = { scenario: RACES, operations: [], ...times, ignoredTables: [] as string[] } as const;
-  const options = { system, invariants: [], survey: work, isAborted, covers: true };
-  const { coverage } = await run(trialPlan({ system, policy: subject }, empty), options);
-  const catalogs = found as Catalogs;
-  const unreached = unreachedWrites(coverage?.code ?? []);
-  if (hasCatalogs(catalogs)) return catalogs.map((catalog) => ({ ...catalog, ...times, unreached }));
-  noteUnknownInput();
-  return catalogs;
+  return runSurvey(runs, surveyor, { sources, labelOf, settings: services, listsRaces });
 }
 
 function handWritten({

@@ -8,9 +8,6 @@ export type Catalogs = readonly TrialCatalog[] | FailedSurvey | string;
 
 export const hasCatalogs = (found: Catalogs): found is readonly TrialCatalog[] => Array.isArray(found);
 
-export const isFirstStage = (found: Catalogs): boolean =>
-  hasCatalogs(found) && found.some((each) => each.isFirstStage);
-
 /** Lists the request pairs of a system that is already running. */
 export type Surveyor = (site: Site, options: CatalogOptions) => Promise<TrialCatalog[]>;
 

@@ -26,6 +26,7 @@ import {
 } from "../../campaign/search/tally.ts";
 import { mergeRows } from "../../campaign/trials/trial-tally.ts";
 import { violationsOf } from "../../engine/shrink/failure.ts";
+import { continuing, type SearchedBatch } from "./continue-search.ts";
 import { pairCounts, withSurveyed } from "./pair-counts.ts";
 import { PAIRS_PER_RUN } from "../../campaign/search/batches.ts";
 import type { PairResult } from "../trials/results.ts";
@@ -95,8 +96,11 @@ const heldPairs = () => import("../machine-file/changes/held-pairs.ts");
 export async function runPairs(task: BatchTask, registry: Registry, control: Control): Promise<BatchResult> {
   const { policy } = task.job;
   const catalog = task.job.trials as TrialCatalog;
+  const subject = { system: systemOf(registry, { system: task.job.system as string }), policy };
   const search = async (): Promise<BatchResult> =>
-    catalog.failure === undefined ? searchPairs(task, registry, control) : notStarted(task, catalog.failure);
+    catalog.failure === undefined
+      ? continuing(task, subject, () => searchPairs(task, registry, control))
+      : notStarted(task, catalog.failure);
   if (catalog.code !== undefined) return (await heldPairs()).keepingHeldPairs(policy, catalog, search);
   const result = await search();
   const { violations, warnings = [] } = result.tally;
@@ -111,7 +115,7 @@ function notStarted(task: BatchTask, failure: string): BatchResult {
   return { tally, busyMs: 0, isComplete: true, failedSeeds };
 }
 
-async function searchPairs(task: BatchTask, registry: Registry, control: Control): Promise<BatchResult> {
+async function searchPairs(task: BatchTask, registry: Registry, control: Control): Promise<SearchedBatch> {
   const { job, seeds, slot } = task;
   const catalog = job.trials as TrialCatalog;
   const isExpected = expectedViolations(registry, task.isStrict);
@@ -184,6 +188,14 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
     return seed;
   }
 
+  const resultSoFar = (): BatchResult => ({
+    tally: withSurveyed(tally, catalog),
+    busyMs: performance.now() - startedMs,
+    isComplete: !wasStopped && seeds.first + tally.seedCount > seeds.last,
+    failedSeeds: [...failedSeeds],
+    verdicts: new Map([...verdicts].filter(([seed]) => seed < seeds.first + tally.seedCount)),
+  });
+  let settled: BatchResult | undefined;
   const isOver = (): boolean => wasStopped || (task.failsFast === true && failedSeeds.length > 0);
   try {
     // If the run may end early, stop searching to confirm each new suspected bug, although that costs another
@@ -198,7 +210,10 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
       if (search !== undefined) tally = mergeTallies(tally, sharedTally(first, search));
       for (const result of results) {
         const seed = nextSeed();
-        add(seed, await tallyOf(seed, result, search));
+        const own = await tallyOf(seed, result, search);
+        // After a stop, a suspect is not confirmed, and a warning lacks its details.
+        if (wasStopped && (result.isSuspect || result.warning !== undefined)) settled ??= resultSoFar();
+        add(seed, own);
       }
     }
   } catch (error) {
@@ -206,13 +221,8 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
     if (!(error instanceof AbortedError)) add(seed, tallyFailure(seed, error));
   }
   control.clear(slot);
-  return {
-    tally: withSurveyed(tally, catalog),
-    busyMs: performance.now() - startedMs,
-    isComplete: !wasStopped && seeds.first + tally.seedCount > seeds.last,
-    failedSeeds,
-    verdicts,
-  };
+  const result = resultSoFar();
+  return { result, settled: settled ?? result };
 }
 
 interface PairRuns {

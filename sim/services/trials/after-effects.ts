@@ -114,6 +114,11 @@ export class AfterEffects {
     return true;
   }
 
+  /** Sends a request, and waits for the work that may follow its response. */
+  withLateWork(request: PlanOperation): Promise<Observation> {
+    return this.observe([request], [], LONGEST_MS);
+  }
+
   /** Whether a write changes state, but none that a trial can compare. */
   readonly isUnseen = ({ isRemembered, writes, request }: Surveyed): boolean =>
     isRemembered && writes.size === 0 && !this.shownFromMemory.has(request.f);
@@ -172,7 +177,7 @@ export class AfterEffects {
     const isAtOnce = countOf(again) === 0 || tablesOf(seen) === tablesOf(again);
     // Resend the request with a long wait, because the second send (`again`) may include background work of
     // the first.
-    const whole = isAtOnce ? seen : await this.observe([request], [], LONGEST_MS);
+    const whole = isAtOnce ? seen : await this.withLateWork(request);
     for (let last = seen; tablesOf(last) !== tablesOf(whole) && settleMs < LONGEST_MS;) {
       // First let the work that the shorter wait missed finish, and roll it back.
       if (settleMs > 0) await this.observe([], [], LONGEST_MS - settleMs);

@@ -25,17 +25,19 @@ export interface LeftOut {
   readonly bookkeeping: readonly string[];
 }
 
+/** @param expectsMore whether operations remain to be probed */
 export async function findLeftOut(
   survey: Survey,
   site: Site,
   background: readonly string[],
+  expectsMore = false,
 ): Promise<LeftOut> {
   const { operations } = survey;
   const { isState } = stateFilter(background);
   const usages = operations.map((each) => usageOf(each, site, each.seen.effects.filter(isState)));
   // Find tables that may not really be logs. Only operations that write to them are sent again to test
   // repeatability.
-  const doubtful = logsOf(usages, patternOf).filter(
+  const doubtful = logsOf(usages, patternOf, expectsMore).filter(
     ({ isOnlyForRaces, reason }) => isOnlyForRaces || reason === "counter",
   );
   for (const [at, of] of operations.entries()) {
@@ -47,7 +49,7 @@ export async function findLeftOut(
   const batched = (await findBatchedCalls(survey)).filter(({ table }) =>
     usages.every(({ outside }) => !outside.includes(table)),
   );
-  const logs = [...logsOf(usages, patternOf), ...batched];
+  const logs = [...logsOf(usages, patternOf, expectsMore), ...batched];
 
   const { isState: isCompared } = stateFilter([...background, ...logs.map(({ table }) => table)]);
   const samples: Sample[] = [];

@@ -51,8 +51,15 @@ export interface Log {
 /** A table that more operations than this write to counts as a log, even if a read lists its rows. */
 const WRITERS_MAX = 3;
 
-/** @param nameOf converts a table name to the form used in `accesses` */
-export function logsOf(usages: readonly Usage[], nameOf: (table: string) => string): Log[] {
+/**
+ * @param nameOf converts a table name to the form used in `accesses`
+ * @param expectsMore whether operations are missing. They might write to any table, and so make it a log
+ */
+export function logsOf(
+  usages: readonly Usage[],
+  nameOf: (table: string) => string,
+  expectsMore = false,
+): Log[] {
   const writersOf = (table: string): Usage[] =>
     usages.filter(({ effects }) => effects.some((effect) => effect.table === table));
   const tables = [...new Set(usages.flatMap(({ effects }) => effects.map(({ table }) => table)))];
@@ -76,7 +83,7 @@ export function logsOf(usages: readonly Usage[], nameOf: (table: string) => stri
         accesses.some(({ writes }) => writes.some(isNameOf(nameOf(table)))),
       );
       const isLedger = writers.filter((each) => recordsAmount(each, table)).length > writers.length / 2;
-      const reason = reasonOf(table, writers, own, { isListed: readers.length > 0, isSeen });
+      const reason = reasonOf(table, writers, own, { isListed: readers.length > 0, isSeen, expectsMore });
       const isOnlyForRaces = writers.length === 1 || isLedger;
       // Do not treat the table as a log if a single-use request writes it, since the row may be what that
       // request grants.
@@ -92,7 +99,7 @@ function reasonOf(
   table: string,
   writers: readonly Usage[],
   own: readonly (readonly Effect[])[],
-  { isListed, isSeen }: { readonly isListed: boolean; readonly isSeen: boolean },
+  { isListed, isSeen, expectsMore }: Readonly<Record<"isListed" | "isSeen" | "expectsMore", boolean>>,
 ): Log["reason"] | null {
   const changes = own.map(changesIn);
   if (changes.some(({ deletions }) => deletions.length > 0)) return null;
@@ -100,7 +107,7 @@ function reasonOf(
   const updates = changes.flatMap((each) => each.updates);
   const isCounter = updates.every(isCount) && inserts.every(isFirstCount);
   if (!isCounter && !updates.every(isAppend)) return null;
-  if (writers.length > WRITERS_MAX) return "log";
+  if (writers.length > WRITERS_MAX || expectsMore) return "log";
   if (isListed) return null;
   if (isCounter) return isSeen ? "counter" : null;
   if (writers.some(({ outside }) => outside.includes(table)))

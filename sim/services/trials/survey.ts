@@ -97,7 +97,7 @@ export class Survey {
 
   /** Probes each operation. @returns the operations that were never accepted, each with a rejection */
   async survey(
-    all: Iterable<readonly [RequestSource, string]>,
+    all: AsyncIterable<readonly [RequestSource, string]>,
     userCount: number,
   ): Promise<Map<string, TrialResponse | null>> {
     const places: Partial<RequestChoice>[] = [
@@ -111,7 +111,7 @@ export class Survey {
     >();
     const { refusals } = this.runner.requester;
     const repeated = new RepeatedWrites(this.runner, this);
-    for (const [source, f] of all) {
+    for await (const [source, f] of all) {
       const status = source.onlyForRaces?.get(f) ?? null;
       if (status !== null) refusals.set(f, status);
       if (source.checkpointsOf !== undefined) {
@@ -203,9 +203,11 @@ export class Survey {
    * something to undo.
    */
   private async enableIdle(): Promise<void> {
+    const mayWrite = ({ isRead, source, request }: Surveyed): boolean =>
+      !isRead || source.postedReads?.has(request.f) === true;
     const storing = this.operations.filter((each) => this.stores(each));
     for (const of of this.operations.filter(
-      (each) => !each.isRead && !each.isRemembered && !storing.includes(each),
+      (each) => mayWrite(each) && !each.isRemembered && !storing.includes(each),
     )) {
       const related = storing.filter((each) => of.calls.length === 0 || conflict(each, of));
       for (const { before, request } of of.settleMs > 0 ? [] : enablersFor(of.request.input, related)) {
@@ -394,8 +396,10 @@ export class Survey {
     const { request, before, seen } = first;
     // A GET is not always a read: an emailed link may sign in, and a link on a page may log out.
     const isRead =
-      sentCallsIn(seen).every((call) => call.request.access?.writes.length === 0) &&
-      source.onlyForRaces?.get(request.f) !== null;
+      source.onlyForRaces?.get(request.f) !== null &&
+      (source.postedReads?.has(request.f) === true
+        ? !this.stores({ ...first, seen: await this.afterEffects.withLateWork(request) })
+        : sentCallsIn(seen).every((call) => call.request.access?.writes.length === 0));
     const isOnlyForRaces =
       source.onlyForRaces?.has(request.f) === true || this.runner.requester.refusals.has(request.f);
     const operation = { ...first, source, isRead, isOnlyForRaces, isRemembered: false, settleMs: 0 };

@@ -41,6 +41,8 @@ export class SystemSurvey {
   /** The tables that change while the service is idle. */
   background: readonly string[] = [];
   userCount = 1;
+  /** The operations that have not been sent yet. */
+  readonly unprobed = new Set<string>();
   private readonly runner: TrialRunner;
   private readonly inputs: SurveyInputs;
   private readonly tablesOfSetup = new Map<PlanOperation, string[]>();
@@ -83,8 +85,8 @@ export class SystemSurvey {
     this.background = [...new Set(whileIdle.map(({ table }) => table))];
   }
 
-  /** @throws NotReadyError if the service accepts no request */
-  async probe(): Promise<void> {
+  /** @param beforeEach called before each operation @throws NotReadyError if the service accepts no request */
+  async probe(beforeEach: () => Promise<void>): Promise<void> {
     const { runner, survey } = this;
     const { sources, choose } = this.inputs;
     const all = sources.flatMap((source) => source.operations.map((f) => [source, f] as const));
@@ -93,7 +95,16 @@ export class SystemSurvey {
     const taken = sources.some(({ ofTests }) => ofTests) ? all : all.slice(0, OPERATIONS_MAX);
     const { operations, overLimit } = withRepeats(taken);
     this.overLimit = { operations: all.slice(taken.length).map(([, f]) => f), repeats: overLimit };
-    this.rejected = [...(await survey.survey(choose?.(operations, survey) ?? operations, this.userCount))];
+    const { unprobed } = this;
+    for (const [, f] of operations) unprobed.add(f);
+    async function* inTurn(): AsyncIterable<Operation> {
+      for (const operation of choose?.(operations, survey) ?? operations) {
+        await beforeEach();
+        unprobed.delete(operation[1]);
+        yield operation;
+      }
+    }
+    this.rejected = [...(await survey.survey(inTurn(), this.userCount))];
     const rejections = this.rejectionsWhere((f) => !this.isRepeat(f));
     const [why] = noteOf("no request was accepted", rejections);
     if (why !== undefined && survey.operations.every(({ isOnlyForRaces }) => isOnlyForRaces))

@@ -5,6 +5,8 @@ import type { Plan, PlanOperation } from "../../engine/contract/plan.ts";
 import type { SuspectTrial, TrialPair, Trials, TrialScenario } from "../../campaign/trials/trials.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
 import type { Job } from "../../engine/registry/job.ts";
+import type { EntryKey } from "../../engine/files/disk-cache.ts";
+import type { ResultOptions } from "../nodejs/files/cached-result.ts";
 import type { System } from "../../engine/contract/system.ts";
 
 /** The interface through which a campaign runs a system's race, partial-failure and scale-out searches. */
@@ -26,6 +28,8 @@ export interface TrialSearch {
    * results of `findPairs`.
    */
   searchShortfall(subject: string, options?: SurveyOptions): Promise<string | undefined>;
+  /** Returns the result of `compute` from disk if the system, and the files that it read, are unchanged. */
+  cached?<T>(key: EntryKey, compute: () => Promise<T>, options: ResultOptions<T>): Promise<T>;
   /** The job of a scenario, or why the system cannot be searched. */
   jobOf(registry: Registry, subject: string, scenario: TrialScenario): Promise<Job | string>;
   /**
@@ -72,14 +76,28 @@ export interface TrialCatalog
   readonly failure?: string;
   /** Set if operations or pairs were left out because the time budget ran out. */
   readonly isCut?: boolean;
-  /** How many pairs at the start of `pairs` are the likeliest races. */
-  readonly firstCount?: number;
-  /** Set if only the likeliest races were listed, as requested by `onlyFirstPairs`. */
-  readonly isFirstStage?: boolean;
+  /** The groups of races at the start of `pairs` that can be searched before the survey is over. */
+  readonly stages?: readonly CatalogStage[];
+  /** Set if the survey is not over, so that `pairs` has only its stages so far. */
+  readonly isPartial?: boolean;
   /**
    * Fingerprints of the user's code. If set, a search records each passing pair with the code that it ran.
    */
   readonly code?: CatalogCode;
+  /** Set if results are stored for, and taken from, other commands that continue the same search. */
+  readonly searchId?: string;
+}
+
+/** What a survey learns about a service that applies to all of its trials. */
+export type Learnt = Pick<
+  Trials,
+  "ignoredTables" | "bookkeeping" | "refusals" | "storedReads" | "keepsSetup" | "recording"
+>;
+
+export interface CatalogStage {
+  readonly lastSeed: number;
+  /** The plans of the stage's pairs use this instead of the catalog's fields, which the survey may extend. */
+  readonly learnt: Learnt;
 }
 
 export interface CatalogObligation extends Pick<ObligationCount, "request" | "table" | "why"> {
@@ -119,8 +137,10 @@ export interface SurveyOptions {
   readonly tracksCode?: boolean | undefined;
   /** Returns the real time left for probing. If set, operations may be left out to meet the deadline. */
   readonly leftMs?: (() => number) | undefined;
-  /** Allows a catalog with only the likeliest races, which have the same seeds as in a complete catalog. */
+  /** @deprecated Has no effect, since a complete catalog begins with the likeliest races. */
   readonly onlyFirstPairs?: boolean | undefined;
+  /** Receives the races listed so far. The survey waits meanwhile, and no run is in progress. */
+  readonly onStage?: ((catalog: TrialCatalog) => Promise<void>) | undefined;
 }
 
 /**

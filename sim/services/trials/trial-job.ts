@@ -10,11 +10,11 @@ import type { Job } from "../../engine/registry/job.ts";
 import { findSubject, namesOf, type Registry, optionsFor, systemOf } from "../../engine/registry/registry.ts";
 import { run } from "../../engine/run/run.ts";
 import { searchPlan } from "./trial-plan.ts";
-import { PAIRS_PER_RUN } from "../../campaign/search/batches.ts";
+import { pairsInBatch } from "../../campaign/search/batches.ts";
 
-export interface SearchOptions extends Pick<SurveyOptions, "tracksCode" | "onlyFirstPairs"> {
-  /** An earlier probing failure, to use instead of probing again. */
-  readonly failed?: FailedSurvey | undefined;
+export interface SearchOptions extends Pick<SurveyOptions, "tracksCode"> {
+  /** The failure or the latest stage of a survey, to use instead of probing again. */
+  readonly surveyed?: FailedSurvey | TrialCatalog | undefined;
   /**
    * Set if other scenarios run too. A search that cannot start is then an error only if its check is set to
    * fail the run.
@@ -27,11 +27,11 @@ export async function trialJobOf(
   registry: Registry,
   subject: string,
   name: TrialScenario,
-  { failed, isBesideOthers = false, ...options }: SearchOptions = {},
+  { surveyed, isBesideOthers = false, ...options }: SearchOptions = {},
 ): Promise<Job | string> {
   const system = findSubject(registry.systems, subject)?.system;
   const found =
-    failed ??
+    surveyed ??
     (await system?.trials?.findPairs(subject, name, undefined, options)) ??
     "this scenario needs the services of a machine file: name the file with --system";
   if (typeof found === "string") return found;
@@ -54,8 +54,8 @@ export async function trialJobOf(
 export const suspects: TrialSearch["suspects"] = async function* (registry, job, onSearched) {
   const catalog = job.trials as TrialCatalog;
   const subject = { system: systemOf(registry, { system: job.system as string }), policy: job.policy };
-  for (let from = 1; from <= catalog.pairs.length; from += PAIRS_PER_RUN) {
-    const plan = searchPlan(subject, catalog, from, from + PAIRS_PER_RUN - 1);
+  for (let from = 1; from <= catalog.pairs.length; from += pairsInBatch(catalog, from)) {
+    const plan = searchPlan(subject, catalog, from, from + pairsInBatch(catalog, from) - 1);
     const { pairs = [] } = (await run(plan, optionsFor(registry, plan))).record;
     const isTried = pairs.some(({ orderCount }) => orderCount > 0);
     onSearched(isTried ? null : { reason: "no-success", summary: "No request was accepted twice" });

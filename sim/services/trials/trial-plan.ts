@@ -12,6 +12,7 @@ import {
   type Trials,
   type TrialPair,
 } from "../../campaign/trials/trials.ts";
+import { without } from "../../engine/kernel/collections.ts";
 import type { TrialCatalog, TrialSubject } from "./trial-catalog.ts";
 
 /** A request without a response after this time counts as hung. */
@@ -38,7 +39,7 @@ export function pairPlan(
     );
   }
   const pair = { ...found.pair, ...(suspect && { suspect }) };
-  return trialPlan(subject, catalog, seed, { setup: [...found.setup], pairs: [pair] });
+  return trialPlan(subject, asLearntAt(catalog, seed), seed, { setup: [...found.setup], pairs: [pair] });
 }
 
 /** Builds a plan that tests the pairs of several seeds in one run. */
@@ -49,13 +50,19 @@ export function searchPlan(subject: TrialSubject, catalog: TrialCatalog, first: 
   // startup.
   const pairs = catalog.firstReadyMs !== undefined && triesFirstStart(all) ? all.slice(0, 1) : all;
   const setup = catalog.setup.filter((id) => listed.some((each) => each.setup.includes(id)));
-  const { storedReads } = catalog;
-  return trialPlan(subject, catalog, first, {
+  const own = asLearntAt(catalog, first);
+  const { storedReads } = own;
+  return trialPlan(subject, own, first, {
     setup,
     pairs,
     ...(storedReads && { storedReads }),
     isSearch: true,
   });
+}
+
+function asLearntAt(catalog: TrialCatalog, seed: number): TrialCatalog {
+  const stage = catalog.stages?.find(({ lastSeed }) => seed <= lastSeed);
+  return stage ? { ...without(catalog, "refusals", "keepsSetup"), ...stage.learnt } : catalog;
 }
 
 export const triesFirstStart = ([first]: Trials["pairs"]): boolean => first?.fault?.kind === "start";

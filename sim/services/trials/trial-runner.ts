@@ -54,7 +54,9 @@ export class TrialRunner {
    */
   isFresh = true;
   readonly site: Site;
-  readonly effects: SystemEffects;
+  effects: SystemEffects;
+  /** How often the programs have been restarted. */
+  restartCount = 0;
   readonly requester: Requester;
   private readonly setupSteps: EarlierStep[] = [];
   private entries: Entry[] = [];
@@ -87,14 +89,18 @@ export class TrialRunner {
 
   /** @throws NotReadyError */
   static async open(site: Site, readyMs: number): Promise<TrialRunner> {
-    trialClock.skippedMs = 0;
-    await site.driver.wait(readyMs);
-    const endingCount = site.endings().length;
-    await untilListening(site, () => {
-      if (site.endings().length - endingCount > STARTS_MAX) throw notListening(site);
-      return false;
-    });
+    await untilStarted(site, readyMs);
     return new TrialRunner(site, await site.watchEffects());
+  }
+
+  /** Goes on in a new run of the same system, which is like a restart. @throws NotReadyError */
+  async continueAt(site: Site, readyMs: number): Promise<void> {
+    // Whoever has kept this runner's site must reach the new run through it.
+    Object.assign(this.site, site);
+    await untilStarted(site, readyMs);
+    this.effects = await site.watchEffects();
+    [this.entries, this.needsEmptyMemory, this.loadedUs] = [[], false, Infinity];
+    await this.repeatSetup();
   }
 
   /** Sends a request, and makes it a part of the setup if it is accepted. */
@@ -183,6 +189,7 @@ export class TrialRunner {
     this.remembersSetup = false;
     await untilListening(this.site);
     this.upUs = this.site.nowUs();
+    this.restartCount++;
     return (await this.effects.take()).every(({ isTemporary }) => isTemporary);
   }
 
@@ -503,7 +510,12 @@ export class TrialRunner {
     this.entries = [];
     await whileStarting?.();
     await untilListening(this.site);
+    await this.repeatSetup();
+  }
+
+  private async repeatSetup(): Promise<void> {
     this.upUs = this.site.nowUs();
+    this.restartCount++;
     await this.effects.take();
     [this.needsRestart, this.hasSeparateIds, this.isFresh] = [false, false, true];
     [this.setupUs, this.remembersSetup] = [this.site.nowUs(), true];
@@ -517,6 +529,16 @@ const isRejectedReplay = ({ request, answer }: Entry): boolean =>
 
 const notListening = (site: Site): NotReadyError =>
   new NotReadyError(`${site.machines[0]} did not start listening${site.troubles()}`);
+
+async function untilStarted(site: Site, readyMs: number): Promise<void> {
+  trialClock.skippedMs = 0;
+  await site.driver.wait(readyMs);
+  const endingCount = site.endings().length;
+  await untilListening(site, () => {
+    if (site.endings().length - endingCount > STARTS_MAX) throw notListening(site);
+    return false;
+  });
+}
 
 async function untilListening(site: Site, hasGivenUp = (): boolean => false): Promise<void> {
   for (let waitedMs = 0; !site.isListening() && !hasGivenUp(); waitedMs += 50) {

@@ -36,14 +36,18 @@ describe("seed batches", () => {
     expect(first).toEqual({ jobIndex: 0, seeds: { first: 0, last: 99 } });
   });
 
-  test("of a race search put the likeliest races first, and split the rest into blocks of 16", () => {
+  test("of a race search end with each stage, and have at most 16 pairs", () => {
     const seeds = { first: 1, last: 40 };
-    const trials = { pairs: Array.from({ length: 40 }, () => ({})), firstCount: 3 };
+    const trials = {
+      pairs: Array.from({ length: 40 }, () => ({})),
+      stages: [{ lastSeed: 3 }, { lastSeed: 21 }],
+    };
     const jobs = [{ seeds, trials } as unknown as Job];
     const expected = [
       [1, 3],
-      [4, 16],
-      [17, 32],
+      [4, 19],
+      [20, 21],
+      [22, 32],
       [33, 40],
     ].map(([first, last]) => ({ first, last }));
     expect([...batchesOf(jobs, seeds, 4)].map((batch) => batch.seeds)).toEqual(expected);

@@ -1,10 +1,6 @@
 /** What a survey leaves out when time is short. */
 import { randomUUID } from "node:crypto";
 import { expect, test } from "vitest";
-import { testedLines } from "../../../sim/campaign/report/campaign/tested-lines.ts";
-import type { CampaignRow } from "../../../sim/campaign/search/ledger.ts";
-import { emptyTally } from "../../../sim/campaign/search/tally.ts";
-import { pairCounts, recounted } from "../../../sim/services/search/pair-counts.ts";
 import { cutShort } from "../../../sim/services/machine-file/cut-survey.ts";
 import { findPairs } from "../../../sim/services/trials/catalog.ts";
 import { defined } from "../../support/defined.ts";
@@ -43,7 +39,7 @@ async function survey(key: string, limitSeconds: number) {
 }
 
 /** A service whose writes lose updates. Each write takes `writeMs` of the budget, by default a second. */
-async function racesOf(limits: { writesMax?: number; writeMs?: number; onlyFirstPairs?: boolean }) {
+async function racesOf(limits: { writesMax?: number; writeMs?: number }) {
   let sentCount = 0;
   const routes: Routes = { "GET /all": listing(...TABLES) };
   for (const table of TABLES)
@@ -51,7 +47,7 @@ async function racesOf(limits: { writesMax?: number; writeMs?: number; onlyFirst
       sentCount++;
       await write({ [table]: { count: (await read(table)).length } });
     };
-  const { writesMax, writeMs = 1000, onlyFirstPairs } = limits;
+  const { writesMax, writeMs = 1000 } = limits;
   const surveyor =
     writesMax === undefined
       ? findPairs
@@ -63,52 +59,9 @@ async function racesOf(limits: { writesMax?: number; writeMs?: number; onlyFirst
     settings: {},
     listsRaces: true,
   };
-  const catalogs = await surveyor(scriptedSite(routes), { ...options, onlyFirstPairs });
+  const catalogs = await surveyor(scriptedSite(routes), options);
   return { ...defined(catalogs.find(({ scenario }) => scenario === "races")), sentCount };
 }
-
-test("preparing only the first stage of a race search sends under half the requests of a full preparation", async () => {
-  const [first, whole] = [await racesOf({ onlyFirstPairs: true }), await racesOf({})];
-  expect(first.pairs.map(({ routes }) => routes)).toEqual(
-    TABLES.map((table) => [`POST /${table}`, `POST /${table}`]),
-  );
-  expect(first.pairs).toEqual(whole.pairs.slice(0, 3));
-  expect(first.sentCount).toBeLessThan(whole.sentCount / 2);
-  expect([first.isFirstStage, whole.isFirstStage]).toEqual([true, undefined]);
-});
-
-test("with little time, the race search tests only the routes that it has probed, and lists the others as left out", async () => {
-  const { sentCount, pairs } = await racesOf({ onlyFirstPairs: true });
-  const ample = await racesOf({ onlyFirstPairs: true, writesMax: 20 * sentCount });
-  expect([ample.isFirstStage, ample.isCut, ample.pairs]).toEqual([true, undefined, pairs]);
-
-  const tight = await racesOf({ onlyFirstPairs: true, writesMax: sentCount / 2 });
-  expect([tight.isFirstStage, tight.isCut]).toEqual([true, true]);
-  expect(tight.pairs.map(({ routes }) => routes)).toEqual([["POST /a", "POST /a"]]);
-  expect(tight.sentCount).toBeLessThanOrEqual(sentCount / 3);
-  const tally = { ...emptyTally, seedCount: 1, ...pairCounts(tight, 1, { pairs: 1 }) };
-  expect(testedLines([{ policy: "a.sim.ts", tally } as CampaignRow])).toContain(
-    "Not tested: 2 of 3 routes that change data, because they were left out to stay within --time-budget: POST /b; POST /c",
-  );
-});
-
-test("results of a race search's first stage are credited to the right routes once the full list of races is known", async () => {
-  const [first, whole] = [await racesOf({ onlyFirstPairs: true }), await racesOf({})];
-  const tally = { ...emptyTally, seedCount: 2, ...pairCounts(first, 1, { pairs: 1, orders: 4 }) };
-  const verdicts = new Map([
-    [1, true],
-    [2, false],
-  ]);
-  const part = { seeds: { first: 1, last: 2 }, tally, busyMs: 0, failedSeeds: [], verdicts };
-  const { obligations, skipped, ...counts } = defined(recounted(part, whole).tally.races);
-  expect(counts).toMatchObject({ pairs: 1, orders: 4, pairsInAll: whole.pairs.length });
-  expect(skipped).toBeUndefined();
-  expect(defined(obligations).map(({ request, pairs, why }) => [request, pairs, why])).toEqual([
-    ["POST /a", 1, undefined],
-    ["POST /b", 0, expect.stringContaining("never overlapped")],
-    ["POST /c", 0, undefined],
-  ]);
-});
 
 test("a short time budget stops the listing of requests to race early, to leave time for the search", async () => {
   const writesMax = 2 * (await racesOf({})).sentCount;

@@ -49,7 +49,7 @@ function keyOf(subject: string, catalog: TrialCatalog, pair: TrialPair): EntryKe
 
 /** Hashes the catalog fields that apply to all request pairs. */
 function settingsOf(catalog: TrialCatalog): string {
-  const ofSome = ["operations", "pairs", "notes", "skipped", "obligations", "isCut", "firstCount"] as const;
+  const ofSome = ["operations", "pairs", "notes", "skipped", "obligations", "isCut", "stages"] as const;
   return contentOf(catalog, { ...without(catalog, ...ofSome), code: catalog.code?.system });
 }
 

@@ -34,17 +34,20 @@ export function logSurvey(runner: TrialRunner, { setup, trials }: SurveyLog): vo
   const idle = runner.idle.bind(runner);
   const observe = runner.observe.bind(runner);
   let isInSetup = true;
-  let { upUs } = runner;
+  let { restartCount } = runner;
   runner.keep = (request) => (setup.push(request), keep(request));
   runner.idle = (ms) => (isInSetup && setup.push(ms), idle(ms));
   runner.observe = async (trial) => {
     isInSetup = false;
     const seen = await observe(trial);
     const { before, setupSettleMs, recording, requester } = runner;
-    const [restarts, shown] = [runner.upUs !== upUs, shownBy(trial, seen, runner.site.calls.all)];
+    const [restarts, shown] = [
+      runner.restartCount !== restartCount,
+      shownBy(trial, seen, runner.site.calls.all),
+    ];
     const refusals = new Map(requester.refusals);
     trials.push({ before, trial, setupSettleMs, recording, restarts, shown, waits: waitsIn(seen), refusals });
-    ({ upUs } = runner);
+    ({ restartCount } = runner);
     return seen;
   };
 }

@@ -47,12 +47,15 @@ async function withCode(run: RunSurvey, surveyor: Surveyor): Promise<[Catalogs, 
     return { ...watchCode(use), use };
   };
   let watch = begin();
+  let isSurveying = false;
   let ranOnce: string[] = [];
   const ran = new Set<string>();
   const found = await withCodeWatch(
-    () => (watch = begin()),
+    // All runs of the survey share one watch.
+    () => (isSurveying ? watch : (watch = begin())),
     () =>
       run(async (site, options) => {
+        isSurveying = true;
         replayed = options.sources.flatMap(({ session, operations }) =>
           session ? operations.flatMap((f) => session.repeatsOf(f)) : [],
         );

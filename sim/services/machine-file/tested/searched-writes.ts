@@ -1,4 +1,5 @@
 /** Counts how many of the known writes the searches can try, and enforces the `searchedWrites` minimum. */
+import { UNSURVEYED } from "../../../campaign/trials/trials.ts";
 import { counted } from "../../../engine/check/wording.ts";
 import { sortedNames } from "../../../engine/contract/tested.ts";
 import type { SurveyedRequests, TrialCatalog } from "../../trials/trial-catalog.ts";
@@ -20,6 +21,8 @@ export function withInventory(
   const writes = sortedNames([
     ...(inventory?.writes ?? []),
     ...surveyed.writes.filter((label) => !generated.has(label)),
+    // A route that seemed only to read is a write after all if the survey saw it change data.
+    ...(surveyed.effective ?? []).filter((label) => inventory?.postedReads?.includes(label)),
   ]);
   const names = [
     ...surveyed.worked,
@@ -43,15 +46,15 @@ export function withInventory(
 }
 
 /**
- * Returns an error message if fewer than `expected` writes can be tested, unless time ran out while they were
- * being listed.
+ * Returns an error message if fewer than `expected` writes can be tested, unless some have not been probed.
  */
 export function searchShortfallOf(
   { requests, skipped = [], isCut }: Pick<TrialCatalog, "requests" | "skipped" | "isCut">,
   expected: number,
 ): string | undefined {
   const { writes = [], searchable = [], worked = [] } = requests ?? {};
-  if (isCut === true || searchable.length >= expected) return undefined;
+  const isIncomplete = isCut === true || skipped.some(({ why }) => why === UNSURVEYED);
+  if (isIncomplete || searchable.length >= expected) return undefined;
   const reasonOf = (label: string): string =>
     skipped.find(({ request }) => request === label)?.why ??
     (worked.includes(label) ? "no effect was seen" : "it has no working request");

@@ -35,11 +35,18 @@ const FIRST_LOOK_MS = 3000;
 /**
  * Finds lazy initialization in the call log: calls that the first request to a route made, but a later one
  * did not.
+ *
+ * @param earlier the calls of the survey's earlier runs
  */
-export function listColdStarts(site: Site, { operations }: Survey): ListedPair[] {
+export function listColdStarts(
+  site: Site,
+  { operations }: Survey,
+  earlier: readonly LiveCall[],
+): ListedPair[] {
+  const all = [...earlier, ...site.calls.all];
   const backendOf = ({ to }: LiveCall): string => site.services.get(to) ?? to;
   const nameOf = (call: LiveCall): string => `${backendOf(call)} ${call.request.kind}`;
-  const calls = site.calls.all.filter(
+  const calls = all.filter(
     (call) =>
       site.roleOf(call.from) === "program" &&
       site.roleOf(call.to) !== "clients" &&
@@ -47,7 +54,7 @@ export function listColdStarts(site: Site, { operations }: Survey): ListedPair[]
       !isEdge(call),
   );
   const byActivity = groupBy(calls, ({ activity }) => activity);
-  const requests = site.calls.all.filter(
+  const requests = all.filter(
     ({ from, request }) => site.roleOf(from) === "clients" && request.isHousekeeping !== true,
   );
   const firsts = [...groupBy(calls, nameOf).values()].map(([first]) => first);
