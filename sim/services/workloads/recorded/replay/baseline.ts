@@ -87,14 +87,13 @@ export async function replayOnce(
   return { service, learning, refused, behaviours: behavioursOf(player.changes) };
 }
 
+/** Continues a first replay, to learn how its requests can be repeated and what they store. */
 export async function measureBaseline(
   client: Client,
   steps: readonly RecordedStep[],
-  given: Omit<Service, "templates">,
-  origins: Origins,
+  { service, learning, refused, behaviours }: Awaited<ReturnType<typeof replayOnce>>,
   confirmed?: ConfirmedLinks,
 ): Promise<Baseline> {
-  const { service, learning, refused, behaviours } = await replayOnce(client, steps, given, origins);
   const { player, numbers, templates, caller } = learning;
   const { user } = player;
   const setupWrites = findSetupWrites(player);

@@ -139,6 +139,18 @@ function* candidatesFor(steps: readonly RecordedStep[], at: number): Generator<R
     }
 }
 
+/** The writes that lack a part of the response or of the effects that they have with the recorded values. */
+export const differingFrom = (
+  faithful: Behaviours,
+  seen: Behaviours,
+  steps: readonly RecordedStep[],
+): RecordedStep[] =>
+  steps.filter(({ name }) =>
+    (["response", "effects"] as const).some((part) =>
+      faithful.get(name)?.[part].some((fact) => seen.get(name)?.[part].includes(fact) !== true),
+    ),
+  );
+
 /**
  * Puts recorded values back into the requests until each write behaves as it does when all recorded values
  * are used.
@@ -150,12 +162,7 @@ export async function withNeededValues(
   { faithful, simplified }: { readonly faithful: Behaviours; readonly simplified: Behaviours },
   observe: Observe,
 ): Promise<{ steps: readonly RecordedStep[]; differing: RecordedStep[] }> {
-  const differingIn = (seen: Behaviours): RecordedStep[] =>
-    given.filter(({ name }) =>
-      (["response", "effects"] as const).some((part) =>
-        faithful.get(name)?.[part].some((fact) => seen.get(name)?.[part].includes(fact) !== true),
-      ),
-    );
+  const differingIn = (seen: Behaviours): RecordedStep[] => differingFrom(faithful, seen, given);
   let [steps, differing, replays] = [given, differingIn(simplified), 0];
   for (const [at, step] of given.entries())
     for (const next of differing.includes(step) ? candidatesFor(steps, at) : []) {

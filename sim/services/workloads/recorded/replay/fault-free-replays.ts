@@ -10,6 +10,7 @@ import { type Baseline, callerOf, measureBaseline, replayOnce } from "./baseline
 import { type ConfirmedLinks, confirmLinks } from "./confirm-links.ts";
 import {
   type Behaviours,
+  differingFrom,
   rejectionsWithoutEffect,
   observeFaithfully,
   withNeededValues,
@@ -49,19 +50,39 @@ export async function replayWithoutFaults(
     return { service, origins, run };
   }
 
+  /**
+   * @param faithful if given, a replay that differs from it ends early, without a baseline, since other values
+   *   will be tried
+   */
+  async function tryReplay(
+    steps: readonly RecordedStep[],
+    variant: string,
+    {
+      confirmed,
+      faithful,
+    }: { readonly confirmed?: ConfirmedLinks | undefined; readonly faithful?: Behaviours },
+  ): Promise<{ behaviours: Behaviours; baseline?: Baseline }> {
+    const { service, origins, run } = serviceOf(variant);
+    const purpose = faithful ? "tried" : confirmed ? "corrected" : "recorded";
+    // Only plain data is stored for later commands, so the service's `variable` function is added afterwards.
+    const { behaviours, measured } = await run(purpose, steps, async (client) => {
+      const first = await replayOnce(client, steps, service, origins);
+      if (faithful && differingFrom(faithful, first.behaviours, steps).length > 0)
+        return { behaviours: first.behaviours, measured: null };
+      const { service: learned, ...rest } = await measureBaseline(client, steps, first, confirmed);
+      return { behaviours: first.behaviours, measured: { ...rest, templates: learned.templates } };
+    });
+    if (measured === null) return { behaviours };
+    const { templates, ...rest } = measured;
+    return { behaviours, baseline: { ...rest, service: { ...service, templates } } };
+  }
+
   async function replay(
     steps: readonly RecordedStep[],
     variant: string,
     confirmed?: ConfirmedLinks,
   ): Promise<Baseline> {
-    const { service, origins, run } = serviceOf(variant);
-    const purpose = confirmed === undefined ? "recorded" : "corrected";
-    // Only plain data is stored for later commands, so the service's `variable` function is added afterwards.
-    const { templates, ...baseline } = await run(purpose, steps, async (client) => {
-      const { service: learned, ...rest } = await measureBaseline(client, steps, service, origins, confirmed);
-      return { ...rest, templates: learned.templates };
-    });
-    return { ...baseline, service: { ...service, templates } };
+    return (await tryReplay(steps, variant, { confirmed })).baseline as Baseline;
   }
 
   /**
@@ -95,15 +116,21 @@ export async function replayWithoutFaults(
   const faithful: Behaviours = isInsideRun ? new Map() : await observeFaithfully(subscribed, observe);
   const idle = rejectionsWithoutEffect(subscribed, faithful);
   const simplified = subscribed.filter((step) => !idle.includes(step));
-  const tried = await replay(simplified, variants[0]);
+  const tried = new Map<readonly RecordedStep[], Baseline | undefined>();
+  async function tryValues(candidate: readonly RecordedStep[]): Promise<Behaviours> {
+    const { behaviours, baseline } = await tryReplay(candidate, variants[0], { faithful });
+    tried.set(candidate, baseline);
+    return behaviours;
+  }
   const { steps, differing } = await withNeededValues(
     simplified,
-    { faithful, simplified: tried.behaviours },
-    observe,
+    { faithful, simplified: await tryValues(simplified) },
+    tryValues,
   );
   const baselines = new Map<string, Baseline>();
   for (const variant of variants) {
-    const baseline = steps === simplified && variant === variants[0] ? tried : await replay(steps, variant);
+    const baseline =
+      (variant === variants[0] ? tried.get(steps) : undefined) ?? (await replay(steps, variant));
     baselines.set(variant, await withConfirmedLinks(baseline, variant));
   }
   return { steps, baselines, idle, differing };
