@@ -10,6 +10,8 @@ import {
   type TrialRequest,
   USUAL_CHOICE,
 } from "../workloads/request-source.ts";
+import { isDistinctive } from "./aliases.ts";
+import { valuesIn } from "./outcome.ts";
 import { AfterEffects } from "./after-effects.ts";
 import {
   type Candidate,
@@ -203,8 +205,9 @@ export class Survey {
    * something to undo.
    */
   private async enableIdle(): Promise<void> {
-    const mayWrite = ({ isRead, source, request }: Surveyed): boolean =>
-      !isRead || source.postedReads?.has(request.f) === true;
+    // A POST that has returned no record may be a write that found nothing to do, such as claiming tasks.
+    const mayWrite = ({ isRead, source, request, answer }: Surveyed): boolean =>
+      !isRead || (source.postedReads?.has(request.f) === true && !valuesIn(answer.body).some(isDistinctive));
     const storing = this.operations.filter((each) => this.stores(each));
     for (const of of this.operations.filter(
       (each) => mayWrite(each) && !each.isRemembered && !storing.includes(each),

@@ -5,6 +5,8 @@ import { postedReadsOf } from "../../../sim/services/workloads/recorded/replay/s
 
 const SELECT = { written: [] };
 const UPDATE = { written: ["pages"] };
+const SET = { place: "redis SET code:*", target: "redis SET code:*", isInDatabase: false };
+const LATE = { isBackground: true };
 const PAGE = { data: { id: "4f0c2a9e" } };
 
 test.each([
@@ -14,11 +16,22 @@ test.each([
   ["only reports success", "POST", { success: true }, [SELECT], [], false],
   ["sends an update that matches no row", "POST", PAGE, [SELECT, UPDATE], [], false],
   ["queries no database", "POST", PAGE, [], [], false],
-  ["changes memory or a file", "POST", PAGE, [SELECT], ["info"], false],
+  ["always sets a key", "POST", PAGE, [SELECT], [SET], false],
+  [
+    "overlaps an earlier request's job",
+    "POST",
+    PAGE,
+    [SELECT, { ...UPDATE, ...LATE }],
+    [{ ...SET, ...LATE }],
+    true,
+  ],
   ["is a PUT", "PUT", PAGE, [SELECT], [], false],
-])("whether a request that %s counts as a read", (_, method, body, queries, effective, isRead) => {
+])("whether a request that %s counts as a read", (_, method, body, queries, changes, isRead) => {
   const template = { label: `${method} /pages/info`, isRead: false, step: { name: "info", method } };
   const played = { template, reply: { status: 200 }, parts: { body } } as unknown as Played;
-  const player = { queries: new Map([[played, queries as unknown as SeenQuery[]]]) };
-  expect(postedReadsOf(player, new Set(effective)).has("info")).toBe(isRead);
+  const player = {
+    queries: new Map([[played, queries as unknown as SeenQuery[]]]),
+    changes: new Map([[played, changes]]),
+  };
+  expect(postedReadsOf(player).has("info")).toBe(isRead);
 });

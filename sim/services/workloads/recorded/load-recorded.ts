@@ -198,9 +198,7 @@ export async function loadRecorded(
     trials: {
       labels: new Map(steps.map((step) => [step.name, labelOf(step)])),
       createSource: () =>
-        Promise.resolve(
-          createRecordedRequests(first.service, templates, login !== undefined, first.postedReads),
-        ),
+        Promise.resolve(createRecordedRequests(first.service, templates, login !== undefined, first)),
       start: (client) => createTrialClient(first.service, templates, client),
     },
     planning: {

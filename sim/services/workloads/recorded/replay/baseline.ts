@@ -171,7 +171,8 @@ export async function measureBaseline(
     ),
   );
   // Look for effects last, so that the extra requests cannot influence the measurements above.
-  const effective = new Set([...(await seeEffects(player, working(), caller)), ...usedUp]);
+  const postedReads = postedReadsOf(player);
+  const effective = new Set([...(await seeEffects(player, working(), caller, postedReads)), ...usedUp]);
   for (const each of setupWrites)
     if ((await player.play(each, new Map(), caller)).refusal === undefined)
       templates.set(each.step.name, { ...each, setupWrite: "repeatable" });
@@ -182,7 +183,7 @@ export async function measureBaseline(
   return {
     service,
     effective,
-    postedReads: postedReadsOf(player, effective),
+    postedReads: new Set([...postedReads].filter((name) => !effective.has(name))),
     behaviours,
     doubtfulLinks,
     unanswered: player.log.played.flatMap(({ reply, template }, at, all) =>

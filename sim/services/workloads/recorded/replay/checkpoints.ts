@@ -18,6 +18,7 @@ import {
 import { isReadOnlyPost } from "../http-request.ts";
 import { isMeantToFail, VISITOR } from "../script/script.ts";
 import { formOf, targetOf } from "../script/to-script.ts";
+import type { Baseline } from "./baseline.ts";
 import { accountsIn } from "./other-sender.ts";
 import { type Adjustment, isOriginal, type RequestBuilder } from "./request-builder.ts";
 import { isSessionStep } from "./setup-writes.ts";
@@ -60,10 +61,12 @@ function adjustmentsOf(template: Template): Adjustment[] {
   ];
 }
 
+export type SeenEffects = Pick<Baseline, "effective" | "postedReads">;
+
 export class Checkpoints implements RecordedSession {
   private readonly builder: RequestBuilder;
   private readonly templates: readonly Template[];
-  private readonly postedReads: ReadonlySet<string>;
+  private readonly seen: SeenEffects | undefined;
   private byName = new Map<string, Checkpoint>();
   /**
    * The recorded requests that repeat an earlier one: writes, and reads of different rows. Set after the
@@ -74,8 +77,8 @@ export class Checkpoints implements RecordedSession {
   private readonly copies = new Map<string, PlanOperation | null>();
 
   /** @param templates in recorded order, excluding the sign-in and the logout */
-  constructor(builder: RequestBuilder, templates: readonly Template[], postedReads: ReadonlySet<string>) {
-    [this.builder, this.templates, this.postedReads] = [builder, templates, postedReads];
+  constructor(builder: RequestBuilder, templates: readonly Template[], seen?: SeenEffects) {
+    [this.builder, this.templates, this.seen] = [builder, templates, seen];
   }
 
   async replay(send: Replay, { keepsReads }: { readonly keepsReads: boolean }): Promise<SessionReplay> {
@@ -94,7 +97,9 @@ export class Checkpoints implements RecordedSession {
       const stores = (result?.effects.length ?? 0) > 0;
       const isWrite =
         this.isWrite(step.name) && !isReadOnlyPost(step) && !isMeantToFail(step) && !isSessionStep(template);
-      if (isRefused !== true) missCount += Number(result === null) + Number(isWrite && !stores);
+      // A request that had no effect with its original ids either has not missed its rows.
+      const hasMissed = isWrite && !stores && this.seen?.effective.has(step.name) !== false;
+      if (isRefused !== true) missCount += Number(result === null) + Number(hasMissed);
       const isNeeded = isWrite || stores || linked.has(template) || template.leadsToSession === true;
       if (result === null || !(keepsReads || isNeeded)) continue;
       builder.effects.set(template, result.effects);
@@ -213,7 +218,7 @@ export class Checkpoints implements RecordedSession {
   }
 
   isWrite(f: string): boolean {
-    return !this.templateOf(f).isRead && !this.postedReads.has(f);
+    return !this.templateOf(f).isRead && this.seen?.postedReads.has(f) !== true;
   }
 
   accountsOf(f: string): string[] {

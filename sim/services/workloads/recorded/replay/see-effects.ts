@@ -40,12 +40,14 @@ export class WatchingPlayer extends Player {
  * Replays the steps again, pausing after each write.
  *
  * @param working the steps that succeed, in order
+ * @param postedReads the steps that seem only to read. They have an effect only if another read shows it
  * @returns the names of the steps that have an effect
  */
 export async function seeEffects(
   player: WatchingPlayer,
   working: readonly Template[],
   caller: Caller,
+  postedReads: ReadonlySet<string>,
 ): Promise<Set<string>> {
   const { client, service } = player.user;
   const { watchChanges } = client;
@@ -72,6 +74,7 @@ export async function seeEffects(
   const seen = new Set<string>();
   const late = new Set(periodic);
   const hadEffect = (template: Template): boolean =>
+    !postedReads.has(template.step.name) &&
     (earlier.get(template.step.name) ?? []).some((each) =>
       hasEffect(
         template.label,
@@ -102,7 +105,8 @@ export async function seeEffects(
     const after = (await changesWithin(LATE_MS)).filter(({ place }) => !periodic.has(place));
     for (const { place } of after) late.add(place);
     if (sent.refusal !== undefined) continue;
-    if (hasEffect(template.label, [...(player.changes.get(sent) ?? []), ...after], ofReads)) seen.add(name);
+    const changes = postedReads.has(name) ? [] : [...(player.changes.get(sent) ?? []), ...after];
+    if (hasEffect(template.label, changes, ofReads)) seen.add(name);
     for (const [read, view] of views) {
       if (seen.has(name) || (await viewOf(read)) === view) continue;
       // The response changed. Read it again to rule out a flash message, which is shown only once.
@@ -113,46 +117,53 @@ export async function seeEffects(
   // changes are skipped, as they may be another request's.
   const sentOnce = [...service.templates.values()].filter(({ isSetup }) => isSetup === true);
   for (const template of [...working, ...sentOnce])
-    if (!template.isRead && (hadEffect(template) || isReadBack(template, accepted())))
+    if (
+      !template.isRead &&
+      !postedReads.has(template.step.name) &&
+      (hadEffect(template) || isReadBack(template, accepted()))
+    )
       seen.add(template.step.name);
   return seen;
 }
 
 /**
- * Finds the routes that use POST to read. Whenever such a route was sent, it queried a database, tried to
- * change nothing there that reads do not change, and returned records. A write that finds nothing to change
- * seldom does all three.
+ * Finds the routes that seem to use POST to read. Such a route queries a database, never tries to change
+ * anything there that reads do not change, and returns records. It may fill a cache, but not every time. A
+ * write that finds nothing to change seldom does all that.
  *
- * @param effective the names of the steps that have an effect
  * @returns the names of the routes' steps
  */
-export function postedReadsOf(
-  { queries }: Pick<WatchingPlayer, "queries">,
-  effective: ReadonlySet<string>,
-): Set<string> {
+export function postedReadsOf({
+  queries,
+  changes,
+}: Pick<WatchingPlayer, "queries" | "changes">): Set<string> {
   const accepted = [...queries.keys()].filter(({ refusal }) => refusal === undefined);
+  const queriesOf = (played: Played): SeenQuery[] => (queries.get(played) ?? []).filter(isOfRequest);
   const attemptsOf = (played: Played): SeenChange[] =>
-    (queries.get(played) ?? []).flatMap(({ written }) =>
+    queriesOf(played).flatMap(({ written }) =>
       written.map((target) => ({ place: target, target, isInDatabase: true })),
     );
   const ofReads = accepted.filter(({ template }) => template.isRead).map(attemptsOf);
-  const mayWrite = (played: Played): boolean =>
-    effective.has(played.template.step.name) || hasEffect(played.template.label, attemptsOf(played), ofReads);
-  const returnsRecords = (played: Played): boolean =>
-    (queries.get(played) ?? []).length > 0 &&
+  const triesToWrite = (played: Played): boolean =>
+    hasEffect(played.template.label, attemptsOf(played), ofReads);
+  const onlyReads = (played: Played): boolean =>
+    queriesOf(played).length > 0 &&
+    !hasEffect(played.template.label, (changes.get(played) ?? []).filter(isOfRequest), []) &&
     played.reply.status === 200 &&
     (hasList(played.parts.body) ||
       offersOf(played.template.step, { body: played.parts.body }).some(isIdOffer));
   const posted = accepted.filter(
     ({ template: { step, isRead } }) =>
-      step.method === "POST" && !isRead && !step.isSignIn && !step.isSignOut,
+      step.method === "POST" && !isRead && !step.isSignIn && step.isSignOut !== true,
   );
   return new Set(
     [...groupBy(posted, ({ template }) => template.label).values()]
-      .filter((same) => same.some(returnsRecords) && !same.some(mayWrite))
+      .filter((same) => same.some(onlyReads) && !same.some(triesToWrite))
       .flatMap((same) => same.map(({ template }) => template.step.name)),
   );
 }
+
+const isOfRequest = ({ isBackground }: Pick<SeenChange, "isBackground">): boolean => isBackground !== true;
 
 const hasList = (value: unknown): boolean =>
   Array.isArray(value) || Object.values(fieldsOf(value)).some(hasList);

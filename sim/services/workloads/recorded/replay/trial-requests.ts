@@ -7,7 +7,7 @@ import { fieldsOf } from "../../openapi/json.ts";
 import { logInUsers, type RequestSource, SETUP_VALUES, USUAL_CHOICE } from "../../request-source.ts";
 import { isListener } from "../../sockets/methods.ts";
 import { isMeantToFail, VISITOR } from "../script/script.ts";
-import { Checkpoints } from "./checkpoints.ts";
+import { Checkpoints, type SeenEffects } from "./checkpoints.ts";
 import { recordedNumbersOf } from "./inputs.ts";
 import { mailSourcesOf, RequestBuilder } from "./request-builder.ts";
 import { firstSetupWrite, isSessionStep, withShortSignIn } from "./setup-writes.ts";
@@ -44,7 +44,7 @@ export function createRecordedRequests(
   learned: Service,
   ordinary: ReadonlyMap<string, Template>,
   hasLogin: boolean,
-  postedReads: ReadonlySet<string> = new Set(),
+  seen?: SeenEffects,
 ): RequestSource {
   const ordered = inRecordedOrder(learned);
   const until = firstSetupWrite(ordered);
@@ -61,7 +61,7 @@ export function createRecordedRequests(
         ? step.account !== VISITOR || isRead || isMeantToFail(step)
         : own.step.name === step.name;
     }),
-    postedReads,
+    seen,
   );
 
   return {
@@ -83,7 +83,7 @@ export function createRecordedRequests(
     onlyForRaces: new Map(
       others.map(({ step }) => [step.name, isMeantToFail(step) ? (step.status as number) : null]),
     ),
-    postedReads,
+    ...(seen && { postedReads: seen.postedReads }),
     styleCount: STYLE_COUNT,
     withField(input, field) {
       const earlier = fieldsOf(input)["$set"] as Data | undefined;
