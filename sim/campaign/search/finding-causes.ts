@@ -1,5 +1,7 @@
 import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
 import { subjectIdentity } from "../../engine/contract/subject-text.ts";
+import { groupBy } from "../../engine/kernel/collections.ts";
+import { routeNames } from "./failure-extent.ts";
 import type { Finding } from "./findings.ts";
 import { isCoveredBy, splitCause } from "../trials/trial-cause.ts";
 import { isTrialCheck } from "../trials/trials.ts";
@@ -80,12 +82,52 @@ export function sharesWriteSite(a: Finding, b: Finding): boolean {
   return own === undefined || others === undefined || own.some((site) => others.includes(site));
 }
 
+export const sharesRoute = (a: Finding, b: Finding): boolean =>
+  routeNames([a]).some((route) => routeNames([b]).includes(route));
+
+/**
+ * Returns one finding for each bug among trial findings that all have the same cause. Findings are one bug if
+ * they share a write site or a route. A pair of two routes comes late, because it has the write sites of
+ * both, and would join their bugs.
+ */
+function distinctBugs(findings: readonly Finding[]): Finding[] {
+  const rankOf = ({ violation }: Finding): number =>
+    violation?.writeSites === undefined ? 2 : Number(violation.route?.includes(" + ") === true);
+  const bugs: Finding[] = [];
+  for (const finding of findings.toSorted((a, b) => rankOf(a) - rankOf(b) || a.seed - b.seed))
+    if (!bugs.some((bug) => isAlike(bug, finding))) bugs.push(finding);
+  return bugs;
+}
+
+const isAlike = (a: Finding, b: Finding): boolean => sharesWriteSite(a, b) || sharesRoute(a, b);
+
+/**
+ * Maps a finding to the `example` that stands for its bug, and to a `key` that is equal within one bug. The
+ * key of a further bug with the same cause includes its route.
+ */
+export function bugsAmong(
+  among: readonly Finding[],
+  principalOf: Principal,
+): (finding: Finding) => { key: string; example: Finding } {
+  const causeIn = (finding: Finding): string => causeOf(finding, principalOf);
+  const ofTrials = among.filter((finding) => trialCauseOf(finding) !== undefined);
+  const bugs = new Map([...groupBy(ofTrials, causeIn)].map(([cause, same]) => [cause, distinctBugs(same)]));
+  const all = [...bugs.values()].flat();
+  return (finding) => {
+    const own = bugs.get(causeIn(finding))?.find((bug) => isAlike(bug, finding));
+    const example = widestOf(own ?? finding, all);
+    const cause = causeIn(example);
+    const isFurther = (bugs.get(cause)?.indexOf(example) ?? 0) > 0;
+    return { key: isFurther ? `${cause} ${example.violation?.route}` : cause, example };
+  };
+}
+
 /**
  * Returns the finding of the same check and code that damages the most data, including all that this finding
  * damages. For example, a missing transaction damages fewer tables the later the fault comes, but all those
  * findings have one cause.
  */
-export function widestOf(finding: Finding, among: readonly Finding[]): Finding {
+function widestOf(finding: Finding, among: readonly Finding[]): Finding {
   const cause = trialCauseOf(finding);
   if (cause === undefined) return finding;
   const [widest] = among
@@ -98,7 +140,7 @@ export function widestOf(finding: Finding, among: readonly Finding[]): Finding {
 }
 
 /** A key that is equal for findings with the same cause. */
-export function causeOf(finding: Finding, principalOf: Principal): string {
+function causeOf(finding: Finding, principalOf: Principal): string {
   const { kind, name, shape, scenario } = finding;
   const subject = subjectIdentity(finding.policy);
   switch (kind) {

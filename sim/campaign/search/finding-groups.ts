@@ -1,7 +1,7 @@
 import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
 import { subjectIdentity } from "../../engine/contract/subject-text.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
-import { causeOf, principalsAmong, trialCauseOf, widestOf } from "./finding-causes.ts";
+import { bugsAmong, principalsAmong, trialCauseOf } from "./finding-causes.ts";
 import type { Finding } from "./findings.ts";
 import { marksOf } from "./same-bug.ts";
 import { severityOf } from "./severity.ts";
@@ -36,10 +36,12 @@ export function groupFindings(
   among: readonly Finding[] = findings,
 ): FindingGroup[] {
   const principalOf = principalsAmong(among);
-  const groups = groupBy(findings, (finding) => causeOf(widestOf(finding, among), principalOf));
+  const bugOf = bugsAmong(among, principalOf);
+  const groups = groupBy(findings, (finding) => bugOf(finding).key);
   const all = [...groups].map(([cause, group]) => {
+    const ownBugOf = bugsAmong(group, principalOf);
     const principals = group.filter(
-      (finding) => finding.name === principalOf(finding) && widestOf(finding, group) === finding,
+      (finding) => finding.name === principalOf(finding) && ownBugOf(finding).example === finding,
     );
     const toLookAt = smallestProof(principals.length > 0 ? principals : group);
     return {

@@ -98,8 +98,7 @@ export interface JobTally {
   readonly droppedFaults?: readonly ProblemKind<string>[] | undefined;
   /** Warnings from the built-in checks on programs. Absent if there are none. */
   readonly warnings?:
-    | readonly (ProblemKind<string> & { readonly story?: ReportedStory | undefined })[]
-    | undefined;
+    readonly (ProblemKind<string> & { readonly story?: ReportedStory | undefined })[] | undefined;
   /**
    * For services: the operations and kinds of bug that were tested, in the runs that had the built-in checks.
    */
@@ -439,8 +438,12 @@ function mergeSame<Example>(a: ProblemKind<Example>, b: ProblemKind<Example>): P
   return { ...lowest, seedCount: a.seedCount + b.seedCount, ...mergeExtents(a, b) };
 }
 
-export function identityOf({ name, shape }: ProblemKind<unknown>): string {
-  return JSON.stringify([name, ...(shape ?? [])]);
+/**
+ * Equal damage that different lines write stays apart, since only the whole report can tell if it is one bug.
+ */
+export function identityOf({ name, shape = [], routes, example }: ProblemKind<unknown>): string {
+  const sites = routes && (example as Violation).writeSites;
+  return JSON.stringify([name, ...shape, ...(sites ?? [])]);
 }
 
 function byIdentity(a: ProblemKind<unknown>, b: ProblemKind<unknown>): number {

@@ -372,7 +372,7 @@ export interface Violation {
   readonly formerCause?: string | undefined;
   /**
    * For a trial (a targeted test of a service's request or job): the lines whose writes did the damage, as
-   * `FILE:LINE`. Findings with different causes are merged only if they share one of these.
+   * `FILE:LINE`. Findings on different routes are merged only if they share one of these.
    */
   readonly writeSites?: readonly string[] | undefined;
   /** The line of the user's code that is nearest to the bug. */

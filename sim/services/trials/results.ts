@@ -147,7 +147,8 @@ export function trialFinding(parts: FindingParts): TrialFinding {
   const { source, writeSites, notes, repairs, accept, ...rest } = parts;
   return {
     ...rest,
-    ...(writeSites && { writeSites }),
+    // A crash is identified by its message or its routes, whatever the request has written before.
+    ...(writeSites && rest.damage !== "crash" && { writeSites }),
     ...(source && { source: { file: source.file, line: source.line } }),
     notes: [
       ...notes,

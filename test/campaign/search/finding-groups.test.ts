@@ -13,7 +13,14 @@ import {
 } from "../../../sim/campaign/search/finding-groups.ts";
 import type { Finding } from "../../../sim/campaign/search/findings.ts";
 import { groupCompared } from "../../../sim/campaign/search/document/baseline.ts";
-import { mergeTallies, tallyError } from "../../../sim/campaign/search/tally.ts";
+import { routeNames } from "../../../sim/campaign/search/failure-extent.ts";
+import {
+  emptyTally,
+  type JobTally,
+  mergeTallies,
+  type ProblemKind,
+  tallyError,
+} from "../../../sim/campaign/search/tally.ts";
 import { defined } from "../../support/defined.ts";
 import { namelessText } from "../../../sim/engine/shrink/signature.ts";
 
@@ -245,6 +252,46 @@ describe("findings of the race and partial-failure searches", () => {
     const causes = ["lost-update: a.n", "lost-update: a.m, a.n", "lost-update: b", "orphan: b"];
     const groups = groupFindings(causes.map((cause) => race(cause)));
     expect(groups.flatMap((group) => group.finding.shape)).toEqual(causes.slice(1));
+  });
+
+  test("equal damage by different lines on different routes is two findings, although the routes also race each other", () => {
+    const found = (seed: number, route: string, ...writeSites: string[]): ProblemKind<Violation> => {
+      const example = { ...defined(race("lost-update: a.n").violation), route, writeSites };
+      return {
+        name: "no-races",
+        shape: ["lost-update: a.n"],
+        seedCount: 1,
+        seed,
+        example,
+        routes: [{ route, seed }],
+      };
+    };
+    const { violations } = [
+      found(1, "POST /a + POST /b", "a.js:1", "b.js:1"),
+      found(2, "POST /a", "a.js:1"),
+      found(3, "POST /b", "b.js:1"),
+      found(4, "POST /b", "b.js:2"),
+      found(5, "POST /c", "a.js:1"),
+    ]
+      .map((problem): JobTally => ({ ...emptyTally, violations: [problem] }))
+      .reduce(mergeTallies);
+    const findings = violations.map(({ seed, routes, example }) => ({
+      ...race("lost-update: a.n"),
+      seed,
+      routes,
+      violation: example,
+    }));
+    const groups = groupFindings(findings);
+    expect(groups.map((group) => [group.finding.seed, routeNames(group.findings)])).toEqual([
+      [2, ["POST /a", "POST /a + POST /b", "POST /c"]],
+      [3, ["POST /b"]],
+    ]);
+    // The ids name the saved plans. The first stays as earlier versions computed it.
+    const { id } = defined(groupFindings([race("lost-update: a.n")])[0]);
+    expect(groups.map((group) => group.id === id)).toEqual([true, false]);
+    const printed: Finding[] = [];
+    renderNew(groups.toReversed(), () => "", { ...plainPage, isBrief: true }, printed);
+    expect(printed.map(({ seed }) => seed)).toEqual([3, 2]);
   });
 
   test.each([

@@ -139,7 +139,7 @@ function statusOf(
 }
 
 function nameOf({ scenario, ...finding }: Finding): string {
-  return `${scenario} ${findingIdentity({ scenario, ...finding })}`;
+  return `${scenario} ${findingIdentity({ scenario, ...finding })} ${finding.violation?.writeSites?.join()}`;
 }
 
 /** The text that CI shows for a test case: each problem, its replay command, and where else it occurs. */
