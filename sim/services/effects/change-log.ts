@@ -8,7 +8,7 @@ import type { LiveCall } from "../calls/live-call.ts";
 import type { ProgramInstance } from "../nodejs/program-instance.ts";
 import { relative } from "../nodejs/host/paths.ts";
 import type { SeenChange, WatchChanges } from "./has-effect.ts";
-import { isBackground, isDatabase } from "./query-log.ts";
+import { isDatabase } from "./query-log.ts";
 
 /** @param programs the user's programs, by machine name */
 export function createChangeLog(
@@ -51,11 +51,10 @@ export function createChangeLog(
   };
 }
 
-function changesOf(call: LiveCall): SeenChange[] {
-  const { protocol, kind, access } = call.request;
-  const own = { place: `${call.to} ${kind}`, isBackground: isBackground(call) };
-  if (!isDatabase(protocol)) return [{ ...own, target: own.place, isInDatabase: false }];
-  return (access?.writes ?? []).map((target) => ({ ...own, target, isInDatabase: true }));
+function changesOf({ to, request: { protocol, kind, access } }: LiveCall): SeenChange[] {
+  const place = `${to} ${kind}`;
+  if (!isDatabase(protocol)) return [{ place, target: place, isInDatabase: false }];
+  return (access?.writes ?? []).map((target) => ({ place, target, isInDatabase: true }));
 }
 
 /** Normalizes a path by replacing generated names, meaning any that contain a digit, with `*`. */

@@ -17,8 +17,6 @@ export interface SeenChange {
    * temporary copies.
    */
   readonly isInDatabase: boolean;
-  /** Set if no request made the call, but a worker or a timer of the service. */
-  readonly isBackground?: boolean;
 }
 
 /** Starts watching, and returns a function that lists the changes made since then. */

@@ -8,7 +8,6 @@ export interface SeenQuery {
   readonly tables: readonly string[];
   /** The tables that the query tries to change, even if no row matches or it is rolled back. */
   readonly written: readonly string[];
-  readonly isBackground: boolean;
   readonly isInsert: boolean;
   /** The referenced table, if the query failed because a foreign key found no row there. */
   readonly missingIn?: string | undefined;
@@ -18,8 +17,6 @@ export interface SeenQuery {
 export type WatchQueries = () => () => SeenQuery[];
 
 export const isDatabase = (protocol: string): boolean => /^(?:postgres|mysql|mongo)/.test(protocol);
-
-export const isBackground = ({ origin }: LiveCall): boolean => origin.operation === null;
 
 export const createQueryLog =
   (calls: () => readonly LiveCall[]): WatchQueries =>
@@ -31,8 +28,7 @@ export const createQueryLog =
 /** Matches a foreign key violation: PostgreSQL's error 23503 or MySQL's error 1452. */
 const NO_PARENT = /is not present in table "(.*)"|add or update a child row.* REFERENCES `(.*?)`/;
 
-function queryOf(call: LiveCall): SeenQuery[] {
-  const { request, answer } = call;
+function queryOf({ request, answer }: LiveCall): SeenQuery[] {
   const { protocol, summary, body = "", access, action, isHousekeeping } = request;
   if (!isDatabase(protocol) || isHousekeeping === true || access === undefined) return [];
   const tables = [...access.writes, ...access.reads];
@@ -45,7 +41,6 @@ function queryOf(call: LiveCall): SeenQuery[] {
           text: `${summary} ${body}`,
           tables,
           written: access.writes,
-          isBackground: isBackground(call),
           isInsert: onlyAdds(request) || action?.write === "upsert",
           missingIn,
         },

@@ -6,7 +6,6 @@ import { postedReadsOf } from "../../../sim/services/workloads/recorded/replay/s
 const SELECT = { written: [] };
 const UPDATE = { written: ["pages"] };
 const SET = { place: "redis SET code:*", target: "redis SET code:*", isInDatabase: false };
-const LATE = { isBackground: true };
 const PAGE = { data: { id: "4f0c2a9e" } };
 
 test.each([
@@ -17,14 +16,6 @@ test.each([
   ["sends an update that matches no row", "POST", PAGE, [SELECT, UPDATE], [], false],
   ["queries no database", "POST", PAGE, [], [], false],
   ["always sets a key", "POST", PAGE, [SELECT], [SET], false],
-  [
-    "overlaps an earlier request's job",
-    "POST",
-    PAGE,
-    [SELECT, { ...UPDATE, ...LATE }],
-    [{ ...SET, ...LATE }],
-    true,
-  ],
   ["is a PUT", "PUT", PAGE, [SELECT], [], false],
 ])("whether a request that %s counts as a read", (_, method, body, queries, changes, isRead) => {
   const template = { label: `${method} /pages/info`, isRead: false, step: { name: "info", method } };

@@ -30,10 +30,10 @@ export function behavioursOf(changes: ReadonlyMap<Played, readonly SeenChange[]>
   const isRoutine = ({ place }: SeenChange): boolean =>
     ofReads.filter((all) => all.some((each) => each.place === place)).length > ofReads.length / 2;
   // Lists where a request changed data. File paths are cut off, since they may be built from the request's
-  // values. Background work is left out, since it may belong to an earlier request.
+  // values.
   const placesOf = (played: Played): string[] =>
     (changes.get(played) ?? [])
-      .filter((each) => each.isBackground !== true && !isRoutine(each))
+      .filter((each) => !isRoutine(each))
       .map(({ place, isInDatabase }) => (isInDatabase ? place : place.replace(/\/.*/s, "")));
   const recorded = JSON.stringify([
     ...new Set([...changes.keys()].map(({ template }) => template.step.recorded)),

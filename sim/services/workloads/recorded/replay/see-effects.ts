@@ -18,6 +18,8 @@ import { fieldsOf } from "../../openapi/json.ts";
 /** How long to wait for work that continues after the response. */
 const LATE_MS = 1000;
 const IDLE_MS = 10_000;
+/** A service is quiet once it has queried and changed nothing for `ms`. */
+const QUIET = { ms: 20, msMax: 400 };
 const READS_MAX = 4;
 
 /** A `Player` that records each request's storage changes. Requests must be sent one at a time. */
@@ -32,7 +34,18 @@ export class WatchingPlayer extends Player {
     const played = await super.play(...args);
     this.queries.set(played, queries?.() ?? []);
     this.changes.set(played, changes?.() ?? []);
+    if (this.changes.get(played)?.length !== 0) await this.untilQuiet();
     return played;
+  }
+
+  /** Lets the jobs that a request has started finish, or their changes would count as the next request's. */
+  private async untilQuiet(): Promise<void> {
+    const { client } = this.user;
+    for (let waitedMs = 0; waitedMs < QUIET.msMax; waitedMs += QUIET.ms) {
+      const watches = [client.watchChanges?.(), client.watchQueries?.()];
+      await client.sleep(QUIET.ms);
+      if (watches.every((watch) => (watch?.() ?? []).length === 0)) return;
+    }
   }
 }
 
@@ -138,7 +151,7 @@ export function postedReadsOf({
   changes,
 }: Pick<WatchingPlayer, "queries" | "changes">): Set<string> {
   const accepted = [...queries.keys()].filter(({ refusal }) => refusal === undefined);
-  const queriesOf = (played: Played): SeenQuery[] => (queries.get(played) ?? []).filter(isOfRequest);
+  const queriesOf = (played: Played): readonly SeenQuery[] => queries.get(played) ?? [];
   const attemptsOf = (played: Played): SeenChange[] =>
     queriesOf(played).flatMap(({ written }) =>
       written.map((target) => ({ place: target, target, isInDatabase: true })),
@@ -148,7 +161,7 @@ export function postedReadsOf({
     hasEffect(played.template.label, attemptsOf(played), ofReads);
   const onlyReads = (played: Played): boolean =>
     queriesOf(played).length > 0 &&
-    !hasEffect(played.template.label, (changes.get(played) ?? []).filter(isOfRequest), []) &&
+    !hasEffect(played.template.label, changes.get(played) ?? [], []) &&
     played.reply.status === 200 &&
     (hasList(played.parts.body) ||
       offersOf(played.template.step, { body: played.parts.body }).some(isIdOffer));
@@ -162,8 +175,6 @@ export function postedReadsOf({
       .flatMap((same) => same.map(({ template }) => template.step.name)),
   );
 }
-
-const isOfRequest = ({ isBackground }: Pick<SeenChange, "isBackground">): boolean => isBackground !== true;
 
 const hasList = (value: unknown): boolean =>
   Array.isArray(value) || Object.values(fieldsOf(value)).some(hasList);
