@@ -197,6 +197,11 @@ describe("prioritizing the requests to race", () => {
     ["writes what it has read", [read("a"), write("a")], 3],
     ["writes something else", [read("a"), write("b")], 2],
     ["has a lock", [locked, write("a")], 1],
+    [
+      "goes on without a lock",
+      [{ ...locked, answer: { noChange: "no-match" } } as typeof locked, write("a")],
+      3,
+    ],
     ["reads after its write", [write("a"), read("a")], 0],
     ["reads something else", [read("b"), write("a")], 0],
   ])("a request is rated by how likely a race is to outdate its read: one that %s", (_, calls, exposure) => {

@@ -2,12 +2,16 @@
  * Ranks request pairs by how likely they are to race. Most races are a write that relies on an earlier read
  * without a lock.
  */
+import type { LiveCall } from "../../calls/live-call.ts";
 import { isLock } from "../../calls/locks.ts";
 import type { ListedPair } from "../listed-pair.ts";
 import { conflictsWith, namesIn, type Profile } from "../orders.ts";
 import { type Candidate, hasEffect, type Surveyed } from "../surveyed.ts";
 
 type Steps = Pick<Profile, "calls" | "reads" | "writes">;
+
+/** A request that goes on without the lock, as after a throttle's `SET NX`, is not protected by it. */
+const takesLock = (call: LiveCall): boolean => isLock(call) && call.answer?.noChange === undefined;
 
 /**
  * Scores a request that reads data that `other` writes: 3 if it then writes that data too, 2 if it writes
@@ -18,7 +22,7 @@ export function exposureOf({ calls }: Steps, other: Steps): number {
     if (namesIn(call, "writes").length > 0 || !conflictsWith(call, other)) return 0;
     const written = calls.slice(at + 1).flatMap((later) => namesIn(later, "writes"));
     if (written.length === 0) return 0;
-    if (calls.slice(0, at + 1).some(isLock)) return 1;
+    if (calls.slice(0, at + 1).some(takesLock)) return 1;
     return namesIn(call, "reads").some((name) => written.includes(name)) ? 3 : 2;
   });
   return Math.max(0, ...exposures);
