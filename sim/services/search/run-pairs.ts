@@ -196,11 +196,15 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
     verdicts: new Map([...verdicts].filter(([seed]) => seed < seeds.first + tally.seedCount)),
   });
   let settled: BatchResult | undefined;
-  const isOver = (): boolean => wasStopped || (task.failsFast === true && failedSeeds.length > 0);
+  // A stage has the likeliest races, so each of its findings is confirmed and reported at once.
+  const isInStage = catalog.stages?.some(({ lastSeed }) => seeds.last <= lastSeed) === true;
+  const isOver = (): boolean =>
+    wasStopped || ((task.failsFast === true || isInStage) && failedSeeds.length > 0);
   try {
     // If the run may end early, stop searching to confirm each new suspected bug, although that costs another
     // startup.
-    const goesOn = (result: PairResult): boolean => task.mayEndEarly !== true || !isNew(result);
+    const goesOn = (result: PairResult): boolean =>
+      !(task.mayEndEarly === true || isInStage) || !isNew(result);
     for (let first = nextSeed(); first <= seeds.last && !isOver(); first = nextSeed()) {
       const results: PairResult[] = [];
       const plan = searchPlan({ system, policy: job.policy }, catalog, first, seeds.last);

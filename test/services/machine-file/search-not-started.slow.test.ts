@@ -55,7 +55,8 @@ test('the race search reports "could not start" if the service rejects every req
     'import http from "node:http"; http.createServer((_, reply) => reply.writeHead(401).end()).listen(80);',
   );
   const failureOf = async (failed?: { failure: string }) =>
-    ((await trialJobOf(registry, file, "races", { failed, isBesideOthers: true })) as Job).trials?.failure;
+    ((await trialJobOf(registry, file, "races", { surveyed: failed, isBesideOthers: true })) as Job).trials
+      ?.failure;
   expect(await failureOf()).toMatch(/could not start: no request was accepted: claim \(HTTP 401\)$/);
   expect(await failureOf({ failure: "no time" })).toMatch(/could not start: no time$/);
 });
