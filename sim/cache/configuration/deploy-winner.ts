@@ -5,9 +5,11 @@
 import { inspect } from "node:util";
 import { DEFAULT_LIMITS } from "../../../src/base/options.ts";
 import { capacityOptionsOf } from "../../../src/command/node-options.ts";
+import { isPolicyFile } from "../../../src/command/policy-setting.ts";
 import { flagOf } from "../../../src/command/settings.ts";
 import { policyNamed } from "../../../src/policies/index.ts";
 import type { Policy } from "../../../src/policies/policy.ts";
+import { subjectBaseName } from "../../engine/contract/subject-text.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import { realKeyCountOf } from "../../engine/plan/sampling-factor.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
@@ -52,7 +54,7 @@ function deploymentOf(scenario: Scenario, text: string, policy: Policy): object 
   const options = { policy: policy.name, policyOptions, ...shared, timing, health, ...storage, ...ttl };
   const maxMemory = eviction === "lru" ? limits["bytesMax"] : undefined;
   const settings = withoutEmpty({
-    policy: policyText(policy.name, policyOptions),
+    policy: policyText(isPolicyFile(text) ? subjectBaseName(text) : policy.name, policyOptions),
     expect: cluster.machines.length - cluster.spares.length,
     ...shared,
     journal: hasJournal ? "/var/lib/cache" : undefined,
@@ -77,7 +79,7 @@ function deploymentOf(scenario: Scenario, text: string, policy: Policy): object 
   if (scenario.worlds === "small") simulated.push("worlds");
   if (cluster.leader !== undefined)
     simulated.push(`leader (nothing keeps a real leader in ${cluster.leader})`);
-  const isServed = policyNamed(policy.name) !== undefined && policy.hasFixedOwners;
+  const isServed = (isPolicyFile(text) || policyNamed(policy.name) !== undefined) && policy.hasFixedOwners;
   if (!isServed) libraryOnly.unshift(`cluster support for ${policy.name}`);
   const lines = Object.entries(settings).map(([name, value]) => `${flagOf(name)}: ${String(value)}\n`);
   const call = hasJournal ? "await openCache({\n  disk," : "createCache({";

@@ -2,6 +2,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { runInThisContext } from "node:vm";
 import { expect, test } from "vitest";
+import { policy as readOneWriteAll } from "../../../examples/read-one-write-all.ts";
 import { cacheSystem } from "../../../sim/cache/cache.ts";
 import { withDeployments } from "../../../sim/cache/configuration/deploy-winner.ts";
 import { namesOf } from "../../../sim/engine/registry/registry.ts";
@@ -15,13 +16,13 @@ const registry = { systems: [cacheSystem], invariants: [] };
 type Deployment = NonNullable<StudyReport["deployments"]>[number];
 
 /** The configurations of a study's first candidate, as if it had won. */
-function deploymentsOf(policy: string, fields: object): readonly Deployment[] {
+function deploymentsOf(policy: string, fields: object, known = registry): readonly Deployment[] {
   const text = JSON.stringify({ name: "study", story: "A question.", policies: [policy], ...fields });
-  const loaded = loadStudy(text, "study.yaml", namesOf(registry));
+  const loaded = loadStudy(text, "study.yaml", namesOf(known));
   if (!("value" in loaded)) throw new Error(JSON.stringify(loaded));
   const study = defined(loaded.value);
   const report = { search: { cheapest: study.candidates[0]?.name } } as StudyReport;
-  return defined(withDeployments(report, study, registry).deployments);
+  return defined(withDeployments(report, study, known).deployments);
 }
 
 const deploymentOf = (policy: string, scenario: object): Deployment =>
@@ -102,6 +103,13 @@ test("no server config file is generated for a policy that the server cannot run
     serverConfig: null,
     caveats: ["The server lacks cluster support for naive, so use the library."],
   });
+});
+
+test("the server config names a user's policy by its file", () => {
+  const policy = "./examples/read-one-write-all.ts";
+  const own = { ...cacheSystem, policies: [{ ...readOneWriteAll, name: policy }] };
+  const { serverConfig, caveats } = defined(deploymentsOf(policy, {}, { ...registry, systems: [own] })[0]);
+  expect([serverConfig?.split("\n")[1], caveats]).toEqual([`policy: ${policy}`, []]);
 });
 
 test("the recommended server config is shared between test conditions unless they need different settings", () => {
