@@ -77,8 +77,8 @@ export interface PreparedCampaign {
   /** Messages that list the scenarios that each policy skips. */
   readonly skipped: readonly string[];
   /**
-   * Set if `jobs` has only the races listed so far. Continues the survey up to its next stage, or to the whole
-   * campaign. Rejects if the signal aborts it.
+   * Set if `jobs` has only the races listed so far. Continues the survey up to its next stage, or to the
+   * whole campaign. Rejects if the signal aborts it.
    */
   readonly next?: (signal: AbortSignal) => Promise<PreparedCampaign>;
   /** With `next`: the scenarios and policies of the whole campaign, which select its regression plans. */

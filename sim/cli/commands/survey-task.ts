@@ -1,4 +1,7 @@
-/** Surveys a service in a worker thread. A survey that hands over a stage of races waits there for the next task. */
+/**
+ * Surveys a service in a worker thread. A survey that hands over a stage of races waits there for the next
+ * task.
+ */
 import type { TrialScenario } from "../../campaign/trials/trials.ts";
 import type { Unchanged } from "../../services/machine-file/changes/held-pairs.ts";
 import type { SurveyOptions, TrialCatalog, TrialSearch } from "../../services/trials/trial-catalog.ts";
@@ -25,7 +28,10 @@ export interface SurveyResult {
   readonly unchanged?: ReadonlyMap<TrialScenario, Unchanged>;
 }
 
-/** The survey that waits in this thread. If another thread gets its next task, that one surveys from the start. */
+/**
+ * The survey that waits in this thread. If another thread gets its next task, that one surveys from the
+ * start.
+ */
 let waiting: {
   readonly subject: string;
   readonly stageCount: number;

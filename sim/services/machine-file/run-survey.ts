@@ -1,4 +1,7 @@
-/** Runs a survey on a system. The survey may end a run and go on in a new one, so that a search can run between. */
+/**
+ * Runs a survey on a system. The survey may end a run and go on in a new one, so that a search can run
+ * between.
+ */
 import { type FileCoverage, mergeCoverage, unreachedWrites } from "../../engine/contract/code-coverage.ts";
 import { RACES } from "../../campaign/trials/trials.ts";
 import { run } from "../../engine/run/run.ts";
@@ -18,7 +21,8 @@ export interface SurveyRuns extends Pick<SurveyOptions, "onStage"> {
 }
 
 /** How a run of the survey ends: with the catalogs, or with a stage and the way to go on. */
-type Step = { readonly found: Catalogs } | { readonly stage: TrialCatalog; resume(site: Site): void };
+type Step =
+  { readonly found: Catalogs } | { readonly stage: TrialCatalog; readonly resume: (site: Site) => void };
 
 export async function runSurvey(
   { system, subject, isAborted, onStage }: SurveyRuns,

@@ -1,6 +1,6 @@
 /**
- * Lists races in stages, so that they can be searched while the survey goes on. Each stage costs two starts of
- * the system, so the stages grow. They depend neither on time nor on the command, so a seed means the same
+ * Lists races in stages, so that they can be searched while the survey goes on. Each stage costs two starts
+ * of the system, so the stages grow. They depend neither on time nor on the command, so a seed means the same
  * pair everywhere.
  */
 import { isDeepStrictEqual } from "node:util";

@@ -85,7 +85,9 @@ export class SystemSurvey {
     this.background = [...new Set(whileIdle.map(({ table }) => table))];
   }
 
-  /** @param beforeEach called before each operation @throws NotReadyError if the service accepts no request */
+  /**
+   * @param beforeEach called before each operation @throws NotReadyError if the service accepts no request
+   */
   async probe(beforeEach: () => Promise<void>): Promise<void> {
     const { runner, survey } = this;
     const { sources, choose } = this.inputs;

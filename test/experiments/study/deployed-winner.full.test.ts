@@ -228,8 +228,8 @@ confirmSeeds: 0
 `;
 
 /**
- * Starts servers without the JIT compiler. At their full speed, the proxies and the clients of this test would
- * compete with them for the cores, and the study knows nothing of the proxies.
+ * Starts servers without the JIT compiler. At their full speed, the proxies and the clients of this test
+ * would compete with them for the cores, and the study knows nothing of the proxies.
  */
 function onSlowNodes<T>(start: () => Promise<T>): Promise<T> {
   vi.stubEnv("NODE_OPTIONS", "--jitless");

@@ -9,7 +9,7 @@ import type { TrialCatalog } from "../../../sim/services/trials/trial-catalog.ts
 import { defined } from "../../support/defined.ts";
 import { listing, type Routes, scriptedSite, sourceOf } from "./scripted-site.ts";
 
-const TABLES = [..."abcdefghijklmnop"];
+const TABLES = "abcdefghijklmnop".split("");
 
 /** A service whose writes lose updates. */
 function routesOf(tables: readonly string[]): Routes {
@@ -67,7 +67,7 @@ test.each([
 ])("an early stage ignores a table that its routes append to, and %s", async (_, writers, ignored) => {
   const routes = routesOf(TABLES);
   routes["GET /all"] = listing(...TABLES, "history", "events");
-  for (const table of [...writers, ..."mnop"])
+  for (const table of `${writers}mnop`.split(""))
     routes[`POST /${table}`] = async ({ read, write, insert }) => {
       await write({ [table]: { count: (await read(table)).length } });
       await insert(writers.includes(table) ? "history" : "events", { action: table });

@@ -24,7 +24,7 @@ export function loadScenario(
   file: string,
   known: Omit<KnownNames, "systems">,
 ): Loaded<Scenario> {
-  return loadUnambiguous(text, file, scenarioFile, (source) => {
+  return loadUnambiguous<Scenario>(text, file, scenarioFile, (source) => {
     if (valueAt(source.value, ["format"]) === PLAN_FORMAT) {
       const message = "this is a plan, not a scenario: give it to `cache-sim replay`";
       return failed(problemsOf(file, source, [{ path: ["format"], at: "value", message }]));

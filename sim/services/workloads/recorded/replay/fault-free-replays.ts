@@ -51,7 +51,8 @@ export async function replayWithoutFaults(
   }
 
   /**
-   * @param faithful if given, a replay that differs from it ends early, without a baseline, since other values
+   * @param faithful if given, a replay that differs from it ends early, without a baseline, since other
+   * values
    *   will be tried
    */
   async function tryReplay(
