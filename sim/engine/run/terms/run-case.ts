@@ -15,7 +15,8 @@ import { type Action, actionText, sequenceName } from "../../world/faults/sequen
 import type { Fault } from "../../world/faults/index.ts";
 import { switchFault } from "../schedule-faults.ts";
 import { delaysOf, faultsOfCase, loseUnusualMessages } from "./case-faults.ts";
-import { ActionRunner, type Cast } from "./action-runner.ts";
+import { ActionRunner } from "./action-runner.ts";
+import type { Cast } from "./sequence-faults.ts";
 import { CASE_SEQUENCES } from "./case-sequences.ts";
 import { BRIEF_MS, CaseSteps, LASTING_MS, type Steps } from "./case-steps.ts";
 import { TermStage, TURNAROUND_MS } from "./stage.ts";
