@@ -95,6 +95,10 @@ test("the summary counts a write route once even if two searches tested it, and 
     "Writes searched: 2 of 3 routes that change data",
     "Not tested: 1 of 3 routes that change data, because no trial of them reached a verdict: POST /b",
   ]);
+  const routes = [{ request: "POST /b", hasWorked: false, refusals: [] }];
+  expect(linesOf(rows.map((row) => ({ ...row, tally: { ...row.tally, routes } })))).toContain(
+    "Not tested: 1 of 3 routes that change data, because they were never sent: POST /b",
+  );
 });
 
 test("the total of operations includes a request that never worked, even if clients never choose it", () => {

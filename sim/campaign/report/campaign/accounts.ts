@@ -119,8 +119,15 @@ export function writeRoutes(rows: Rows): SearchAccount {
       [UNSURVEYED, UNFOLLOWED, UNSEEN].includes(why) || !(searched.includes(request) || READ.test(request)),
   );
   const results = new Map<string, CaseResult>();
+  const routes = rows.flatMap(({ tally }) => tally.routes ?? []);
+  function reasonOf(name: string): string {
+    const own = routes.filter(({ request }) => request === name);
+    const isUnsent =
+      own.length > 0 && own.every(({ hasWorked, refusals }) => !hasWorked && refusals.length === 0);
+    return isUnsent ? "they were never sent" : "no trial of them reached a verdict";
+  }
   for (const name of trialNames(rows, "writes"))
-    results.set(name, searched.includes(name) ? TESTED : notTested("no trial of them reached a verdict"));
+    results.set(name, searched.includes(name) ? TESTED : notTested(reasonOf(name)));
   for (const { request, why } of gaps) results.set(request, notTested(`they were ${why}`));
   return {
     noun: "routes that change data",
