@@ -10,8 +10,9 @@ import {
   type TrialRequest,
 } from "../../workloads/request-source.ts";
 import { stateBefore } from "../../workloads/recorded-tests/choose.ts";
+import { isDatabase } from "../../effects/query-log.ts";
 import { idsOf, type ListedPair, listedPair } from "../listed-pair.ts";
-import { conflict, ordersOf } from "../orders.ts";
+import { conflict, conflictsWith, ordersOf } from "../orders.ts";
 import { isRepeat } from "../repeated-requests.ts";
 import type { Survey } from "../survey.ts";
 import { type Candidate, hasEffect, referencesOf, singleNumberChanges, type Surveyed } from "../surveyed.ts";
@@ -120,6 +121,7 @@ export class PairList {
     if (survey.ofTests === undefined) {
       for (const [at, a] of racing.entries())
         for (const b of racing.slice(at + 1)) await this.addAcross(a, b);
+      for (const write of racing.filter(hasEffect)) await this.addRefills(write, racing);
       for (const each of waiting.filter(hasEffect)) await this.addOtherResources(each);
       for (const each of options.userCount > 1 ? waiting : []) await this.addOtherUser(each);
     } else await this.addOfTests(survey.ofTests);
@@ -157,6 +159,29 @@ export class PairList {
     const before = a.before.length >= b.before.length ? a.before : b.before;
     if (before.some(isReplayed)) this.add(...(await survey.atSharedCheckpoint(a, b)));
     else this.add(await survey.variant(a, {}, before), await survey.variant(b, {}, before));
+  }
+
+  /**
+   * Pairs a write with each read that refills a cached value after it. In its recorded state, such a read may
+   * find the value cached, or the write may store what is there already.
+   */
+  private async addRefills(write: Surveyed, operations: readonly Surveyed[]): Promise<void> {
+    const { survey } = this;
+    const invalidated = this.withoutLogs(write);
+    const usesCache = ({ calls }: Surveyed): boolean =>
+      calls.some(
+        (call) =>
+          !isDatabase(call.request.protocol) &&
+          conflictsWith(call, { reads: new Set(), writes: invalidated.writes }),
+      );
+    for (const read of operations.filter((each) => each.isRead && usesCache(each))) {
+      const later = read.before.length > write.before.length ? read.before : write.before;
+      const first = await survey.variant(write, {}, later);
+      const before = first && [...first.before, first.request];
+      const refill = before && (await survey.variant(read, {}, before));
+      if (before === null || refill === null || this.withoutLogs(refill).writes.size === 0) continue;
+      this.add(refill, await withOtherValues(survey, { ...write, before }, {}));
+    }
   }
 
   /**
