@@ -60,6 +60,30 @@ describe.each([5000, MINUTE, DAY])("a job that runs every %i ms", (periodMs) => 
   });
 });
 
+test("a job is overlapped with a second copy of the request that gave it its work", async () => {
+  const flushing = (clear: (handling: Handling, ids: unknown[]) => Promise<unknown>): Routes => ({
+    [SETUP]: ({ write }) => write({ total: { id: 1, n: 0 } }),
+    "GET /total": listing("total"),
+    "POST /use": ({ insert }) => insert("buffer", { isNew: true }),
+    [BOOT]: (handling) =>
+      Promise.resolve(
+        handling.every(MINUTE, async () => {
+          const ids = (await handling.read("buffer")).map(({ id }) => id);
+          if (ids.length === 0) return;
+          const [total] = await handling.read("total");
+          await handling.write({ total: { id: 1, n: Number(total?.["n"]) + ids.length } });
+          await clear(handling, ids);
+        }),
+      ),
+  });
+  const removeAll = ({ remove }: Handling) => remove("buffer", { isNew: true });
+  const removeRead = async ({ remove }: Handling, ids: unknown[]) => {
+    for (const id of ids) await remove("buffer", { id: id as number });
+  };
+  expect(await rulesOfJobs("races", flushing(removeAll))).toEqual(["lost-update"]);
+  expect(await rulesOfJobs("races", flushing(removeRead))).toEqual([]);
+});
+
 test("a request that overwrites a job's write is a lost update only if the job does not redo it", async () => {
   const routes: Routes = {
     ...service(MINUTE, ({ swap }) => swap("a", { id: 1 }, { t: 5 })),

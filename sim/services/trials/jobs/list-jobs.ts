@@ -161,9 +161,10 @@ export async function listJobs(
           );
       for (const each of writes) {
         const isThere = idsOf(each.before).join() === idsOf(before).join();
+        // A request may have given the job its work, and then arrive again while the job does it.
+        const isRepeated = before.at(-1) === each.request;
         const mayMove =
-          each.source.session !== undefined &&
-          before.every(isReplayed) &&
+          (isRepeated || (each.source.session !== undefined && before.every(isReplayed))) &&
           holdsOf(runner, run, each).length > 0;
         const moved = isThere ? each : mayMove ? await survey.variant(each, {}, before) : null;
         if (moved?.before.length !== before.length) continue;

@@ -68,9 +68,13 @@ export async function findSchedule(
   function add(call: LiveCall, periodMs: number): void {
     if (known.size === known.add(identityOf(call)).size) return;
     const [service, lastUs] = [site.services.get(call.from) as string, call.sentAt.timeUs];
+    // A job's later calls follow a response. Any other call has its own timer, which may drift apart.
+    const followsResponse = site.calls.all.some(
+      ({ from, end }) => from === call.from && end?.at.timeUs === lastUs,
+    );
+    const gapUs = followsResponse ? GAP_US : 0;
     const same = jobs.find(
-      (job) =>
-        job.service === service && job.periodMs === periodMs && Math.abs(lastUs - job.lastUs) <= GAP_US,
+      (job) => job.service === service && job.periodMs === periodMs && Math.abs(lastUs - job.lastUs) <= gapUs,
     );
     if (same === undefined)
       jobs.push({

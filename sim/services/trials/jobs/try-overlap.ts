@@ -33,7 +33,7 @@ import { inJobTrial, nextRun, waitUntil } from "./job-runs.ts";
  * A sequential order, or the call whose response is held back while the other side runs. A call with `isLate`
  * is the job's.
  */
-type Order = "request first" | "job first" | CallPoint;
+type Order = "request first" | "request earlier" | "job first" | CallPoint;
 
 interface Seen extends Observation {
   readonly held?: LiveCall | undefined;
@@ -115,6 +115,7 @@ function observe(
       });
     }
     site.calls.traceSources(point !== undefined);
+    if (order === "request earlier") await trial.answerTo(send());
     const startUs = await nextRun(site, job, job.ageMs, onStart);
     if (startUs === null) return null;
     await waitUntil(site, startUs + runUs);
@@ -138,7 +139,10 @@ export async function tryOverlap(context: TrialContext, pair: TrialPair, job: Tr
   if (after?.crash !== null) return UNTESTED;
   const holdMs = Math.max(HOLD_MS_MIN, 2 * answerOf(after).tookMs);
   const run = (order: Order): Promise<Seen | null> => observe(context, pair, job, order, holdMs);
-  const before = await run("request first");
+  // A request cannot overtake a job whose held call blocks their shared connection, so it must come earlier.
+  const justBefore = await run("request first");
+  const first = justBefore === null ? "request earlier" : "request first";
+  const before = justBefore ?? (await run(first));
   if (before?.crash !== null || ![before, after].some((seen) => answerOf(seen).isAccepted)) return UNTESTED;
   const controls = [before, after];
   const judge = (seen: Seen): Harm | null =>
@@ -152,7 +156,7 @@ export async function tryOverlap(context: TrialContext, pair: TrialPair, job: Tr
     if (race === null) continue;
     orderCount++;
     if (controls.length === 2 && judge(race) !== null) {
-      const again = [await run("request first"), await run("job first")];
+      const again = [await run(first), await run("job first")];
       for (const [at, each] of again.entries()) {
         if (each === null) return UNTESTED;
         variation.learn(controls[at] as Seen, each);
