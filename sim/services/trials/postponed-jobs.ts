@@ -2,13 +2,16 @@
  * Runs both requests first, and then their background jobs one at a time, as a busy worker would. Nothing
  * overlaps, but the first job sees the writes of both requests, and may handle them as one batch.
  */
+import { sumOf } from "../../engine/kernel/collections.ts";
 import type { LiveCall } from "../calls/live-call.ts";
+import { roundedAmount, sentNumbersIn, stepOf } from "./amounts.ts";
 import { isBackendCall, type Observation, sentCallOf, statusesOf } from "./observation.ts";
 import { namesIn, touches } from "./orders.ts";
 import { changedTables, type Outcome, textOf } from "./outcome.ts";
 import type { InFlight, Requester } from "./requester.ts";
 import { QUEUE_KEY } from "./settings.ts";
 import type { Site } from "./site.ts";
+import { changesIn, type FieldUpdate } from "./updates.ts";
 
 const writesOf = (call: LiveCall): string[] => namesIn(call, "writes");
 const dataOf = (call: LiveCall): string[] => [...namesIn(call, "reads"), ...writesOf(call)];
@@ -82,9 +85,22 @@ export async function postponeJobs(
   return { release, isAsOrdered };
 }
 
+/** Whether a stored number misses an amount that a request sent. A difference of 1 may be a count of batches. */
+function losesAmount(postponed: Observation, usual: Observation): boolean {
+  const fieldsIn = ({ effects }: Observation): FieldUpdate[] =>
+    changesIn(effects).updates.flatMap(({ fields }) => fields);
+  const totalIn = (seen: Observation, path: string): number =>
+    sumOf(fieldsIn(seen), (field) => (field.path === path ? stepOf(field) : 0));
+  return fieldsIn(usual).some(({ path }) => {
+    const missing = Math.abs(roundedAmount(totalIn(usual, path) - totalIn(postponed, path)));
+    return missing > 0 && missing !== 1 && sentNumbersIn(usual).includes(missing);
+  });
+}
+
 /**
  * Whether a race ends exactly as postponed jobs do, and postponing only merged their work. It must not add
- * rows, or change data that the requests read: such a request races with the other request's job.
+ * rows, lose an amount, or change data that the requests read: such a request races with the other request's
+ * job.
  */
 export function isBatch(race: Outcome, postponed: Outcome, usual: Outcome): boolean {
   const seen = postponed.observation;
@@ -96,6 +112,7 @@ export function isBatch(race: Outcome, postponed: Outcome, usual: Outcome): bool
     seen.isAsOrdered &&
     seen.crash === null &&
     endOf(race) === endOf(postponed) &&
+    !losesAmount(seen, usual.observation) &&
     [race, usual].every(({ observation }) => statusesOf(observation) === statusesOf(seen)) &&
     changedTables(postponed.rows, usual.rows).every(
       (table) =>
