@@ -10,6 +10,10 @@ export const isDistinctive = (value: unknown): value is string | number =>
     ? Math.abs(value) >= 100_000
     : typeof value === "string" && (value.length >= 8 || /^\d{6}/.test(value));
 
+/** A short mix of letters and digits, such as a random sort key. It is replaced only as a whole value. */
+const isCode = (value: unknown): value is string =>
+  typeof value === "string" && /^(?=.*\d)(?=.*[a-z])[a-z\d]{4,7}$/i.test(value);
+
 type StoredRow = { readonly table: string; readonly row: object };
 
 /** Matching rows takes quadratic time, so longer lists are compared by position. */
@@ -62,7 +66,8 @@ export function aliasesBetween(now: unknown, first: unknown): Aliases {
     }
     ofNow.add(a);
     ofFirst.add(b);
-    if (a !== b && isDistinctive(a) && isDistinctive(b) && !aliases.has(String(a))) aliases.set(String(a), b);
+    if (a === b || aliases.has(String(a))) return;
+    if ((isDistinctive(a) && isDistinctive(b)) || (isCode(a) && isCode(b))) aliases.set(String(a), b);
   }
   compare(now, first);
   // Do not rename strings found in both runs, whose rows were just reordered. Numbers are renamed, as ids may
@@ -74,7 +79,7 @@ export function renamed<T>(value: T, aliases: Aliases): T {
   if (Array.isArray(value)) return value.map((each: unknown) => renamed(each, aliases)) as T;
   if (typeof value === "object" && value !== null)
     return Object.fromEntries(Object.entries(value).map((field) => renamed(field, aliases))) as T;
-  if (!isDistinctive(value)) return value;
+  if (!isDistinctive(value)) return (isCode(value) ? (aliases.get(value) ?? value) : value) as T;
   const whole = aliases.get(String(value));
   if (typeof value === "number") return (whole === undefined ? value : Number(whole) || whole) as T;
   return String(whole ?? value.replaceAll(/[\w-]{6,}/g, (word) => String(aliases.get(word) ?? word))) as T;

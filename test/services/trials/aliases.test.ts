@@ -22,6 +22,8 @@ test.each(["originalMa…", "[hidden]"])(
 
 test.each<[unknown, unknown, [string, unknown][]]>([
   ["123456", "654321", [["123456", "654321"]]],
+  ["a09hl", "a0Vx7", [["a09hl", "a0Vx7"]]],
+  ["green", "white", []],
   ["short", "a1b2c3d4e5", []],
   ["a1b2c3d4e5", "short", []],
   [["a1b2c3d4e5"], ["f6e5d4c3b2", 1], []],
