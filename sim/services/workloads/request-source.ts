@@ -119,6 +119,8 @@ export interface RecordedSession {
   isWrite(f: string): boolean;
   /** The account that sends the operation, followed by the other accounts that the request mentions. */
   accountsOf(f: string): string[];
+  /** Whether the operation's sender has set its password with a value from another account, as if invited. */
+  isOfMember(f: string): boolean;
   /** Whether the service accepted the operation during the replay. */
   hasWorked(f: string): boolean;
   /**

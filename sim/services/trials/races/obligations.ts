@@ -182,6 +182,10 @@ class Rivals {
         `a second user is rejected (${statusText(own)}), even after repeating the recorded steps`,
       );
     if (this.isUsedUp) return notTested("no state was found in which both users change the row");
+    if (of.source.session?.isOfMember(of.request.f) === true)
+      return notTested(
+        "its sender joined by an invitation, and a second such member was not raced against it",
+      );
     // The users have separate rows, so no race is possible unless some request could give the second user
     // access.
     const grant = survey.operations.find((each) => each !== of && mayGiveAccess(each, row, shared.reads));

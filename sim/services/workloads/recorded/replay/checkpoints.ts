@@ -19,7 +19,7 @@ import { isReadOnlyPost } from "../http-request.ts";
 import { isMeantToFail, VISITOR } from "../script/script.ts";
 import { formOf, targetOf } from "../script/to-script.ts";
 import type { Baseline } from "./baseline.ts";
-import { accountsIn } from "./other-sender.ts";
+import { accountsIn, hasJoined } from "./other-sender.ts";
 import { type Adjustment, isOriginal, type RequestBuilder } from "./request-builder.ts";
 import { isSessionStep } from "./setup-writes.ts";
 import { lineageOf, needsOf, sourcesOf } from "./sources.ts";
@@ -223,6 +223,10 @@ export class Checkpoints implements RecordedSession {
 
   accountsOf(f: string): string[] {
     return accountsIn(this.templateOf(f), this.builder.service);
+  }
+
+  isOfMember(f: string): boolean {
+    return hasJoined(this.templateOf(f).step.account, this.builder.service);
   }
 
   hasWorked(f: string): boolean {

@@ -3,6 +3,7 @@
  * back.
  */
 import { VISITOR } from "../script/script.ts";
+import { PASSWORD } from "../script/stand-ins.ts";
 import { isToken, linksOf, type Slot, type Template } from "./template.ts";
 import type { Service } from "./user.ts";
 
@@ -16,6 +17,18 @@ export function accountsIn(template: Template, { templates }: Service): string[]
   });
   const named = template.slots.flatMap(({ content }) => (content.kind === "user" && content.account) || []);
   return [...new Set([template.step.account, ...linked, ...named])].filter((each) => each !== VISITOR);
+}
+
+/** Whether an account sent a password together with a value from another account's response. */
+export function hasJoined(account: string, { templates }: Service): boolean {
+  const isOfOther = (name: string): boolean =>
+    ![account, VISITOR, undefined].includes(templates.get(name)?.step.account);
+  return [...templates.values()].some(
+    (each) =>
+      each.step.account === account &&
+      each.slots.some(({ place }) => PASSWORD.test(place.name)) &&
+      linksOf(each).some(({ content }) => isOfOther(content.step)),
+  );
 }
 
 /**
