@@ -17,6 +17,7 @@ import type { RecordedStep } from "../../../sim/services/workloads/recorded/scri
 import {
   LOAD_STATE,
   LOG_IN,
+  referencesIn,
   referenceTo,
   type Repeat,
   type RequestSource,
@@ -32,6 +33,7 @@ import {
   type Routes,
   scriptedSite,
   search,
+  SETUP,
 } from "./scripted-site.ts";
 
 /** The steps `pay` and `pay2` both go to the route `pay`. */
@@ -124,6 +126,48 @@ test("requests recorded for two different orders are raced on the same order", a
   );
   expect(pairsIn(catalog)).toContain("order: pay + cancel");
   expect(pairsIn(catalog)).toContain("order, order: pay + pay");
+});
+
+test("a write is raced against the closing of the row that it refers to, although another was closed", async () => {
+  const catalog = await racesOf(
+    {
+      page: creating("pages"),
+      async comment({ read, write, body }) {
+        const page = (await read("pages")).find(({ id }) => id === body["page"]);
+        return page?.["state"] === "open" ? write({ comments: { page: defined(page["id"]) } }) : 404;
+      },
+      async trash(handling) {
+        await closing("pages")(handling);
+        await handling.remove("comments", { page: defined(handling.body["id"]) });
+      },
+    },
+    post("page"),
+    post("page2", {}, { account: "user2" }),
+    post("comment", { page: "{{page.body.id}}" }),
+    post("trash", { id: "{{page2.body.id}}" }),
+  );
+  const inputOf = (id: string) => defined(catalog.operations.find((each) => each.id === id)).input;
+  const targets = catalog.pairs
+    .filter(({ routes = [] }) => routes.join() === "comment,trash")
+    .map(({ pair }) => new Set(pair.requests.flatMap((id) => referencesIn(inputOf(id)))).size);
+  expect(targets).toContain(1);
+});
+
+test("a stale refill of a cache is found although the usual write stores what is there already", async () => {
+  const { rules } = await search("races", {
+    [SETUP]: ({ write }) => write({ products: { id: 1, name: "a" } }),
+    async "GET /product"({ read, write }) {
+      const [cached] = await read(EXPIRING);
+      const name = defined((cached ?? (await read("products"))[0])?.["name"]);
+      if (cached === undefined) await write({ [EXPIRING]: { id: 1, name } });
+      return { name };
+    },
+    async "PUT /product"({ write, remove, body }) {
+      await write({ products: { id: 1, name: defined(body["name"]) } });
+      await remove(EXPIRING, { id: 1 });
+    },
+  });
+  expect(rules).toEqual(["stale-read"]);
 });
 
 const SHOP: Routes = {

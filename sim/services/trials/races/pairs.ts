@@ -18,6 +18,7 @@ import type { Survey } from "../survey.ts";
 import { type Candidate, hasEffect, referencesOf, singleNumberChanges, type Surveyed } from "../surveyed.ts";
 import { meetObligations, type Obligation, readsEveryRowFirst, type RivalOptions } from "./obligations.ts";
 import { readsOfOwners } from "./owned-data.ts";
+import { changesOfParents } from "./parents.ts";
 import { findRival } from "./stored-fields.ts";
 import { meetReadObligations } from "./write-skew.ts";
 
@@ -122,6 +123,8 @@ export class PairList {
       for (const [at, a] of racing.entries())
         for (const b of racing.slice(at + 1)) await this.addAcross(a, b);
       for (const write of racing.filter(hasEffect)) await this.addRefills(write, racing);
+      for (const child of waiting.filter((each) => hasEffect(each) && each.source.session !== undefined))
+        for (const rival of await changesOfParents(survey, child, options.labelOf)) add(child, rival);
       for (const each of waiting.filter(hasEffect)) await this.addOtherResources(each);
       for (const each of options.userCount > 1 ? waiting : []) await this.addOtherUser(each);
     } else await this.addOfTests(survey.ofTests);
@@ -168,10 +171,10 @@ export class PairList {
   private async addRefills(write: Surveyed, operations: readonly Surveyed[]): Promise<void> {
     const { survey } = this;
     const invalidated = this.withoutLogs(write);
-    const usesCache = ({ calls }: Surveyed): boolean =>
+    const usesCache = ({ calls, writes }: Surveyed): boolean =>
       calls.some(
         (call) =>
-          !isDatabase(call.request.protocol) &&
+          (writes.size > 0 || !isDatabase(call.request.protocol)) &&
           conflictsWith(call, { reads: new Set(), writes: invalidated.writes }),
       );
     for (const read of operations.filter((each) => each.isRead && usesCache(each))) {
