@@ -77,6 +77,7 @@ async function work(task: Task): Promise<unknown> {
         onRun: (doneCount) =>
           control.show(slot, { seed: plan.seed + doneCount, doneCount, violatingCount: 0 }),
         isAborted(nowUs) {
+          if (plan.trials !== undefined) control.showTrialTime(slot, nowUs);
           control.showShare(slot, nowUs / (plan.phases.endMs * 1000));
           return false;
         },

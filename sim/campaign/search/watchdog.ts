@@ -49,6 +49,7 @@ interface WatchedWork<Work> {
   readonly controller: AbortController;
   /** The seed that was last seen running. `spent` is the time that it has used since it was first seen. */
   seed: number | null;
+  trialTime?: number;
   spent: TimeSpent;
   isReportedSlow: boolean;
   reason: TooLong | null;
@@ -79,8 +80,9 @@ export function createWatchdog<Work = Job>(
         const state = watched.get(slot);
         const running = control.progress(slot);
         if (state === undefined || running === null || state.reason !== null) continue;
-        if (running.seed !== state.seed) {
-          Object.assign(state, { seed: running.seed, spent: NO_TIME });
+        const trialTime = control.trialTime(slot);
+        if (running.seed !== state.seed || trialTime !== state.trialTime) {
+          Object.assign(state, { seed: running.seed, trialTime, spent: NO_TIME });
           continue;
         }
         state.spent = addTimes(state.spent, spent);

@@ -18,6 +18,12 @@ export interface Control {
   showShare(slot: number, share: number): void;
   /** The fraction of its current run that the slot has completed. It is 0 for a run that has just begun. */
   share(slot: number): number;
+  /**
+   * Reports how far the virtual time of a run with trials has come. Such a run has no planned end, so its time
+   * limit starts again with each virtual second.
+   */
+  showTrialTime(slot: number, nowUs: number): void;
+  trialTime(slot: number): number;
   allProgress(): readonly SlotProgress[];
 }
 
@@ -28,8 +34,9 @@ export interface SlotProgress {
 }
 
 const STOP_BYTES = 8;
-const NUMBERS_PER_SLOT = 5;
+const NUMBERS_PER_SLOT = 6;
 const SHARE_PLACE = 4;
+const TRIAL_TIME_PLACE = 5;
 const BYTES_PER_NUMBER = 8;
 
 /** @param slotCount how many batches may run at once */
@@ -65,6 +72,10 @@ export function openControl(buffer: SharedArrayBuffer): Control {
       numbers[slot * NUMBERS_PER_SLOT + SHARE_PLACE] = share;
     },
     share: (slot) => numbers[slot * NUMBERS_PER_SLOT + SHARE_PLACE] ?? 0,
+    showTrialTime(slot, nowUs) {
+      numbers[slot * NUMBERS_PER_SLOT + TRIAL_TIME_PLACE] = Math.floor(nowUs / 1e6);
+    },
+    trialTime: (slot) => numbers[slot * NUMBERS_PER_SLOT + TRIAL_TIME_PLACE] ?? 0,
     allProgress: () =>
       Array.from({ length: slotCount }, (_, slot) => progress(slot)).filter((shown) => shown !== null),
   };

@@ -150,7 +150,10 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
       warns: true,
       covers: job.reportsCode === true,
       afterPair: (result) => (show(), afterPair?.(result) ?? true),
-      isAborted: () => control.isStopRequested(),
+      isAborted(nowUs) {
+        control.showTrialTime(slot, nowUs);
+        return control.isStopRequested();
+      },
     });
   }
 

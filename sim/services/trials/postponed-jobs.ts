@@ -85,7 +85,9 @@ export async function postponeJobs(
   return { release, isAsOrdered };
 }
 
-/** Whether a stored number misses an amount that a request sent. A difference of 1 may be a count of batches. */
+/**
+ * Whether a stored number misses an amount that a request sent. A difference of 1 may be a count of batches.
+ */
 function losesAmount(postponed: Observation, usual: Observation): boolean {
   const fieldsIn = ({ effects }: Observation): FieldUpdate[] =>
     changesIn(effects).updates.flatMap(({ fields }) => fields);

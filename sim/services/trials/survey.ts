@@ -35,6 +35,8 @@ import { conflict, profileOf } from "./orders.ts";
 /** The maximum number of reads sent after the tested requests to observe their result. */
 const READS_MAX = 4;
 
+export type Operation = readonly [source: RequestSource, f: string];
+
 export class Survey {
   readonly afterEffects: AfterEffects;
   readonly operations: readonly Surveyed[];
@@ -99,7 +101,7 @@ export class Survey {
 
   /** Probes each operation. @returns the operations that were never accepted, each with a rejection */
   async survey(
-    all: AsyncIterable<readonly [RequestSource, string]>,
+    all: AsyncIterable<Operation> | Iterable<Operation>,
     userCount: number,
   ): Promise<Map<string, TrialResponse | null>> {
     const places: Partial<RequestChoice>[] = [

@@ -11,7 +11,7 @@ import { NotReadyError, type TrialRunner } from "./trial-runner.ts";
 import type { TrialResponse } from "./observation.ts";
 import { chooseRepeats, REPEATED_MAX } from "./repeated-requests.ts";
 import { stateFilter, type TrialSettings } from "./settings.ts";
-import { Survey } from "./survey.ts";
+import { type Operation, Survey } from "./survey.ts";
 
 /**
  * The maximum number of operations to probe. Each takes about 30 requests, and the number of pairs grows
@@ -33,8 +33,6 @@ export interface SurveyInputs {
    */
   readonly choose?: (all: readonly Operation[], survey: Survey) => Iterable<Operation>;
 }
-
-type Operation = readonly [source: RequestSource, f: string];
 
 export class SystemSurvey {
   readonly survey: Survey;

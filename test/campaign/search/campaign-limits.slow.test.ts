@@ -178,6 +178,21 @@ test("the watchdog does not abort a worker that makes progress or is idle", () =
   expect(dog.reasonOf(0)).toBeNull();
 });
 
+test("the watchdog lets a service's trials exceed the limit while their virtual time advances", () => {
+  const control = createControl(2);
+  let nowMs = 0;
+  const dog = createWatchdog(control, 2, 60_000, () => ({ cpuMs: 2 * nowMs, wallMs: nowMs }));
+  const job = { scenario: toyScenario("one"), policy: "central" };
+  const signals = [dog.watch(0, job), dog.watch(1, job)];
+  for (const slot of [0, 1]) control.show(slot, { seed: 1, doneCount: 0, violatingCount: 0 });
+  for (; nowMs <= 200_000; nowMs += 5000) {
+    control.showTrialTime(0, 100 * nowMs);
+    control.showTrialTime(1, 3_000_000);
+    dog.look();
+  }
+  expect(signals.map(({ aborted }) => aborted)).toEqual([false, true]);
+});
+
 test("the watchdog gives a time estimate for an oversized run, and different advice for a looping run", () => {
   const control = createControl(2);
   const limitMs = 60_000;

@@ -1,6 +1,6 @@
 /**
- * The roles and the faults of a sequence. It skips a crash that would lose too much data, and knows which nodes
- * the active faults make unavailable.
+ * The roles and the faults of a sequence. It skips a crash that would lose too much data, and knows which
+ * nodes the active faults make unavailable.
  */
 import { notApplicable } from "../../contract/account.ts";
 import { minorityOf } from "../../plan/scenario/scenario.ts";

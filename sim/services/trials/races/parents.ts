@@ -1,6 +1,7 @@
 /**
  * A write that stores a reference to a row, such as a new comment's page, relies on that row. The recording
- * may have deleted or moved only some other row of that kind, so this aims such requests at the referenced one.
+ * may have deleted or moved only some other row of that kind, so this aims such requests at the referenced
+ * one.
  */
 import type { Data } from "../../../engine/contract/history.ts";
 import { fieldsOf } from "../../workloads/openapi/json.ts";
@@ -9,7 +10,9 @@ import { valuesIn } from "../outcome.ts";
 import type { Survey } from "../survey.ts";
 import type { Candidate, Surveyed } from "../surveyed.ts";
 
-/** The fields of a request's input that each hold one value of an earlier response, with that request's id. */
+/**
+ * The fields of a request's input that each hold one value of an earlier response, with that request's id.
+ */
 function linksOf({ request }: Candidate): { key: string; reference: string; id: string }[] {
   return Object.entries(fieldsOf(request.input)).flatMap(([key, reference]) =>
     typeof reference === "string" ? referencesIn(reference).map((id) => ({ key, reference, id })) : [],
@@ -30,7 +33,9 @@ function stores({ answer, seen }: Candidate, key: string): boolean {
   );
 }
 
-/** Finds requests of other routes that change or delete a row which `child` refers to, in its recorded state. */
+/**
+ * Finds requests of other routes that change or delete a row which `child` refers to, in its recorded state.
+ */
 export async function changesOfParents(
   survey: Survey,
   child: Surveyed,
