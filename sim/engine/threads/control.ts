@@ -19,8 +19,8 @@ export interface Control {
   /** The fraction of its current run that the slot has completed. It is 0 for a run that has just begun. */
   share(slot: number): number;
   /**
-   * Reports how far the virtual time of a run with trials has come. Such a run has no planned end, so its time
-   * limit starts again with each virtual second.
+   * Reports how far the virtual time of a run with trials has come. Such a run has no planned end, so its
+   * time limit starts again with each virtual second.
    */
   showTrialTime(slot: number, nowUs: number): void;
   trialTime(slot: number): number;

@@ -141,8 +141,8 @@ export async function seeEffects(
 
 /**
  * Finds the routes that seem to use POST to read. Such a route queries a database, never tries to change
- * anything there that reads do not change, and returns records. It may fill a cache, but not every time. A
- * write that finds nothing to change seldom does all that.
+ * anything there that reads do not change, and returns records. It may store a copy of them, but not every
+ * time. A write that finds nothing to change seldom does all that.
  *
  * @returns the names of the routes' steps
  */

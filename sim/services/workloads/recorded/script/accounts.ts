@@ -5,6 +5,7 @@ import { CSRF } from "../../login-visit.ts";
 import { leavesOf, textOf } from "../../openapi/json.ts";
 import { says, suggestsSignIn, suggestsSignOut, suggestsSignUp } from "../../request-names.ts";
 import { type HttpRequest, isGenerated, isRead, labelOf } from "../http-request.ts";
+import type { Account, Attributed } from "./account.ts";
 import { valuesOf } from "./inner-values.ts";
 import { isSetEarlier, joinedBy, namesIn } from "./joins.ts";
 import { credentialHeadersOf, isCredentialName, JWT } from "./offers.ts";
@@ -12,27 +13,6 @@ import type { RecordedExchange } from "./select-requests.ts";
 import { anonymousSessions, Sessions, TOKEN_LENGTH_MIN, tokensOf } from "./sessions.ts";
 import { EMAIL, PASSWORD, PHONE } from "./stand-ins.ts";
 import { isOnSocket } from "../../sockets/methods.ts";
-
-export interface Account {
-  /** Whether the sign-in creates the account. */
-  readonly signsUp: boolean;
-  /** Whether requests after the sign-in create the account. */
-  readonly isLate?: boolean;
-  /** Maps each recorded credential value to its field. */
-  readonly fields: Map<string, "email" | "name" | "phone" | "password">;
-}
-
-export interface Attributed extends RecordedExchange {
-  /** The sending account, or undefined if nobody signs in. */
-  readonly account: Account | undefined;
-  /** `creation` means that another account, such as an administrator, signs up the `created` account. */
-  readonly role: "sign-up" | "creation" | "join" | "login" | "logout" | undefined;
-  readonly created?: Account;
-  /** Never true if cookies and tokens were stripped. */
-  readonly hasSession?: boolean;
-  /** The passwords that the service generated. */
-  readonly issued: ReadonlySet<string>;
-}
 
 export const IDENTITY =
   /e-?mail|^(?:user(?:_?name|_?id)?|login|identifier|identity|handle|account|nick(?:name)?)$/i;

@@ -1,5 +1,5 @@
 /** A request of the replay script while the script is being built. */
-import type { Attributed } from "./accounts.ts";
+import type { Attributed } from "./account.ts";
 import { type RecordedStep, withPlaceholders } from "./script.ts";
 
 export interface Draft {

@@ -3,7 +3,7 @@
  * because the saved database copy is the state that they started from.
  */
 import { isRead } from "../http-request.ts";
-import type { Attributed } from "./accounts.ts";
+import type { Attributed } from "./account.ts";
 import { sourcesOf, type RecordedStep } from "./script.ts";
 
 /**

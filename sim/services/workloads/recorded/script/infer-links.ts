@@ -2,7 +2,7 @@
 import type { Id } from "../../openapi/json.ts";
 import { type HttpRequest, isRead, isReadOnlyPost, type Place } from "../http-request.ts";
 import { requestPart } from "../response-parts.ts";
-import type { Attributed } from "./accounts.ts";
+import type { Attributed } from "./account.ts";
 import { chooseOffer } from "./choose-offer.ts";
 import type { valuesOf } from "./inner-values.ts";
 import type { Names } from "./names.ts";

@@ -2,7 +2,7 @@
 import { CSRF } from "../../login-visit.ts";
 import { suggestsSignUp } from "../../request-names.ts";
 import { isGenerated, isRead, labelOf } from "../http-request.ts";
-import type { Account, Attributed } from "./accounts.ts";
+import type { Account, Attributed } from "./account.ts";
 import { valuesOf } from "./inner-values.ts";
 import { EMAIL, PASSWORD } from "./stand-ins.ts";
 

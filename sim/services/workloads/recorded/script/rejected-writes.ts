@@ -3,7 +3,7 @@
  * replay can tell.
  */
 import { isRead } from "../http-request.ts";
-import { type Account, type Attributed } from "./accounts.ts";
+import type { Account, Attributed } from "./account.ts";
 import { valuesOf } from "./inner-values.ts";
 import type { RecordedExchange } from "./select-requests.ts";
 

@@ -5,7 +5,7 @@ import { CSRF } from "../../login-visit.ts";
 import { type Fields, filterFields, textOf } from "../../openapi/json.ts";
 import { isOnSocket } from "../../sockets/methods.ts";
 import { isRead } from "../http-request.ts";
-import type { Attributed } from "./accounts.ts";
+import type { Attributed } from "./account.ts";
 
 /** Headers that browsers, proxies and tracers add. */
 const DROPPED_PREFIX =
