@@ -22,7 +22,11 @@ function loadedWith(file: string, loaded = new Set<string>()): Set<string> {
 test("the CLI entry point loads fewer than 70 modules, and no fault, scenario, check or trace code", () => {
   const loaded = [...loadedWith("sim/cli/main.ts")];
   expect(loaded).toContain("sim/cli/routes/run.ts");
-  expect(loaded.filter((name) => !/^(?:sim|node:)/.test(name))).toEqual(["@stricli/core", "seedrandom"]);
+  expect(loaded.filter((name) => !/^(?:sim|node:)/.test(name))).toEqual([
+    "@stricli/core",
+    "@phyxius/text",
+    "seedrandom",
+  ]);
   expect(
     loaded.filter((name) => /^sim\/engine\/(?:world\/faults|run\/scenario|check|trace)\//.test(name)),
   ).toEqual([]);
