@@ -24,13 +24,13 @@ interface Report {
 }
 
 /**
- * Both builds get the scenario file of this one, and an empty folder, so that neither replays regressions.
+ * Runs in an empty folder, so that no regressions are replayed.
  */
-function campaign(build: string, scenario: string): { readonly cpuS: number; readonly report: Report } {
+function campaign(build: string, file: string): { readonly cpuS: number; readonly report: Report } {
   const cwd = mkdtempSync(join(tmpdir(), "cache-sim-bench-"));
-  const read = (file: string): unknown => JSON.parse(readFileSync(join(cwd, file), "utf8"));
+  const read = (name: string): unknown => JSON.parse(readFileSync(join(cwd, name), "utf8"));
   const meter = ["--import", `data:text/javascript,${encodeURIComponent(METER)}`];
-  const command = [resolve(build, COMMAND), "run", resolve(`scenarios/${scenario}.yaml`)];
+  const command = [resolve(build, COMMAND), "run", file];
   const flags = [
     "--policy",
     "abd",
@@ -68,9 +68,11 @@ export function campaignsAgainst(print: (line?: string) => void, other: string, 
     throw new RangeError("--rounds: expected a whole number, 1 or more");
   print(`CPU time of ${SEEDS} seeds under abd, two workers. The builds take turns`);
   for (const scenario of SCENARIOS) {
+    // Both builds get the other one's file, because an earlier build may not know the faults of a later file.
+    const file = resolve(other, `scenarios/${scenario}.yaml`);
     const pairs = Array.from({ length: rounds }, () => {
-      const otherS = campaign(other, scenario).cpuS;
-      const { cpuS, report } = campaign(".", scenario);
+      const otherS = campaign(other, file).cpuS;
+      const { cpuS, report } = campaign(".", file);
       return {
         otherS,
         cpuS,
