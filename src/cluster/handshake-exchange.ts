@@ -27,10 +27,11 @@ export class HandshakeExchange {
     this.limit = after(inBackground(clock), GREETING_MS, () =>
       this.fail("accepts calls and does not answer", "no-answer"),
     );
-    stream.onClose = (problem) => {
+    const onClose: typeof stream.onClose = (problem) => {
       this.over();
       onFailed("no-answer", problem === null ? "ends the connection at once" : "breaks the connection off");
     };
+    stream.onClose = onClose;
   }
 
   send(said: string[], what: ControlMessage): void {
@@ -45,8 +46,8 @@ export class HandshakeExchange {
    * @param take receives the message, and the transcript before it
    */
   receive(said: string[], take: (what: ControlMessage, before: readonly string[]) => void): void {
-    this.stream.onFrame = (kind, body) => {
-      this.stream.onFrame = () => {};
+    const onFrame: typeof this.stream.onFrame = (kind, body) => {
+      this.stream.onFrame = ignore;
       const before = [...said];
       const text = kind === FRAME.greeting ? readText(body) : null;
       if (text === null) {
@@ -56,6 +57,7 @@ export class HandshakeExchange {
       said.push(text.text);
       take(text.said, before);
     };
+    this.stream.onFrame = onFrame;
   }
 
   fail(why: string, code: RefusalCode = "no-greeting"): void {
@@ -76,7 +78,7 @@ export class HandshakeExchange {
   /** Ends the handshake by cancelling its timeout and its close handler. */
   over(): void {
     this.limit.cancel();
-    this.stream.onClose = () => {};
+    this.stream.onClose = ignore;
   }
 
   /**
@@ -88,3 +90,5 @@ export class HandshakeExchange {
     after(inBackground(clock), GREETING_MS, () => stream.connection.destroy());
   }
 }
+
+function ignore(): void {}

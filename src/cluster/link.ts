@@ -80,7 +80,7 @@ export class Link {
 
   open({ onMessage, onNotice, onClose }: LinkHandlers): void {
     this.onClose = onClose;
-    this.stream.onFrame = (kind, body) => {
+    const onFrame: typeof this.stream.onFrame = (kind, body) => {
       this.quietTicks = 0;
       this.longFrames.noteFrame(kind, body);
       if (kind === FRAME.message) onMessage(body);
@@ -91,7 +91,8 @@ export class Link {
         this.endProbes(true);
       }
     };
-    this.stream.onClose = () => this.end();
+    this.stream.onFrame = onFrame;
+    this.stream.onClose = this.end.bind(this);
   }
 
   /**
@@ -166,7 +167,7 @@ export class Link {
 
   private end(): void {
     const { onClose } = this;
-    this.onClose = () => {};
+    this.onClose = ignore;
     onClose();
     this.endProbes(false);
   }
@@ -177,3 +178,5 @@ export class Link {
     for (const { end } of probes) end(isAlive);
   }
 }
+
+function ignore(): void {}

@@ -180,7 +180,8 @@ function listenOn(
   const take = (socket: Socket): void => {
     socket.allowHalfOpen = true;
     const connection = new NodeConnection(socket, remoteOf(socket), tls !== undefined, corked);
-    if (pending !== null) connection.admit = () => pending.delete(carrierOf(socket));
+    const admit = (): void => pending?.delete(carrierOf(socket));
+    if (pending !== null) connection.admit = admit;
     accept(connection);
   };
   const server: Server =

@@ -8,10 +8,10 @@ import { isFull } from "../support/depth.ts";
 
 /** By golden plan and monitors. */
 const PLANS = {
-  "partition-heal-abd basic": { events: 1700, allocatedKb: 13_600 },
-  "partition-heal-abd all": { events: 1700, allocatedKb: 18_500 },
-  "everything-quorum basic": { events: 2400, allocatedKb: 26_300 },
-  "first-start-paxos basic": { events: 5250, allocatedKb: 86_000 },
+  "partition-heal-abd basic": { events: 1700, allocatedKb: 13_600, survivingKb: 700 },
+  "partition-heal-abd all": { events: 1700, allocatedKb: 18_500, survivingKb: 800 },
+  "everything-quorum basic": { events: 2400, allocatedKb: 26_300, survivingKb: 1200 },
+  "first-start-paxos basic": { events: 5250, allocatedKb: 86_000, survivingKb: 3000 },
 };
 /**
  * One plan, in this order in one process. The first run also loads the code, and waits for the system to
@@ -75,11 +75,13 @@ async function scriptsOf(args: readonly string[], exitCode: number): Promise<Scr
   return readdirSync(coverage).map((file) => JSON.parse(readFileSync(join(coverage, file), "utf8")).result);
 }
 
-test("fixed plans stay within their budgets for event count and allocated bytes", async () => {
+test("fixed plans stay within their budgets for event count, allocated bytes and surviving bytes", async () => {
   const costs = await measure("measure-plans.js", Object.keys(PLANS));
-  for (const [name, { events, allocatedKb }] of Object.entries(PLANS)) {
+  for (const [name, { events, allocatedKb, survivingKb }] of Object.entries(PLANS)) {
     expectWithin(`events of ${name}`, costs[name].events, events);
-    if (hasKnownSizes) expectWithin(`allocation of ${name}`, costs[name].allocatedKb, allocatedKb);
+    if (!hasKnownSizes) continue;
+    expectWithin(`allocation of ${name}`, costs[name].allocatedKb, allocatedKb);
+    expect.soft(costs[name].survivingKb, `${name} outlives a scavenge`).toBeLessThan(survivingKb);
   }
 });
 

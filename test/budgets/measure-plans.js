@@ -6,6 +6,7 @@ import { run } from "../../dist/bundle/sim.js";
 
 const usedKb = () => Math.round(getHeapStatistics().used_heap_size / 1000);
 const WARM_UP_RUNS = 3;
+const LATER_RUNS = 4;
 
 /** Returns no part of the outcome, which refers to the whole run. */
 async function eventsOf(plan) {
@@ -21,6 +22,10 @@ for (const name of process.argv.slice(2)) {
   globalThis.gc();
   const beforeKb = usedKb();
   const events = await eventsOf(plan);
-  costs[name] = { events, allocatedKb: usedKb() - beforeKb };
+  const allocatedKb = usedKb() - beforeKb;
+  // If an object of the old generation refers to a run, the collector has to copy the whole run.
+  for (let left = LATER_RUNS; left > 0; left--) await eventsOf(plan);
+  globalThis.gc({ type: "minor" });
+  costs[name] = { events, allocatedKb, survivingKb: (usedKb() - beforeKb) / (1 + LATER_RUNS) };
 }
 console.log(JSON.stringify(costs));

@@ -68,7 +68,8 @@ export class ClusterView {
   readonly mayDropUnseen: () => boolean;
 
   constructor(plan?: Plan) {
-    this.mayDropUnseen = () => plan !== undefined && mayDropUnseen(plan);
+    const check = (): boolean => plan !== undefined && mayDropUnseen(plan);
+    this.mayDropUnseen = check;
   }
 }
 

@@ -254,7 +254,8 @@ class PlannedClient {
     let takenCount = 0;
     this.clients = clients;
     this.index = index;
-    this.take = () => drawn?.next().value ?? listed[takenCount++];
+    const take = (): PlanOperation | undefined => drawn?.next().value ?? listed[takenCount++];
+    this.take = take;
     this.next = this.take();
   }
 

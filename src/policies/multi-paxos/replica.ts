@@ -308,9 +308,10 @@ export class Replica {
   private becomeCandidate(term: number, transfer?: LeadershipTransfer): void {
     const campaign = this.beginCampaign();
     this.campaignTermMax = Math.max(this.campaignTermMax, term);
-    campaign.persistTerm = () =>
+    const persistTerm = (): void =>
       this.group.kit.keepPromise(startOf(term), () => this.requestVotes(campaign, term, transfer));
-    campaign.persistTerm();
+    campaign.persistTerm = persistTerm;
+    persistTerm();
   }
 
   private requestVotes(campaign: Campaign, term: number, transfer: LeadershipTransfer | undefined): void {

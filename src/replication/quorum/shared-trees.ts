@@ -77,7 +77,8 @@ export function createSharedTrees(
     const rebuilt = createTrees();
     for (const record of recordsOf(state).observed().values())
       rebuilt.replace(undefined, record, hashText(record.key));
-    return state.deref().nodes.count((_, peer) => !isSame(trees.with(peer), rebuilt.with(peer)));
+    const peers = [...state.deref().nodes.keys()];
+    return peers.filter((peer) => !isSame(trees.with(peer), rebuilt.with(peer))).length;
   });
 
   function current(): Trees | null {

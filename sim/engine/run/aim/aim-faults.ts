@@ -70,13 +70,14 @@ export function aimFaults(simulation: Simulation): AddAimed {
   let routine = aims.some(({ fault }) => SAMPLED.includes(fault.target)) ? createRoutine() : null;
   if (hasRule(plan, "file-steps")) noteFileSteps(simulation);
 
-  world.moments.listener = (machine, verb, what, message) => {
+  const listener: typeof world.moments.listener = (machine, verb, what, message) => {
     if (kernel.nowUs >= plan.phases.healMs * 1000) return;
     if (awaited.some((step) => step.machine === machine && step.verb === verb && step.names.includes(what)))
       behaviour.happened(watchFeature("step", what, true));
     // Received messages are not targets, because a program's reaction to one appears as its next step.
     if (verb !== "receives" && aims.length > 0 && nameOf === undefined) aim(machine, verb, what, message);
   };
+  world.moments.listener = listener;
   if (aims.length > 0) listenToPolicy(simulation, nameOf, aim);
   return (fault, onHit) => {
     if (aims.length === 0) listenToPolicy(simulation, nameOf, aim);
@@ -147,16 +148,17 @@ function listenToPolicy(
   aim: (machine: string, verb: "sends", what: string, message: Outgoing | undefined) => void,
 ): void {
   if (nameOf === undefined) return;
-  world.moments.resultListener = (machine) => {
+  const resultListener: typeof world.moments.resultListener = (machine) => {
     if (kernel.nowUs < plan.phases.healMs * 1000) aim(machine, "sends", CLIENT_RESULT, undefined);
   };
-  world.moments.frameListener = (machine, frame, message) => {
+  const frameListener: typeof world.moments.frameListener = (machine, frame, message) => {
     if (kernel.nowUs >= plan.phases.healMs * 1000) return;
     const what = nameOf(machine, message?.receiver?.() ?? null, frame);
     if (what === null) return;
     observed.behaviour.sent(what);
     aim(machine, "sends", what, message);
   };
+  Object.assign(world.moments, { resultListener, frameListener });
 }
 
 function busiestOf(senders: readonly string[]): string | undefined {

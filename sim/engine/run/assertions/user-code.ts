@@ -75,11 +75,13 @@ export function listenToUserCode(
   });
   const target = globalThis.console;
   const originalAssert = Reflect.get(target, "assert");
-  target.assert = function assert(condition?: unknown, ...values: unknown[]): void {
+  // Declared apart from its assignment: V8 would allocate it in the old generation, with the whole run.
+  function assert(condition?: unknown, ...values: unknown[]): void {
     if (runningMachine() === null) Reflect.apply(originalAssert, target, [condition, ...values]);
     else if (!condition && !isCrashed())
       reporter.assert("always", false, "console.assert", formatted(values) || undefined, assert);
-  };
+  }
+  target.assert = assert;
   return () => {
     target.assert = originalAssert;
     restoreSink();

@@ -17,6 +17,7 @@ export class Routes {
   readonly places: Places;
   private readonly indexOf: ReadonlyMap<string, number>;
   private readonly settingsOf: (from: string, to: string) => LinkSettings;
+  private readonly hasSlowLoopback: boolean;
   readonly conditions = new LinkConditions();
   /** The links, indexed by the sending machine's number (its `lane`) and then by the receiver's name. */
   private readonly links: (Map<string, Link> | undefined)[] = [];
@@ -31,9 +32,8 @@ export class Routes {
     this.endpoints = endpoints;
     this.places = createPlaces(machines, options.zones);
     this.indexOf = new Map(machines.map((id, index) => [id, index]));
-    const between = linkSettings(machines, options);
-    this.settingsOf = (from: string, to: string): LinkSettings =>
-      from === to && options.slowLoopback !== true ? LOOPBACK : between(from, to);
+    this.settingsOf = linkSettings(machines, options);
+    this.hasSlowLoopback = options.slowLoopback === true;
     this.transit = new Transit(kernel, this.conditions, longJourneyMs * 1000, options);
   }
 
@@ -66,7 +66,7 @@ export class Routes {
     if (fromIndex === undefined || toIndex === undefined) {
       throw new RangeError(`${from.id} sent a message to "${to}", which is not in the cluster`);
     }
-    const settings = this.settingsOf(from.id, to);
+    const settings = from.id === to && !this.hasSlowLoopback ? LOOPBACK : this.settingsOf(from.id, to);
     const place = fromIndex * this.endpoints.length + toIndex;
     const link = new Link(from, this.endpoints[toIndex] as Endpoint, place, settings);
     (this.links[from.lane] ??= new Map()).set(to, link);

@@ -1,4 +1,5 @@
 import type { Kernel } from "../../kernel/kernel.ts";
+import { lazyProperty } from "../lazy-property.ts";
 import type { Journeys } from "../network/journeys.ts";
 import type { Endpoint } from "../network/link.ts";
 import type { Places } from "../network/places.ts";
@@ -16,6 +17,8 @@ import { memoized } from "../../kernel/collections.ts";
 
 /** The round-trip time to a host that is not part of the run. */
 const STRANGER_US = 1000;
+
+const withAddress = lazyProperty("address");
 
 /**
  * All TCP connections of the simulated world. In a run without connections, this makes no choices and takes
@@ -59,11 +62,7 @@ export class WorldSockets {
   }
 
   portOf(host: SocketHost): SocketsPort {
-    const address = (): string => this.names.addressOf(host.endpoint.id);
-    return {
-      get address() {
-        return address();
-      },
+    const port: Omit<SocketsPort, "address"> = {
       addAddress: () => this.names.add(host.endpoint),
       lookup: (name, callback) =>
         this.names.lookup(name, host.endpoint, (problem, addresses) => {
@@ -79,6 +78,7 @@ export class WorldSockets {
         return result;
       },
     };
+    return withAddress(port, () => this.names.addressOf(host.endpoint.id));
   }
 
   isListening(machine: Endpoint): boolean {
