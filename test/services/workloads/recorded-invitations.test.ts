@@ -11,7 +11,7 @@ import { entry } from "../../support/har.ts";
 const folder = mkdtempSync(join(tmpdir(), "recorded-invitations-"));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-type Steps = { request: string; as?: string; headers?: object }[];
+type Steps = { request: string; as?: string; headers?: object; json?: object }[];
 
 /** Returns the senders and routes of the sign-in, and those of the other requests. */
 async function written(...entries: object[]): Promise<string[]> {
@@ -21,12 +21,16 @@ async function written(...entries: object[]): Promise<string[]> {
   );
 }
 
-async function fileOf(...entries: object[]): Promise<{ signIn: Steps; requests: Steps }> {
+async function fileOf(...entries: object[]) {
   const path = join(folder, "recording");
   writeFileSync(path, JSON.stringify({ log: { entries } }));
-  const { text } = await requestsFileOf(path, { name: "FILE", env: {}, sources: () => sourcesOf([]) });
+  const { text, variables } = await requestsFileOf(path, {
+    name: "FILE",
+    env: {},
+    sources: () => sourcesOf([]),
+  });
   expect(text).not.toMatch(/realmail|Maple|Copper|Robert/);
-  return parse(text) as { signIn: Steps; requests: Steps };
+  return { ...(parse(text) as Record<"signIn" | "requests" | "signOut", Steps>), text, variables };
 }
 
 const ann = { email: "ann@realmail.test", password: "Maple-harbor-41" };
@@ -173,4 +177,56 @@ test("the second step of a login is not repeated for the creation of an account"
     ...work,
   );
   expect(signIn).toBe("user /login, user /confirm, user /users, user2 /login");
+});
+
+describe.each(["cookies", "bearer tokens"] as const)("after a password change with %s", (transport) => {
+  const { call, login, invite } = clientOf(transport);
+  const [NEW, newPassword] = ["m1n2b3v4c5x6z7l8k9j0", "Maple-meadow-93"];
+  const signUp = call("POST /register", ann, { issues: ANN });
+  const accept = call("POST /accept", acceptance, { issues: BOB });
+  const changeOf = ({ email, password }: typeof ann, by: string) => [
+    call("POST /change-password", { oldPassword: password, newPassword }, { by }),
+    call("POST /logout", undefined, { by }),
+    call("POST /login", { email, password: newPassword }, { issues: NEW }),
+    call("POST /notes", {}, { by: NEW }),
+  ];
+
+  test.each([
+    ["signed up", [signUp], "{{user.password}}", {}],
+    ["only logs in", [login], "{{env.CACHE_SIM_PASSWORD}}", { CACHE_SIM_PASSWORD: ann.password }],
+  ])("a user who %s logs in with the first password", async (_, start, password, values) => {
+    const tag = call("POST /tags", {}, { by: ANN });
+    const { signIn, signOut, variables } = await fileOf(...start, tag, ...changeOf(ann, ANN));
+    expect(signIn.at(-1)).toMatchObject({ request: "POST /login", json: { password } });
+    expect(variables).toMatchObject(values);
+    expect(signOut.at(-1)?.json).toEqual({ oldPassword: password, newPassword: "{{password}}" });
+  });
+
+  test.each([
+    ["logged in", login, "CACHE_SIM_ACCOUNT2_PASSWORD"],
+    ["only signed up", signUp, "CACHE_SIM_PASSWORD"],
+  ])("an invited user keeps the account and the first password, if the host %s", async (_, start, name) => {
+    const { requests, variables } = await fileOf(start, ...invite().slice(1), accept, ...changeOf(bob, BOB));
+    const json = { password: `{{env.${name}}}` };
+    expect(requests.slice(1, 4)).toMatchObject([
+      { request: "POST /accept", as: "user2", json },
+      { request: "POST /login", as: "user2", json },
+      { request: "POST /notes", as: "user2" },
+    ]);
+    expect(variables[name]).toBe(bob.password);
+  });
+
+  test("another user whose password equals the new one keeps it", async () => {
+    const other = call("POST /login", { ...bob, password: newPassword }, { issues: BOB });
+    const { variables } = await fileOf(
+      login,
+      ...changeOf(ann, ANN),
+      other,
+      call("POST /tags", {}, { by: BOB }),
+    );
+    expect(variables).toMatchObject({
+      CACHE_SIM_PASSWORD: ann.password,
+      CACHE_SIM_ACCOUNT2_PASSWORD: newPassword,
+    });
+  });
 });

@@ -97,11 +97,13 @@ export function attribute(exchanges: readonly RecordedExchange[]): Attributed[] 
       role = undefined;
     const isVisitor = carried === undefined && all.some(({ hasSession }) => hasSession);
     if (isVisitor && role !== "logout" && !loginLabels.has(label)) {
+      // If everybody so far has only signed up, the login route is known by its name alone.
+      const isLogin = (other: string): boolean => loginLabels.has(other) || says("sign-in", other);
       const logins = credentials.filter(
         (later, then) =>
           then > at &&
           [...later].some(([key, field]) => field === "password" && fields.has(key)) &&
-          loginLabels.has(labelOf((exchanges[then] as RecordedExchange).request)),
+          isLogin(labelOf((exchanges[then] as RecordedExchange).request)),
       );
       // A form's page may start a session too.
       const isForm = isRead(request) && [...(credentials[at + 1]?.values() ?? [])].includes("password");

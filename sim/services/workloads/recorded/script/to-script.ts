@@ -17,6 +17,7 @@ import { withoutSuperseded } from "./earlier-sessions.ts";
 import { expectedOf } from "./expected-answer.ts";
 import { valuesOf } from "./inner-values.ts";
 import { credentialHeadersOf, isCredentialName } from "./offers.ts";
+import { withFirstPasswords } from "./password-changes.ts";
 import { PrivateValues } from "./private-values.ts";
 import type { Sources } from "./project-sources.ts";
 import { asRejected, withRejectedWrites } from "./rejected-writes.ts";
@@ -33,7 +34,7 @@ import {
 } from "./script.ts";
 import type { RecordedExchange, Selection } from "./select-requests.ts";
 import { PASSWORD } from "./stand-ins.ts";
-import { StepWriter } from "./write-step.ts";
+import { type RecordingFacts, StepWriter } from "./write-step.ts";
 
 export interface Script {
   readonly steps: readonly RecordedStep[];
@@ -63,22 +64,17 @@ const SOURCES_MAX = 3;
  */
 const REPEATS_MAX = 2;
 
-export function toScript(
-  selection: Selection,
-  env: Readonly<Record<string, string>>,
-  sources: Sources,
-  times?: Times,
-): Script {
+/** Turns each exchange into a step, and finds the sign-in and the steps that would lock a user out. */
+function draftsOf(recording: readonly RecordedExchange[], facts: RecordingFacts) {
   const failed = new Set(
-    selection.exchanges.filter((each, at, all) => isRefused(each) && !leadsOn(each, all.slice(at + 1))),
+    recording.filter((each, at, all) => isRefused(each) && !leadsOn(each, all.slice(at + 1))),
   );
-  const accepted = attribute(withFormPages(selection.exchanges.filter((each) => !failed.has(each))));
-  const privateValues = new PrivateValues(selection.exchanges);
+  const accepted = attribute(withFormPages(recording.filter((each) => !failed.has(each))));
   function write(all: readonly Attributed[]): { writer: StepWriter; linked: RecordedStep[] } {
-    const writer = new StepWriter(all, { host: selection.host, env, privateValues, sources, times });
+    const writer = new StepWriter(all, facts);
     return { writer, linked: all.map((exchange, at) => writer.stepOf(exchange, `s${at}`)) };
   }
-  let exchanges = withRejectedWrites(accepted, selection.exchanges);
+  let exchanges = withRejectedWrites(accepted, recording);
   if (exchanges.some(({ session }) => session !== undefined))
     exchanges = withoutSuperseded(
       exchanges,
@@ -106,6 +102,30 @@ export function toScript(
   mergeAccounts(drafts);
   drafts = withoutRepeatedSignIn(drafts);
   const harmful = drafts.filter((each) => !each.step.isSignIn && endsSession(each, drafts));
+  const setApart = exchanges.filter((_, at) => harmful.some(({ step }) => step.name === `s${at}`));
+  return { failed, writer, drafts, harmful, corrected: withFirstPasswords(exchanges, setApart) };
+}
+
+export function toScript(
+  selection: Selection,
+  env: Readonly<Record<string, string>>,
+  sources: Sources,
+  times?: Times,
+): Script {
+  const privateValues = new PrivateValues(selection.exchanges);
+  const facts = { host: selection.host, env, privateValues, sources, times };
+  const first = draftsOf(selection.exchanges, facts);
+  // Start again if passwords were corrected, since they help to tell who sent a request.
+  const { failed, writer, drafts, harmful } =
+    first.corrected.size === 0
+      ? first
+      : draftsOf(
+          selection.exchanges.map((each) => ({
+            ...each,
+            request: first.corrected.get(each.request) ?? each.request,
+          })),
+          facts,
+        );
   const signedIn = new Set(drafts.flatMap(({ step }) => (step.isSignIn ? step.account : [])));
   const logout = harmful.find(({ step, role }) => role === "logout" && signedIn.has(step.account));
   const harmless = drafts
