@@ -230,3 +230,10 @@ describe.each(["cookies", "bearer tokens"] as const)("after a password change wi
     });
   });
 });
+
+test("the file says that the visitor's sign-up was not recorded", async () => {
+  const { call } = clientOf("cookies");
+  const signUp = call("POST /register", ann, { issues: ANN });
+  const { text } = await fileOf(signUp, call("POST /tags", {}, { by: ANN }));
+  expect(text).toMatch(/^ {2}# Not recorded: .*\n.*\n {4}request: POST \/register\n {4}as: visitor$/m);
+});

@@ -77,7 +77,7 @@ export class PrivateValues {
     const at = steps.findIndex(
       (step) =>
         valuesOf(step).some(({ text, place }) => this.isIn(text, place.part === "path")) ||
-        this.isIn(scriptText([step]).replaceAll(/^#.*|\{\{like\.[^}]*/gm, "")),
+        this.isIn(scriptText([step]).replaceAll(/^ {0,2}#.*|\{\{like\.[^}]*/gm, "")),
     );
     if (at < 0) return;
     throw new WorkloadError(

@@ -8,12 +8,21 @@ import { settingsOf, WorkloadError } from "../../generated-workload.ts";
 import { withLowerCaseNames } from "../../openapi/json.ts";
 import { ENCODINGS, labelOf } from "../http-request.ts";
 import { asWritten } from "./written-values.ts";
-import { MAIN_ACCOUNT, placeholderOf, placeholdersIn, type RecordedStep, uniqueName } from "./script.ts";
+import {
+  MAIN_ACCOUNT,
+  placeholderOf,
+  placeholdersIn,
+  type RecordedStep,
+  uniqueName,
+  VISITOR,
+} from "./script.ts";
 import { SOCKET_METHODS } from "../../sockets/methods.ts";
 
 const HEADING = ` The requests of recorded(), in an order in which they work. Each user sends those of signIn first.
  {{post-notes.body.id}} is a value from an earlier response, {{text}} and {{sample.700}} are made up, and {{env.NAME}} is a variable.
  See docs/simulator/recorded.md in the package cache-sim.`;
+const VISITOR_NOTE =
+  " Not recorded: a copy of the sign-up, since two visitors may choose the same name at once. It is not counted if the service rejects it.";
 
 /** Matches a request line. The `?` in `{{find.note.1=?}}` does not start the query string. */
 const REQUEST = new RegExp(
@@ -114,6 +123,8 @@ export function scriptText(steps: readonly RecordedStep[], recordedMs = 0): stri
     Seq(_, list, parents) {
       if (parents.length === 3)
         for (const item of list.items.slice(1)) if (isMap(item)) item.spaceBefore = true;
+      const copy = list.items.find((item) => isMap(item) && item.get("as") === VISITOR);
+      if (parents.length === 3 && isMap(copy)) copy.commentBefore = VISITOR_NOTE;
       list.flow = list.items.every((item) => isScalar(item));
     },
   });
