@@ -27,6 +27,12 @@ export interface TouchedRow {
   readonly isNew: boolean;
   /** The request that created the row that `name` refers to, and the reads that returned its id. */
   readonly origins: readonly PlanOperation[];
+  /** The other rows that this row refers to after the request, if earlier requests created them. */
+  readonly parents: readonly Parent[];
+}
+
+export interface Parent extends Pick<TouchedRow, "name" | "origins"> {
+  readonly table: string;
 }
 
 export const wordsIn = (value: unknown): string[] => JSON.stringify(value).match(/[\p{L}\d-]+/gu) ?? [];
@@ -67,6 +73,7 @@ export function touchedRows(
         request,
         name: `${request.id} ${at}`,
         key: keyOf(effect),
+        table: effect.table,
         id: idWordsOf(effect),
       })),
   );
@@ -76,27 +83,36 @@ export function touchedRows(
   const readsOf = (id: readonly string[]): PlanOperation[] =>
     reads.flatMap(({ request, words }) => (hasAll(words, id) ? request : []));
 
-  const rows = changesIn(effects).flatMap(({ effect, isNew }): TouchedRow[] => {
-    if (!isNew) {
-      const key = keyOf(effect);
-      const own = created.findLast((each) => each.key === key);
-      const origins = [...(own ? [own.request] : []), ...readsOf(idWordsOf(effect))];
-      return [{ name: own?.name ?? key, effect, isNew, origins }];
-    }
-    const words = new Set(wordsIn(Object.values(effect.row)));
+  function parentsOf(key: string): (Parent & { readonly id: string[] })[] {
+    const stored = effects.filter((each) => each.count > 0 && keyOf(each) === key);
+    const words = new Set(wordsIn(stored.map(({ row }) => Object.values(row))));
     // Small ids are ambiguous, since every table has a row 1. Use the request's references to decide which
     // row is meant.
-    const named = created.filter(
-      ({ id, request }) =>
-        hasAll(words, id) && (id.some(isDistinctive) || links.length === 0 || links.includes(request.id)),
-    );
-    if (named.length === 0) return [{ name: effect.table, effect, isNew, origins: [] }];
+    return created
+      .filter(
+        ({ id, request }) =>
+          hasAll(words, id) && (id.some(isDistinctive) || links.length === 0 || links.includes(request.id)),
+      )
+      .map(({ name, table, request, id }) => ({ name, table, id, origins: [request, ...readsOf(id)] }));
+  }
+
+  const rows = changesIn(effects).flatMap(({ effect, isNew }): TouchedRow[] => {
+    const key = keyOf(effect);
+    const named = parentsOf(key);
+    if (!isNew) {
+      const own = created.findLast((each) => each.key === key);
+      const origins = [...(own ? [own.request] : []), ...readsOf(idWordsOf(effect))];
+      const parents = named.filter(({ name }) => name !== own?.name);
+      return [{ name: own?.name ?? key, effect, isNew, origins, parents }];
+    }
+    if (named.length === 0) return [{ name: effect.table, effect, isNew, origins: [], parents: [] }];
     // Several rows may have one id, as `post:17` and `post:17:likes` do. The first is the parent.
-    return [...groupBy(named, ({ id }) => id.join()).values()].map(([{ name, request, id }]) => ({
+    return [...groupBy(named, ({ id }) => id.join()).values()].map(([{ name, origins }]) => ({
       name: `${effect.table} of ${name}`,
       effect,
       isNew,
-      origins: [request, ...readsOf(id)],
+      origins,
+      parents: named,
     }));
   });
   return new Map(rows.map((row) => [row.name, row]));

@@ -153,6 +153,63 @@ test("a write is raced against the closing of the row that it refers to, althoug
   expect(targets).toContain(1);
 });
 
+/** Only a long id is recognized in a row if the request does not send it. */
+async function addPage({ read, write }: Handling, parent: Data = null) {
+  const id = 1_000_000 + (await read("pages")).length;
+  await write({ pages: { id, state: "open", parent } });
+  return { id };
+}
+
+const TREE: Routes = {
+  page: (handling) => addPage(handling),
+  note: (handling) => addPage(handling),
+  child: (handling) => addPage(handling, handling.body["parent"]),
+  async copy(handling) {
+    const original = (await handling.read("pages")).find(({ id }) => id === handling.body["id"]);
+    return addPage(handling, original?.["parent"]);
+  },
+  trash: closing("pages"),
+};
+
+test.each([
+  ["another route created that row", "child"],
+  ["the request does not name that row", "copy"],
+])("a write is raced against a change of the row that it refers to if %s", async (_, route) => {
+  const catalog = await racesOf(
+    TREE,
+    post("page"),
+    post("child", { parent: "{{page.body.id}}" }),
+    post("copy", { id: "{{child.body.id}}" }),
+    post("note", {}, { account: "user2" }),
+    post("trash", { id: "{{note.body.id}}" }),
+  );
+  const trashed = catalog.pairs
+    .filter(({ routes = [] }) => routes.includes(route))
+    .flatMap(({ pair }) =>
+      catalog.operations.filter(({ id, f }) => f === "trash" && pair.requests.includes(id)),
+    )
+    .flatMap(({ input }) => referencesIn(input));
+  expect(trashed).toContain("page-1");
+});
+
+test("two members remove each other, although the recording has only one of the removals", async () => {
+  const catalog = await racesOf(
+    {
+      join: creating("members"),
+      async expel({ query, remove, body }) {
+        if ((await query("members", (rows) => rows.length)) < 2) return 409;
+        return remove("members", { id: defined(body["id"]) });
+      },
+    },
+    post("join"),
+    post("join2", {}, { account: "user2" }),
+    post("expel", { id: "{{join2.body.id}}" }),
+  );
+  const inputOf = (id: string) => defined(catalog.operations.find((each) => each.id === id)).input;
+  const expelled = catalog.pairs.map(({ pair }) => pair.requests.flatMap((id) => referencesIn(inputOf(id))));
+  expect(expelled).toContainEqual(["join2-1", "join-1"]);
+});
+
 test("a stale refill of a cache is found although the usual write stores what is there already", async () => {
   const { rules } = await search("races", {
     [SETUP]: ({ write }) => write({ products: { id: 1, name: "a" } }),

@@ -6,9 +6,10 @@
 import type { Data } from "../../../engine/contract/history.ts";
 import { fieldsOf } from "../../workloads/openapi/json.ts";
 import { referencesIn, type TrialRequest } from "../../workloads/request-source.ts";
-import { valuesIn } from "../outcome.ts";
+import { touches } from "../orders.ts";
 import type { Survey } from "../survey.ts";
 import type { Candidate, Surveyed } from "../surveyed.ts";
+import type { Parent } from "../touched-rows.ts";
 
 /**
  * The fields of a request's input that each hold one value of an earlier response, with that request's id.
@@ -19,18 +20,34 @@ function linksOf({ request }: Candidate): { key: string; reference: string; id: 
   );
 }
 
-/** Whether the write stores the value of this input field in a row, other than as that row's own key. */
-function stores({ answer, seen }: Candidate, key: string): boolean {
-  const value = String(fieldsOf(answer.input)[key]);
-  return seen.effects.some(
-    ({ row, keyFields, count, isTemporary }) =>
-      count > 0 &&
-      isTemporary !== true &&
-      Object.entries(row).some(
-        ([name, field]) =>
-          (keyFields.length > 1 || !keyFields.includes(name)) && valuesIn(field).map(String).includes(value),
-      ),
+const isFrom = ({ origins }: Pick<Parent, "origins">, id: string): boolean =>
+  origins.some((each) => each.id === id);
+
+/**
+ * The rows that the write's own rows refer to, whether the request names them or the service looks them up.
+ */
+function parentsOf(child: Candidate): Parent[] {
+  const links = linksOf(child);
+  const isReliedOn = (parent: Parent): boolean =>
+    links.some(({ id }) => isFrom(parent, id)) ||
+    child.calls.some((call) => touches(call, "reads", parent.table));
+  const all = [...child.rows.values()].flatMap(({ effect, parents }) => (effect.isTemporary ? [] : parents));
+  return [...new Map(all.filter(isReliedOn).map((parent) => [parent.name, parent])).values()];
+}
+
+/** Aims a request at the parent, if it names a row of the parent's table and changes or deletes that row. */
+function aimedAt(parent: Parent, other: Surveyed, child: Candidate): TrialRequest | undefined {
+  const changed = [...other.rows.values()].filter(
+    ({ isNew, effect }) => !isNew && effect.table === parent.table,
   );
+  const target = linksOf(other).find(({ id }) => changed.some((row) => isFrom(row, id)));
+  if (target === undefined) return undefined;
+  // Unless the child names its parent, expect the id at the same place of the response that created it.
+  const reference =
+    linksOf(child).find(({ id }) => isFrom(parent, id))?.reference ??
+    target.reference.replace(target.id, parent.origins[0]?.id ?? "");
+  const { f, key, user, input } = other.request;
+  return { f, key, input: { ...fieldsOf(input), [target.key]: reference } as Data, ...(user && { user }) };
 }
 
 /**
@@ -41,28 +58,20 @@ export async function changesOfParents(
   child: Surveyed,
   labelOf: (f: string) => string,
 ): Promise<Candidate[]> {
-  const labels = new Map(survey.allRequests.map(({ id, f }) => [id, labelOf(f)]));
   const known = new Set([...survey.afterEffects.runner.setup, ...child.before].map(({ id }) => id));
-  const aimed = new Map<string, [Surveyed, TrialRequest]>();
-  for (const parent of linksOf(child).filter(({ key }) => stores(child, key)))
-    for (const other of survey.operations) {
-      const label = labelOf(other.request.f);
-      if (other.isRead || label === labelOf(child.request.f) || aimed.has(`${label} ${parent.id}`)) continue;
-      const changed = [...other.rows.values()].flatMap(({ isNew, origins }) => (isNew ? [] : origins));
-      const target = linksOf(other).find(
-        ({ id }) => labels.get(id) === labels.get(parent.id) && changed.some((origin) => origin.id === id),
-      );
-      if (target === undefined) continue;
-      const { f, key, user } = other.request;
-      const input = { ...fieldsOf(other.request.input), [target.key]: parent.reference } as Data;
-      if (referencesIn(input).every((id) => known.has(id)))
-        aimed.set(`${label} ${parent.id}`, [other, { f, key, input, ...(user && { user }) }]);
-    }
   const found: Candidate[] = [];
-  for (const [other, request] of aimed.values()) {
-    const source = { ...other.source, request: () => request };
-    const rival = await survey.variant({ ...other, source }, {}, child.before);
-    if (rival !== null && [...rival.rows.values()].some(({ isNew }) => !isNew)) found.push(rival);
+  for (const parent of parentsOf(child)) {
+    const routes = new Set([labelOf(child.request.f)]);
+    for (const other of survey.operations) {
+      const route = labelOf(other.request.f);
+      const request = other.isRead || routes.has(route) ? undefined : aimedAt(parent, other, child);
+      if (request === undefined || !referencesIn(request.input).every((id) => known.has(id))) continue;
+      const source = { ...other.source, request: () => request };
+      const rival = await survey.variant({ ...other, source }, {}, child.before);
+      if (rival?.rows.get(parent.name)?.isNew !== false) continue;
+      routes.add(route);
+      found.push(rival);
+    }
   }
   return found;
 }

@@ -120,14 +120,21 @@ export class RequestBuilder {
     const isMoved = choice.values < SETUP_VALUES && choice.style === 0 && next?.template !== template;
     const shared = isMoved && next !== undefined ? lineageOf(next).slice(1) : [];
     const chosen = new Map<string, Created>();
-    for (const source of sourcesOf(template, this.service).toReversed()) {
+    const sources = sourcesOf(template, this.service);
+    for (const source of sources.toReversed()) {
       const isFree = (each: Created): boolean =>
         each.template.kind === source.kind && ![...chosen.values()].includes(each);
       const isExact = (each: Created): boolean => each.template === source && isFree(each);
       const parent = isMoved ? inherited(source, chosen, this.service) : undefined;
       const account = choice.sender && swappedAccount(template, choice.sender, source.step.account);
+      // A request that names the new sender must name the recorded sender instead. Shared resources stay.
+      const isSwapped = sources.some(
+        ({ label, step }) => label === source.label && step.account === choice.sender,
+      );
+      const isCounterpart = ({ template: { label, step } }: Created): boolean =>
+        label === source.label && step.account === account;
       const found =
-        existing.find((each) => isFree(each) && each.template.step.account === account) ??
+        existing.find((each) => (isSwapped || isFree(each)) && isCounterpart(each)) ??
         parent ??
         shared.find(isExact) ??
         shared.find(isFree) ??
