@@ -442,6 +442,18 @@ test.each([
   },
 );
 
+test("two accepted requests may end like one run of each order, but not like one order alone", () => {
+  const ran = (first: number, effects: Effect[]): Observation =>
+    seen(first === 0 ? [200, 404] : [404, 200], effects);
+  const race = seen([200, 200], [noFolder]);
+  const other = [noFolder, label(1)];
+  const varying = [ran(0, [noFolder]), ran(1, [noFolder]), ran(0, other)];
+  expect(suspectOf(race, { orders: varying })).toBeNull();
+  expect(suspectOf(race, { orders: [ran(0, [noFolder]), ran(1, other)] })?.verdict.kind).toBe(
+    "both-accepted",
+  );
+});
+
 test("races.md lists every race rule in order, with its severity", () => {
   const manual = readFileSync(new URL("../../../docs/reference/races.md", import.meta.url), "utf8");
   const listed = [...manual.matchAll(/^### `([\w-]+)`\s+\*\*(Failure|Warning)\./gm)];

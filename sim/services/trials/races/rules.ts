@@ -123,7 +123,11 @@ function typeError(race: Outcome, { orders }: Controls): { readonly message: str
  */
 function bothAccepted(race: Outcome, controls: Controls): InRows {
   const { orders } = controls;
-  const other = orders.find((order) => order.state !== race.state);
+  // An order with several possible results differs from the race only if each of its results does.
+  const rejectedIn = (order: Outcome): number => answersIn(order).findIndex(({ isAccepted }) => !isAccepted);
+  const resultsOf = (order: Outcome): Outcome[] =>
+    orders.filter((each) => rejectedIn(each) === rejectedIn(order));
+  const other = orders.find((order) => resultsOf(order).every(({ state }) => state !== race.state));
   if (other === undefined || !orders.every(refusesOne)) return null;
   const differences = differencesOf(race, endsAsAnOrder(race, controls) ? [other] : orders);
   return shownBy(firstWritten(race, differences) ?? mixtureOf(race, other));
