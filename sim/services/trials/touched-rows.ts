@@ -66,17 +66,20 @@ export function touchedRows(
   steps: readonly EarlierStep[],
 ): Map<string, TouchedRow> {
   const links = referencesIn(input);
-  const created = steps.flatMap(({ request, effects: own }) =>
-    changesIn(own)
-      .filter(({ isNew }) => isNew)
-      .map(({ effect }, at) => ({
+  const created = steps.flatMap(({ request, effects: own }) => {
+    const added = changesIn(own).flatMap(({ effect, isNew }) => (isNew ? effect : []));
+    // Number the rows within each table, since a repeat of the step may store other things too, such as a
+    // cached value that has expired since.
+    return [...groupBy(added, ({ table }) => table)].flatMap(([table, same]) =>
+      same.map((effect, at) => ({
         request,
-        name: `${request.id} ${at}`,
+        name: `${request.id} ${table} ${at}`,
         key: keyOf(effect),
-        table: effect.table,
+        table,
         id: idWordsOf(effect),
       })),
-  );
+    );
+  });
   const reads = steps.flatMap(({ request, body, effects: own }) =>
     own.every(({ isTemporary }) => isTemporary) ? { request, words: new Set(wordsIn(body)) } : [],
   );
