@@ -117,7 +117,7 @@ test.runIf(isFull)("a two-stage race search gives the same report as a single-st
   const early = await spawnCli([...command, "--workers", "1", "--fail-fast"], options);
   expect([early.code, early.stdout]).toEqual([
     1,
-    expect.stringContaining("the search ended before all competing requests were found"),
+    expect.stringMatching(/the search ended before all competing requests were\sfound/),
   ]);
 
   // The first of these commands finds only the first pairs on disk, and the second finds the whole survey.

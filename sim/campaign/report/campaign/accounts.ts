@@ -15,7 +15,7 @@ import { groupBy } from "../../../engine/kernel/collections.ts";
 import type { ListedCases } from "../../search/document/document.ts";
 import type { CampaignRow } from "../../search/ledger.ts";
 import { ordersInAllOf, skippedIn, trialCountsOf, trialNames } from "../../trials/trial-tally.ts";
-import { UNFOLLOWED, UNSEEN, UNSURVEYED } from "../../trials/trials.ts";
+import { UNFOLLOWED, UNLISTED, UNSEEN, UNSURVEYED } from "../../trials/trials.ts";
 import { count, span } from "../text/units.ts";
 import { namesOf } from "./warnings.ts";
 
@@ -156,11 +156,14 @@ function trials({ tally }: CampaignRow): SearchAccount | [] {
     { ...NOT_RUN, count: pairsInAll - seedCount },
   ].filter((each) => each.count > 0);
   const orders = `${count(counts.orders)} of ${count(ordersInAllOf(counts))}`;
+  const unlisted = races?.skipped?.some((gap) => gap.why === UNLISTED)
+    ? "; the search ended before all competing requests were found"
+    : "";
   if (races)
     return {
       noun: "pairs of requests",
       cases,
-      headline: (share) => `Races: tried ${share}, in ${orders} interleavings`,
+      headline: (share) => `Races: tried ${share}, in ${orders} interleavings${unlisted}`,
     };
   if (faults)
     return {
