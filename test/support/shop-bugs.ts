@@ -33,14 +33,14 @@ export function repairedLines(invariant: string): RegExp {
 
 /**
  * Finds the first run that shows each bug. Saved plans would not do, because their races disappear whenever a
- * backend's timing changes.
+ * backend's timing changes. The rarest bug shows in about one run of twelve.
  */
 export async function runsWithShopBugs(load: ServiceFiles["load"]) {
   const policy = "./examples/shop/shop.sim.ts#hasty";
   const registry = await load(policy);
   const scenario = scenarioAt("examples/shop/bad-night.yaml");
   const runs = new Map<string, { plan: Plan; replayed: Replay }>();
-  for (let seed = 1; seed <= 12 && SHOP_INVARIANTS.some((name) => !runs.has(name)); seed++) {
+  for (let seed = 1; seed <= 60 && SHOP_INVARIANTS.some((name) => !runs.has(name)); seed++) {
     const plan = planOf(registry, { scenario, policy }, seed);
     const replayed = await replay(plan, optionsFor(registry, plan));
     for (const { invariant } of replayed.outcome.violations)
