@@ -96,7 +96,7 @@ export function countRangeBetween(min: number, max: number) {
 
 export const countRange = countRangeBetween(0, COUNT_MAX);
 
-/** A pattern for whole numbers from `min`, which must be 0 or 1, to `max`. */
+/** A pattern for whole numbers from `min`, which must have one digit, to `max`. */
 function countPattern(min: number, max: number): string {
   const digits = String(max);
   // Match the smaller numbers that have as many digits as `max`: they begin with a prefix of `max`, then have
@@ -110,7 +110,7 @@ function countPattern(min: number, max: number): string {
       : [`${digits.slice(0, index)}[${least}-${most}]${rest === 0 ? "" : `\\d{${rest}}`}`];
   });
   const shorter = digits.length === 1 ? [] : [`\\d{1,${digits.length - 1}}`];
-  return `${min === 0 ? "" : "(?=\\d*[1-9])"}0*(${[...shorter, ...smaller, digits].join("|")})`;
+  return `${min === 0 ? "" : `(?=0*(?:[${min}-9]|[1-9]\\d))`}0*(${[...shorter, ...smaller, digits].join("|")})`;
 }
 
 /** The schema of a factor from 1 to 1000, or a range of them such as `10..50`. */
