@@ -9,7 +9,7 @@ import { connect, createServer, type Socket } from "node:net";
 import { availableParallelism, loadavg } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { setTimeout as sleep } from "node:timers/promises";
+import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { calibrateCpu } from "../../../sim/cache/calibration/calibrate-cpu.ts";
@@ -251,6 +251,16 @@ async function openConnections(ports: readonly number[], count: number): Promise
   return idle;
 }
 
+const NEVER_NOTIFIED = new Int32Array(new SharedArrayBuffer(4));
+
+/** Timers tick once a millisecond. They would send the requests in bursts, which the servers then batch. */
+async function until(dueMs: number): Promise<void> {
+  while (performance.now() < dueMs) {
+    Atomics.wait(NEVER_NOTIFIED, 0, 0, Math.min(0.25, dueMs - performance.now()));
+    await nextTurn();
+  }
+}
+
 /** Sends Poisson traffic on random keys, and measures each latency from the time at which it was due. */
 async function sendLoad(
   idle: ReadonlyMap<number, Socket[]>,
@@ -274,7 +284,7 @@ async function sendLoad(
     dueMs < startMs + lastsMs;
     dueMs -= (1000 * Math.log(1 - Math.random())) / perSecond
   ) {
-    while (performance.now() < dueMs) await sleep(1);
+    await until(dueMs);
     if (pick(2) === 0) reads.push(send(`GET k${pick(KEYS)}`, dueMs));
     else writes.push(send(`SET k${pick(KEYS)} ${"v".repeat(LOADED.valueLength)}`, dueMs));
   }
@@ -311,8 +321,15 @@ test.each(["multi-paxos", "abd"])(
     const idle = await openConnections(clientPorts, perSecond);
     await sendLoad(idle, perSecond, LOADED.warmUpMs);
     network.messageCount = 0;
+    const cpuBefore = process.cpuUsage();
     const sent = await sendLoad(idle, perSecond, LOADED.measuredMs);
     const { messageCount } = network;
+    // This process runs the clients and the proxies on the servers' cores, so the study must know its cost.
+    const { user, system } = process.cpuUsage(cpuBefore);
+    const clientUs = Math.round((user + system) / sent.flat().length);
+    const costs = { ...calibration, system: { ...calibration.system, clientUs } };
+    writeFileSync(join(cwd, "costs.json"), JSON.stringify(costs));
+    console.log(`${policy}: ${clientUs} µs in the test for each request`);
     const latenciesMs = await settled(sent);
     for (const socket of [...idle.values()].flat()) socket.destroy();
 
