@@ -75,7 +75,8 @@ export function listenToUserCode(
   });
   const target = globalThis.console;
   const originalAssert = Reflect.get(target, "assert");
-  // Declared apart from its assignment: V8 would allocate it in the old generation, with the whole run.
+  // V8 allocates a function literal that is assigned to a property in the old generation, where it would keep
+  // the whole run alive. So this function is declared first.
   function assert(condition?: unknown, ...values: unknown[]): void {
     if (runningMachine() === null) Reflect.apply(originalAssert, target, [condition, ...values]);
     else if (!condition && !isCrashed())

@@ -42,7 +42,8 @@ function aimedAt(parent: Parent, other: Surveyed, child: Candidate): TrialReques
   );
   const target = linksOf(other).find(({ id }) => changed.some((row) => isFrom(row, id)));
   if (target === undefined) return undefined;
-  // Unless the child names its parent, expect the id at the same place of the response that created it.
+  // If the child request does not send the parent's id, take the id from the response that created the
+  // parent, at the path that `other` uses for its own row.
   const reference =
     linksOf(child).find(({ id }) => isFrom(parent, id))?.reference ??
     target.reference.replace(target.id, parent.origins[0]?.id ?? "");

@@ -123,7 +123,8 @@ function typeError(race: Outcome, { orders }: Controls): { readonly message: str
  */
 function bothAccepted(race: Outcome, controls: Controls): InRows {
   const { orders } = controls;
-  // An order with several possible results differs from the race only if each of its results does.
+  // Reruns of one sequential order may end in different states. That order differs from the race only if all
+  // of its runs do.
   const rejectedIn = (order: Outcome): number => answersIn(order).findIndex(({ isAccepted }) => !isAccepted);
   const resultsOf = (order: Outcome): Outcome[] =>
     orders.filter((each) => rejectedIn(each) === rejectedIn(order));
