@@ -9,7 +9,11 @@ import { execute, linesOf, root } from "../support/cli.ts";
 import { folderOf } from "../support/folder-of.ts";
 
 const PROJECTS = ["together", "apart", "slow", "slow-integration", "full", "clients", "new-project"];
-const FILES = PROJECTS.flatMap((project) => [1, 2, 3, 4].map((number) => `${project}/${number}.test.ts`));
+const ALONE = "full/5.alone.full.test.ts";
+const FILES = [
+  ...PROJECTS.flatMap((project) => [1, 2, 3, 4].map((number) => `${project}/${number}.test.ts`)),
+  ALONE,
+];
 const LISTED = [...FILES, "apps/1.test.ts", "public-bugs/1.test.ts"];
 
 /**
@@ -50,7 +54,8 @@ function repository(listed = LISTED) {
     writeFileSync(join(cwd, "ran"), "");
     const env = { PATH: `${join(cwd, "bin")}:${process.env["PATH"]}`, MISHAP: mishap };
     const ended = await execute(".ci/release", [], { cwd, env });
-    return { ...ended, ran: linesOf(readFileSync(join(cwd, "ran"), "utf8")).sort() };
+    const log = linesOf(readFileSync(join(cwd, "ran"), "utf8"));
+    return { ...ended, log, ran: log.toSorted() };
   }
   return { release, commit };
 }
@@ -59,10 +64,15 @@ test("the release check runs every test file once per commit, except third-party
   const { release, commit } = repository();
   const first = await release();
   expect(first).toMatchObject({ code: 0, ran: FILES.toSorted() });
-  expect(first.stdout).toContain("28 files: 28 passed, 0 failed, 0 skipped");
+  expect(first.stdout).toContain("29 files: 29 passed, 0 failed, 0 skipped");
   expect(first.stdout).toMatch(/== commit \w{40} can be released\n$/);
   commit();
   expect(await release()).toMatchObject({ code: 0, ran: FILES.toSorted() });
+});
+
+test("a file that measures real speed starts after all other batches have ended", async () => {
+  const { log } = await repository().release("sleep 1; echo ended >>ran");
+  expect(log.slice(-2)).toEqual(["ended", ALONE]);
 });
 
 test("a second release check reruns only the failed batch, and reports its earlier failure", async () => {
