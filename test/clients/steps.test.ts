@@ -67,7 +67,9 @@ test.for(["subtle", "script", "sqlite3"])(
 test.runIf(isFull)(
   "a race that does not reproduce in a fresh process is reported as unconfirmed",
   async () => {
-    const { text } = await search("races", "tickets", { STORE: "script", WARM_UP: "8" }, "redis: redis()");
+    // The race needs more earlier requests than a fresh process gets, and fewer than the search's process
+    // has.
+    const { text } = await search("races", "tickets", { STORE: "script", WARM_UP: "5" }, "redis: redis()");
     expect(text).toMatch(/ races (?:\S+ )?\d+ unconfirmed /);
     expect(text).toContain("unconfirmed-race");
   },
