@@ -15,8 +15,11 @@ import { TEST_IDENTITY } from "./certificates.ts";
 export const PASSWORD = "p@ss wörd/1";
 const NOBODY = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : undefined;
 
-/** A server binds its port seconds after it was found free, so each worker of Vitest has its own range. */
-const FIRST_PORT = 25_000 + 20 * Number(process.env["VITEST_POOL_ID"] ?? 0);
+/**
+ * A server binds its port seconds after it was found free, so each worker of Vitest has its own range. The
+ * process id separates the batches of a release check, whose workers all have the same number.
+ */
+const FIRST_PORT = 25_000 + 20 * ((process.pid + Number(process.env["VITEST_POOL_ID"] ?? 0)) % 383);
 
 export interface RealStore {
   readonly port: number;
