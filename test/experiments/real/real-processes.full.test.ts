@@ -12,12 +12,13 @@ function processesIn(folder: string): string[] {
   return lines.filter((line) => line.includes(folder));
 }
 
+/** The data grows. If it only overwrote a few keys, a node would compact its log and keep serving. */
 const FULL_DISKS = `
 name: disks
 story: The disks of two machines of three are full for a while.
 cluster: { machines: 3, replication: 3, durability: journal }
 network: { latency: { kind: constant, delay: 1ms } }
-workload: { clients: 6, operations: 60, keys: 3, mix: { get: 1, set: 5 } }
+workload: { clients: 6, operations: 60, keys: 200, valueLength: 2000, mix: { get: 1, set: 5 } }
 faults:
   - { kind: full-disk, count: 2, lasts: 2s, between: 1s..3100ms }
 phases: { safety: 5s, settle: 2s, audit: 2s }
@@ -38,6 +39,8 @@ faults:
 phases: { safety: 7s, settle: 2s, audit: 2s }
 `;
 
+const RUNS_MAX = 60;
+
 /**
  * Waits for a run that shows something. Runs in real time differ, so one of them may miss a race. Only that
  * is waited for: every run must end without an error, and with a violation only if one is looked for.
@@ -47,7 +50,7 @@ async function runUntil(args: readonly string[], wanted: RegExp, cwd = root): Pr
   let isOver = false;
   onTestFinished(() => void (isOver = true));
   const goesOn = (): boolean => !isOver;
-  while (goesOn()) {
+  for (let run = 0; run < RUNS_MAX && goesOn(); run++) {
     const { code, stdout, stderr } = await cli([...args, "--real", "--reports", emptyFolder()], { cwd });
     expect(stderr).toBe("");
     expect(code, stdout).toBe(isViolation && stdout.includes("UNEXPECTED") ? 1 : 0);
