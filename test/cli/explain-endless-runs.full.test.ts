@@ -69,7 +69,7 @@ test("shrink writes its HTML page even if the system calls process.exit on a mod
 test("Ctrl-C ends explain while a changed plan loops for ever", async () => {
   let isSent = false;
   const { code, stderr } = await cli(["explain", "a.plan.json"], {
-    cwd: folderWith('console.log("looping"); for (;;);'),
+    cwd: folderWith('process.stdout.write("looping\\n"); for (;;);'),
     onOutput(child, printed) {
       if (printed.includes("looping")) isSent ||= child.kill("SIGINT");
     },

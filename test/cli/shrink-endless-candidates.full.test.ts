@@ -34,7 +34,8 @@ test.each([
 
 test("Ctrl-C stops shrink while a candidate plan is in an infinite loop, and prints the smallest plan so far", async () => {
   let isSent = false;
-  const { code, stdout } = await withHarm('console.log("looping"); for (;;);', SHRINK, {
+  // The output of `console.log` would go to the run's trace.
+  const { code, stdout } = await withHarm('process.stdout.write("looping\\n"); for (;;);', SHRINK, {
     onOutput(child, printed) {
       if (printed.includes("looping")) isSent ||= child.kill("SIGINT");
     },
