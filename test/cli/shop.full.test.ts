@@ -10,11 +10,11 @@ test("one command finds the five defects of the shop, and none in the repaired o
     "--system",
     "./examples/shop/shop.sim.ts",
     "--seeds",
-    "1..12",
+    "1..20",
     "--run-limit",
     "10m",
   ]);
-  const found = [...stdout.matchAll(/^bad-night, (\w+): (.+?) violated in \d+ of 12 seeds/gm)];
+  const found = [...stdout.matchAll(/^bad-night, (\w+): (.+?) violated in \d+ of 20 seeds/gm)];
   expect(found.map(([, variant, name]) => `${variant}: ${name}`).toSorted()).toEqual([
     "hasty: each invoice has its own number",
     "hasty: nobody gets a mail twice",
