@@ -183,7 +183,10 @@ test("every bug has a script", () => {
 
 describe.each(Object.entries(staleReads))("the script for %s", (bug, script) => {
   test("reads a stale value with the bug", async () => {
-    await expect(run(bug, script)).rejects.toMatchObject({ violations: [{ invariant: "linearizable" }] });
+    // The read also violates some of the guarantees that linearizability implies.
+    await expect(run(bug, script)).rejects.toMatchObject({
+      violations: expect.arrayContaining([expect.objectContaining({ invariant: "linearizable" })]),
+    });
   });
   test("is linearizable without the bug", async () => {
     await expect(run(undefined, script)).resolves.toBeUndefined();
