@@ -18,7 +18,10 @@ import { run } from "../../../sim/engine/run/run.ts";
 import { loadedScenario } from "../../support/scenario-files.ts";
 
 /** What no scenario uses, with the reason. */
-const UNUSED: Readonly<Record<string, string>> = {};
+const UNUSED: Readonly<Record<string, string>> = {
+  whyNotReady: "the check of readiness samples it through `watchReadiness`",
+  whyNotSafeToStop: "a plan fixes when nodes stop, so `lifecycle.test.ts` tests it on a controlled clock",
+};
 
 type Names<Of> = Readonly<Record<keyof Of, true>>;
 
@@ -122,6 +125,7 @@ const UNUSED_OPTIONS: Readonly<Record<string, string>> = {
   "own.ttlJitter": "checks know to the millisecond how long a value lives",
   "own.defaultTtlMs": "an operation checks the usual one",
   "own.journal": "the simulator gets each entry when it is written",
+  "own.onProblem": "only reports, so `lifecycle.test.ts` tests it on a controlled clock",
   "own.incarnation": "each start gives itself a number",
   "limits.recordsMax": "checks expect every owner to hold what was confirmed, and a full one cannot",
   "limits.ttlMsMax": "refuses a call before it does anything",
