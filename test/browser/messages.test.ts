@@ -60,8 +60,10 @@ describeInBrowser("messages in the diagram", () => {
     await page.click("#zoom-all");
     const box = await canvas.boundingBox();
     if (box === null) throw new Error("the diagram is not shown");
-    const layout = createLayout(payload, box.width);
-    const edges = { left: layout.gutter, right: box.width - 10 };
+    // The page draws in whole pixels, but its column may have a fractional width.
+    const width = Math.round(box.width);
+    const layout = createLayout(payload, width);
+    const edges = { left: layout.gutter, right: width - 10 };
     const wheel = async (init: object): Promise<View> => {
       const event = JSON.stringify({ ...init, clientX: box.x + edges.left, cancelable: true });
       await page.evaluate(
