@@ -1,5 +1,5 @@
 /** `npm start` and `npm test` in a new clone. `.ci/run` tries them with the real packages. */
-import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { describe, expect, test } from "vitest";
@@ -109,5 +109,13 @@ describe.skipIf(process.platform === "win32")("in a new clone", () => {
     await call("ready.js start");
     expect(await call("prepare.js", asDependency)).toBe("0 install bundle writeDeclarations");
     expect(await call("prepare.js", { npm_command: "pack" })).toBe("0 bundle writeDeclarations");
+  });
+
+  test("the package gets the code of a dependency without its sources", async () => {
+    const { cwd, call } = createCheckout();
+    const zod = join(cwd, "node_modules/zod");
+    for (const folder of ["src", "v4"]) mkdirSync(join(zod, folder), { recursive: true });
+    await call("prepare.js", { npm_command: "pack" });
+    expect(readdirSync(zod)).toEqual(["v4"]);
   });
 });
