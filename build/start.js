@@ -5,6 +5,8 @@ import { firstLook } from "./first-look.js";
 
 const given = process.argv.slice(2);
 if (given.length === 0) {
+  const { tuneV8 } = await import("../dist/sim/cli/tune-v8.js");
+  tuneV8();
   const { demonstrate } = await import("./demonstration.js");
   process.exitCode = await demonstrate(console.log);
 } else {
