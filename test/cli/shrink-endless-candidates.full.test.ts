@@ -34,7 +34,7 @@ test.each([
 
 test("Ctrl-C stops shrink while a candidate plan is in an infinite loop, and prints the smallest plan so far", async () => {
   let isSent = false;
-  // The output of `console.log` would go to the run's trace.
+  // The policy writes to stdout directly, because the simulator captures its `console.log` in the trace.
   const { code, stdout } = await withHarm('process.stdout.write("looping\\n"); for (;;);', SHRINK, {
     onOutput(child, printed) {
       if (printed.includes("looping")) isSent ||= child.kill("SIGINT");

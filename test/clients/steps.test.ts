@@ -67,8 +67,8 @@ test.for(["subtle", "script", "sqlite3"])(
 test.runIf(isFull)(
   "a race that does not reproduce in a fresh process is reported as unconfirmed",
   async () => {
-    // The race needs more earlier requests than a fresh process gets, and fewer than the search's process
-    // has.
+    // The service has its race only after five requests. The search's process has served that many, but the
+    // fresh process that should confirm the race has not.
     const { text } = await search("races", "tickets", { STORE: "script", WARM_UP: "5" }, "redis: redis()");
     expect(text).toMatch(/ races (?:\S+ )?\d+ unconfirmed /);
     expect(text).toContain("unconfirmed-race");

@@ -12,7 +12,10 @@ function processesIn(folder: string): string[] {
   return lines.filter((line) => line.includes(folder));
 }
 
-/** The data grows. If it only overwrote a few keys, a node would compact its log and keep serving. */
+/**
+ * The clients keep writing new keys. If they only overwrote a few, a node with a full disk would compact its
+ * log and keep serving.
+ */
 const FULL_DISKS = `
 name: disks
 story: The disks of two machines of three are full for a while.

@@ -96,7 +96,7 @@ export function countRangeBetween(min: number, max: number) {
 
 export const countRange = countRangeBetween(0, COUNT_MAX);
 
-/** A pattern for whole numbers from `min`, which must have one digit, to `max`. */
+/** Returns a regular expression for the whole numbers from `min` to `max`. `min` must have one digit. */
 function countPattern(min: number, max: number): string {
   const digits = String(max);
   // Match the smaller numbers that have as many digits as `max`: they begin with a prefix of `max`, then have

@@ -123,8 +123,8 @@ function typeError(race: Outcome, { orders }: Controls): { readonly message: str
  */
 function bothAccepted(race: Outcome, controls: Controls): InRows {
   const { orders } = controls;
-  // Reruns of one sequential order may end in different states. That order differs from the race only if all
-  // of its runs do.
+  // Reruns of one sequential order may end in different states. So the race counts as different from that
+  // order only if it differs from every rerun.
   const rejectedIn = (order: Outcome): number => answersIn(order).findIndex(({ isAccepted }) => !isAccepted);
   const resultsOf = (order: Outcome): Outcome[] =>
     orders.filter((each) => rejectedIn(each) === rejectedIn(order));
