@@ -77,7 +77,7 @@ const fromBuild = (test: TestProjectInlineConfiguration["test"]) => ({
 const longer = (name: string, include: string, ...exclude: string[]) =>
   fromBuild({
     name,
-    setupFiles: [AS_IF_ALONE],
+    runner: AS_IF_ALONE,
     include: [include],
     exclude: [...ELSEWHERE, ...PATCHING, ...exclude],
     ...PATIENCE,
@@ -129,7 +129,7 @@ export default defineConfig({
     projects: [
       fromBuild({
         name: "together",
-        setupFiles: [AS_IF_ALONE],
+        runner: AS_IF_ALONE,
         isolate: false,
         include: [`${ROOTS}/**/*.test.ts`],
         exclude: [...ELSEWHERE, ...APART, LONGER],

@@ -117,19 +117,23 @@ test("a failed assertion is a process warning by default, and errors name it eve
   await expect(cache.get("k")).rejects.toThrow("1 is not 2");
 });
 
-test("leave finishes calls with several steps, including the calls that a loader makes", async () => {
-  const cache = await joinCluster({ listen: 0, timing: { deadlineMs: 60_000 } });
-  const users = cache.namespace("users");
-  const lock = await cache.lock("job", { ttlMs: 60_000 });
-  const loader = () => new Promise((resolve) => setTimeout(resolve, 30)).then(() => cache.increment("loads"));
-  const calls = Promise.all([users.getOrLoad("k", loader), cache.delete("k"), lock?.release()]);
-  const leaving = Promise.all([cache.leave(), cache.leave()]);
-  expect(cache.whyNotReady()).toBe("the node is stopping");
-  expect(await calls).toEqual([1, undefined, undefined]);
-  await leaving;
-});
+test.concurrent(
+  "leave finishes calls with several steps, including the calls that a loader makes",
+  async () => {
+    const cache = await joinCluster({ listen: 0, timing: { deadlineMs: 60_000 } });
+    const users = cache.namespace("users");
+    const lock = await cache.lock("job", { ttlMs: 60_000 });
+    const loader = () =>
+      new Promise((resolve) => setTimeout(resolve, 30)).then(() => cache.increment("loads"));
+    const calls = Promise.all([users.getOrLoad("k", loader), cache.delete("k"), lock?.release()]);
+    const leaving = Promise.all([cache.leave(), cache.leave()]);
+    expect(cache.whyNotReady()).toBe("the node is stopping");
+    expect(await calls).toEqual([1, undefined, undefined]);
+    await leaving;
+  },
+);
 
-test("leave reports a call that outlasts its limit", async () => {
+test.concurrent("leave reports a call that outlasts its limit", async () => {
   const problems: Problem[] = [];
   const cache = await joinCluster({ listen: 0, onProblem: (problem) => problems.push(problem) });
   const call = cache.getOrLoad("k", () => new Promise(() => {}), { deadlineMs: 60_000 });
@@ -141,9 +145,11 @@ test("calls that begin during a drain do not prolong it", async () => {
   const [clock, calls] = [createControlledClock(), new ApplicationCalls()];
   const cache = calls.track(createCache({ clock }));
   const drained = Promise.all([cache.set("k", 1), calls.drain(clock, 1000)]);
-  void cache.getOrLoad("other", () => new Promise(() => {}));
+  const endless = cache.getOrLoad("other", () => new Promise(() => {}));
   await drained;
   expect(calls.count).toBe(1);
+  // A running loader slows down all promises of the thread, also in later test files.
+  await Promise.all([cache.stop(), expect(endless).rejects.toMatchObject({ code: "stopped" })]);
 });
 
 test("a cache stops when its disk is opened again or closed", async () => {

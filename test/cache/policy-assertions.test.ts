@@ -31,7 +31,7 @@ function start(policy: Policy, first = policy, nodes = ["n1", "n2", "n3"]): { n1
       kits.push(kit);
       return {};
     });
-    caches.push(createCache({ transport: network.join(node), policy: observed }));
+    caches.push(createCache({ transport: network.join(node), policy: observed, onProblem() {} }));
   }
   return { n1: defined(caches[0]), kits };
 }

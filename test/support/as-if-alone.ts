@@ -1,11 +1,18 @@
 /**
- * Resets process-wide state. Test files share a thread, so an earlier file may have moved the clock or
- * registered secrets.
+ * Resets process-wide state before each test file. Test files share a thread, so an earlier file may have
+ * moved the clock or registered secrets. A setup file could do this too, but Vitest would fetch and compile
+ * it again for each test file.
  */
+import { TestRunner } from "vitest";
 import { givenSecrets, knownSecrets } from "../../sim/engine/text/secrets.ts";
 import { WALL_START_MS } from "../../sim/engine/world/clocks/machine-clock.ts";
 import { trialClock } from "../../sim/services/trials/trial-clock.ts";
 
-trialClock.startMs = WALL_START_MS;
-givenSecrets.forgetAll();
-knownSecrets.forgetAll();
+export default class AsIfAlone extends TestRunner {
+  override importFile(...[path, source]: Parameters<TestRunner["importFile"]>): unknown {
+    trialClock.startMs = WALL_START_MS;
+    givenSecrets.forgetAll();
+    knownSecrets.forgetAll();
+    return super.importFile(path, source);
+  }
+}

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { createConnection } from "node:net";
 import { type Clock, createSystemClock } from "@phyxius/clock";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test, type TestContext, vi } from "vitest";
 import { connectRaw, requestOf } from "../../support/raw-client.ts";
 import { type ServedCluster, serveCluster } from "../../support/served-cluster.ts";
 
@@ -11,8 +11,11 @@ const TIMERS = "/proc/net/tcp";
 /** In its column `tr`: the system will ask whether the other side is there. */
 const KEEP_ALIVE = "02";
 
-let cluster: ServedCluster;
-afterEach(() => cluster.stop());
+async function serveOne({ onTestFinished }: TestContext, options = {}): Promise<ServedCluster> {
+  const cluster = await serveCluster(1, options);
+  onTestFinished(() => cluster.stop());
+  return cluster;
+}
 
 /** That of the system, and what waits for it. */
 function createWatchedClock(): { readonly clock: Clock; readonly waiting: Set<unknown> } {
@@ -40,45 +43,51 @@ function createWatchedClock(): { readonly clock: Clock; readonly waiting: Set<un
   return { clock, waiting };
 }
 
-test("a stopped server leaves no timer that would keep the process alive", async () => {
+test("a stopped server leaves no timer that would keep the process alive", async (context) => {
   const { clock, waiting } = createWatchedClock();
-  cluster = await serveCluster(1, { clock });
+  const cluster = await serveOne(context, { clock });
   const client = await connectRaw(cluster.ports[0] as number);
   await client.ask("PING");
   await cluster.servers[0]?.stop(60_000);
   await vi.waitFor(() => expect(waiting.size).toBe(0), 500);
 });
 
-test("stopping a server does not wait for an idle client that keeps its connection half open", async () => {
-  cluster = await serveCluster(1);
-  const socket = createConnection({
-    port: cluster.ports[0] as number,
-    host: "127.0.0.1",
-    allowHalfOpen: true,
-  });
-  const replied = new Promise((resolve) => socket.once("data", resolve));
-  socket.write("PING\r\n");
-  await replied;
-  await cluster.servers[0]?.stop(60_000);
-  socket.destroy();
-});
+test.concurrent(
+  "stopping a server does not wait for an idle client that keeps its connection half open",
+  async (context) => {
+    const cluster = await serveOne(context);
+    const socket = createConnection({
+      port: cluster.ports[0] as number,
+      host: "127.0.0.1",
+      allowHalfOpen: true,
+    });
+    const replied = new Promise((resolve) => socket.once("data", resolve));
+    socket.write("PING\r\n");
+    await replied;
+    await cluster.servers[0]?.stop(60_000);
+    socket.destroy();
+  },
+);
 
-test("a slow reader that sends more commands after QUIT receives all replies up to QUIT", async () => {
-  cluster = await serveCluster(1);
-  const client = await connectRaw(cluster.ports[0] as number);
-  await client.ask("SET", "k", "v".repeat(1_000_000));
-  client.socket.pause();
-  const more = Array<Buffer>(200_000).fill(requestOf(["PING"]));
-  client.write(
-    Buffer.concat([requestOf(["GET", "k"]), requestOf(["GET", "k"]), requestOf(["QUIT"]), ...more]),
-  );
-  await new Promise((resolve) => setTimeout(resolve, 1000));
-  client.socket.resume();
-  for (const length of [1_000_012, 1_000_012, 5]) expect((await client.next()).length).toBe(length);
-});
+test.concurrent(
+  "a slow reader that sends more commands after QUIT receives all replies up to QUIT",
+  async (context) => {
+    const cluster = await serveOne(context);
+    const client = await connectRaw(cluster.ports[0] as number);
+    await client.ask("SET", "k", "v".repeat(1_000_000));
+    client.socket.pause();
+    const more = Array<Buffer>(200_000).fill(requestOf(["PING"]));
+    client.write(
+      Buffer.concat([requestOf(["GET", "k"]), requestOf(["GET", "k"]), requestOf(["QUIT"]), ...more]),
+    );
+    await new Promise((resolve) => setTimeout(resolve, 1000));
+    client.socket.resume();
+    for (const length of [1_000_012, 1_000_012, 5]) expect((await client.next()).length).toBe(length);
+  },
+);
 
-test.runIf(existsSync(TIMERS))("client connections have TCP keep-alive enabled", async () => {
-  cluster = await serveCluster(1);
+test.runIf(existsSync(TIMERS))("client connections have TCP keep-alive enabled", async (context) => {
+  const cluster = await serveOne(context);
   const [port = 0] = cluster.ports;
   const client = await connectRaw(port);
   await client.ask("PING");

@@ -36,7 +36,8 @@ function isPushed(reply: string): boolean {
   return reply.startsWith(">") || reply.startsWith("*3\r\n$7\r\nmessage\r\n$20\r\n__redis__:invalidate\r\n");
 }
 
-describe.each(comparedServers)("client-side caching against %s", (_, start) => {
+// These and the next test wait for keys to expire, so they run at the same time.
+describe.concurrent.each(comparedServers)("client-side caching against %s", (_, start) => {
   let cluster: ComparedServer;
   beforeAll(async () => {
     cluster = await start();
@@ -73,6 +74,17 @@ describe.each(comparedServers)("client-side caching against %s", (_, start) => {
     }
     for (const { socket } of Object.values(clients)) socket.destroy();
   });
+});
+
+test.concurrent("with NOLOOP, a client still gets an invalidation when its own value expires", async () => {
+  // With these notifications the node looks for expired values more often.
+  const cluster = await serveCluster(1, { notifyKeyspaceEvents: "x" });
+  const client = await connectRaw(cluster.ports[0] as number);
+  for (const command of ["HELLO 3", "CLIENT TRACKING ON BCAST NOLOOP", "SET k 1 PX 1"])
+    await client.ask(...command.split(" "));
+  const next = await client.next();
+  await cluster.stop();
+  expect(next).toBe(">2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\nk\r\n");
 });
 
 test("CLIENT TRACKING rejects a REDIRECT to a client of another node", async () => {
@@ -175,17 +187,6 @@ test("beyond tracking-table-max-keys the oldest keys are invalidated, and a scri
   client.socket.destroy();
   await cluster.stop();
   expect(next).toBe(">2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\na\r\n");
-});
-
-test("with NOLOOP, a client still gets an invalidation when its own value expires", async () => {
-  // With these notifications the node looks for expired values more often.
-  const cluster = await serveCluster(1, { notifyKeyspaceEvents: "x" });
-  const client = await connectRaw(cluster.ports[0] as number);
-  for (const command of ["HELLO 3", "CLIENT TRACKING ON BCAST NOLOOP", "SET k 1 PX 1"])
-    await client.ask(...command.split(" "));
-  const next = await client.next();
-  await cluster.stop();
-  expect(next).toBe(">2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\nk\r\n");
 });
 
 test("a tracking client gets tracking-redir-broken once its redirect target has quit", async () => {

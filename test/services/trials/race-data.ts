@@ -30,9 +30,10 @@ export function answer(status: number, body: Data = {}, user = 1): TrialResponse
 
 let callCount = 0;
 
-/** Calls happen in the order in which they are made here. */
-export const actionOf = (sql: string) => sqlRequest("postgres", sql, [], new Secrets()).action;
+const NO_SECRETS = new Secrets();
+export const actionOf = (sql: string) => sqlRequest("postgres", sql, [], NO_SECRETS).action;
 
+/** Calls happen in the order in which they are made here. */
 export function call(
   activity: string,
   kind: string,
