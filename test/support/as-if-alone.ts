@@ -3,10 +3,14 @@
  * moved the clock or registered secrets. A setup file could do this too, but Vitest would fetch and compile
  * it again for each test file.
  */
-import { TestRunner } from "vitest";
+import { chai, TestRunner } from "vitest";
 import { givenSecrets, knownSecrets } from "../../sim/engine/text/secrets.ts";
 import { WALL_START_MS } from "../../sim/engine/world/clocks/machine-clock.ts";
 import { trialClock } from "../../sim/services/trials/trial-clock.ts";
+
+// The proxy around each assertion finds misspelt properties of Chai's own style, which no test uses. A
+// misspelt matcher throws anyway.
+chai.config.useProxy = false;
 
 export default class AsIfAlone extends TestRunner {
   override importFile(...[path, source]: Parameters<TestRunner["importFile"]>): unknown {

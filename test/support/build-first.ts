@@ -19,6 +19,7 @@ export function setup(project: TestProject): void {
       stdio: "inherit",
     });
   };
-  build();
+  // `npm test` has just made this build.
+  if (purpose !== "test") build();
   project.onTestsRerun(build);
 }

@@ -77,26 +77,29 @@ test("a node that stops on a failed invariant logs the error and exits with code
   expect(await failed).toMatchObject({ level: "error", message: expect.stringMatching(/1 is not 2$/) });
 });
 
-test("a node finishes its handover and exits with 0 when SIGINT arrives twice, as under npm", async () => {
-  const cache = createCache({ policy: "paxos" });
-  const { process, heard } = createProcess();
-  const [ready, stopping] = [heard('"ready"'), heard("stopping")];
-  let handOver = (): void => {};
-  const handedOver = new Promise<void>((resolve) => (handOver = resolve));
-  const ended = runNode(SETTINGS, process, async () => {
-    return { cache, leave: () => handedOver.then(() => cache.stop()) };
-  });
-  await ready;
-  process.emit("SIGINT", "SIGINT");
-  await stopping;
-  // A signal that nobody hears ends a process at once.
-  expect(process.emit("SIGINT", "SIGINT")).toBe(true);
-  await expect.poll(() => process.listenerCount("SIGINT")).toBe(0);
-  handOver();
-  expect(await ended).toBe(0);
-});
+test.concurrent(
+  "a node finishes its handover and exits with 0 when SIGINT arrives twice, as under npm",
+  async (context) => {
+    const cache = createCache({ policy: "paxos" });
+    const { process, heard } = createProcess();
+    const [ready, stopping] = [heard('"ready"'), heard("stopping")];
+    let handOver = (): void => {};
+    const handedOver = new Promise<void>((resolve) => (handOver = resolve));
+    const ended = runNode(SETTINGS, process, async () => {
+      return { cache, leave: () => handedOver.then(() => cache.stop()) };
+    });
+    await ready;
+    process.emit("SIGINT", "SIGINT");
+    await stopping;
+    // A signal that nobody hears ends a process at once.
+    expect(process.emit("SIGINT", "SIGINT")).toBe(true);
+    await context.expect.poll(() => process.listenerCount("SIGINT")).toBe(0);
+    handOver();
+    expect(await ended).toBe(0);
+  },
+);
 
-test("a node that gets SIGTERM while joining leaves the cluster before it exits", async () => {
+test.concurrent("a node that gets SIGTERM while joining leaves the cluster before it exits", async () => {
   const { process } = createProcess();
   const order: string[] = [];
   const ended = runNode(
@@ -119,7 +122,7 @@ test("a node that gets SIGTERM while joining leaves the cluster before it exits"
   expect(order).toEqual(["told", "left"]);
 });
 
-test("/readyz returns 503 while the node cannot write its write-ahead log", async () => {
+test.concurrent("/readyz returns 503 while the node cannot write its write-ahead log", async () => {
   const disk = new FakeDisk();
   const cache = await openCache({ policy: "paxos", disk, durability: "journal", onProblem() {} });
   const { process, heard } = createProcess();
@@ -141,11 +144,11 @@ test("/readyz returns 503 while the node cannot write its write-ahead log", asyn
   expect(await ended).toBe(0);
 });
 
-test("/readyz returns 503 while the node cannot reach a majority", async () => {
+test.concurrent("/readyz returns 503 while the node cannot reach a majority", async () => {
   const network = createInMemoryNetwork({ nodes: ["n1", "n2", "n3"] });
   const timing = { healthMs: 20, retryMs: 20 };
   const start = (self: string): Cache =>
-    createCache({ transport: network.join(self), policy: "paxos", timing });
+    createCache({ transport: network.join(self), policy: "paxos", timing, onProblem() {} });
   const [cache, ...others] = ["n1", "n2", "n3"].map(start) as [Cache, Cache, Cache];
   const { process, heard } = createProcess();
   const ready = heard('"ready"');
