@@ -8,8 +8,8 @@ import { givenSecrets, knownSecrets } from "../../sim/engine/text/secrets.ts";
 import { WALL_START_MS } from "../../sim/engine/world/clocks/machine-clock.ts";
 import { trialClock } from "../../sim/services/trials/trial-clock.ts";
 
-// The proxy around each assertion finds misspelt properties of Chai's own style, which no test uses. A
-// misspelt matcher throws anyway.
+// Chai wraps each assertion in a proxy to detect typos in chains such as `.to.be.true`, which no test uses.
+// Calling a misspelt Vitest matcher still throws without the proxy.
 chai.config.useProxy = false;
 
 export default class AsIfAlone extends TestRunner {

@@ -91,7 +91,7 @@ test.concurrent(
     await ready;
     process.emit("SIGINT", "SIGINT");
     await stopping;
-    // A signal that nobody hears ends a process at once.
+    // Without a listener, a second SIGINT would kill the process at once.
     expect(process.emit("SIGINT", "SIGINT")).toBe(true);
     await context.expect.poll(() => process.listenerCount("SIGINT")).toBe(0);
     handOver();

@@ -36,7 +36,7 @@ function isPushed(reply: string): boolean {
   return reply.startsWith(">") || reply.startsWith("*3\r\n$7\r\nmessage\r\n$20\r\n__redis__:invalidate\r\n");
 }
 
-// These and the next test wait for keys to expire, so they run at the same time.
+// These comparisons and the NOLOOP test below mostly wait for the servers, so they run concurrently.
 describe.concurrent.each(comparedServers)("client-side caching against %s", (_, start) => {
   let cluster: ComparedServer;
   beforeAll(async () => {
@@ -77,7 +77,7 @@ describe.concurrent.each(comparedServers)("client-side caching against %s", (_, 
 });
 
 test.concurrent("with NOLOOP, a client still gets an invalidation when its own value expires", async () => {
-  // With these notifications the node looks for expired values more often.
+  // Enabling expiry notifications makes the node sweep for expired values more often.
   const cluster = await serveCluster(1, { notifyKeyspaceEvents: "x" });
   const client = await connectRaw(cluster.ports[0] as number);
   for (const command of ["HELLO 3", "CLIENT TRACKING ON BCAST NOLOOP", "SET k 1 PX 1"])

@@ -33,7 +33,7 @@ let callCount = 0;
 const NO_SECRETS = new Secrets();
 export const actionOf = (sql: string) => sqlRequest("postgres", sql, [], NO_SECRETS).action;
 
-/** Calls happen in the order in which they are made here. */
+/** Creates a database call, which counts as later than all calls created before it. */
 export function call(
   activity: string,
   kind: string,
