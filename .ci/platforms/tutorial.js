@@ -1,4 +1,4 @@
-// Goes through docs/tutorial.md as its reader does, with the shell of this computer, and fails unless each
+// Goes through docs/services/tutorial.md as its reader does, with the shell of this computer, and fails unless each
 // command prints what the page shows. It needs Node.js 22.18 or later, which reads TypeScript.
 //
 //   node .ci/platforms/tutorial.js TARBALL FOLDER
@@ -31,7 +31,7 @@ function paste(command) {
 }
 
 let printed = [];
-for (const step of stepsOf("docs/tutorial.md")) {
+for (const step of stepsOf("docs/services/tutorial.md")) {
   if (step.kind === "command" && isInstalled && step.text.startsWith("npm ")) continue;
   if (step.kind === "file") writeFileSync(join(folder, step.name), step.text);
   else if (step.kind === "command") printed = paste(step.text);

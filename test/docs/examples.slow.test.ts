@@ -37,24 +37,21 @@ const pages = [
 /** The commands of these pages cost most, so only a full run pastes them. */
 const COSTLY = new Set([
   "docs/cache-tutorial.md",
+  ...["ci", "debugging", "policy-kit", "running", "studies", "test-runners"].map(
+    (name) => `docs/simulator/${name}.md`,
+  ),
   ...[
-    "ci",
-    "debugging",
     "existing-tests",
     "graphql-and-trpc",
     "init",
-    "policy-kit",
     "races",
     "recorded",
     "reports",
-    "running",
     "service-scripts",
     "services",
     "sockets",
-    "studies",
-    "test-runners",
     "troubleshooting",
-  ].map((name) => `docs/simulator/${name}.md`),
+  ].map((name) => `docs/services/${name}.md`),
 ]);
 
 /**
@@ -96,7 +93,7 @@ function newProject(): string {
 
 /** Adds the tutorial's last backend, before its fix. */
 function addBackend(folder: string): void {
-  for (const step of stepsOf("docs/tutorial.md")) {
+  for (const step of stepsOf("docs/services/tutorial.md")) {
     if (step.kind === "file" && ["coupons.mjs", "compose.yaml"].includes(step.name))
       writeFileSync(join(folder, step.name), step.text);
   }
@@ -117,7 +114,7 @@ function addShopTest(folder: string, page: string): void {
 
 /** Adds the reader's own files, which a page describes but does not list. */
 function addReaderFiles(folder: string, page: string): void {
-  if (page === "README.md" || page === "docs/simulator/reports.md") addBackend(folder);
+  if (page === "README.md" || page === "docs/services/reports.md") addBackend(folder);
   if (page === "docs/simulator/test-runners.md") addShopTest(folder, page);
   if (page === "docs/cache/keyv.md") addPackages(folder, ["keyv", "cache-manager", "express-session"]);
   if (page === "docs/simulator/policy-kit.md")
@@ -125,7 +122,7 @@ function addReaderFiles(folder: string, page: string): void {
   if (page === "docs/simulator/debugging.md")
     copyFileSync(join(root, "examples/retried-write.ts"), join(folder, "retried-write.ts"));
   const service = join(root, "test/docs/projects", basename(page, ".md"));
-  if (page.startsWith("docs/simulator/") && existsSync(service)) {
+  if (page.startsWith("docs/services/") && existsSync(service)) {
     cpSync(service, folder, { recursive: true });
     addPackages(folder, ["graphql", "ws"]);
   }
@@ -189,7 +186,7 @@ function expectShown(lines: readonly string[], { stdout }: Ended): void {
  * These pages show the whole output of our commands other than `init`, except for the progress lines and
  * notes on stderr.
  */
-const SHOWS_WHOLE_OUTPUT = new Set(["README.md", "docs/cache-tutorial.md", "docs/tutorial.md"]);
+const SHOWS_WHOLE_OUTPUT = new Set(["README.md", "docs/cache-tutorial.md", "docs/services/tutorial.md"]);
 
 function expectWhole(lines: readonly string[], { stdout }: Ended): void {
   const printed = stdout.trimEnd().split("\n");
@@ -246,7 +243,7 @@ describe.each(pages)("the documentation page %s", (page) => {
   test.runIf(isFull || !COSTLY.has(page))("shows the output that its commands really print", async () => {
     let last: Ended | "real" | null = null;
     // Only this page's project has tests to record.
-    const runsEverything = page === "docs/simulator/existing-tests.md";
+    const runsEverything = page === "docs/services/existing-tests.md";
     for (const [index, step] of steps.entries()) {
       if (step.kind === "file") writeFileSync(join(cwd, step.name), step.text);
       else if (step.kind === "edit") {

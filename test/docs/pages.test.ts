@@ -65,14 +65,19 @@ test("every message quoted in troubleshooting.md exists in the source", () => {
     .filter((file) => file.endsWith(".ts"))
     .map((file) => readFileSync(join(root, "sim", file), "utf8"))
     .join("\n");
-  const firstCells = proseOf("docs/simulator/troubleshooting.md").match(/^\| `[^|]+/gm) ?? [];
+  const firstCells = ["simulator", "services"].flatMap(
+    (folder) => proseOf(`docs/${folder}/troubleshooting.md`).match(/^\| `[^|]+/gm) ?? [],
+  );
   const quoted = [...firstCells.join("").matchAll(/`(.+?)`/g)].flatMap(([, text = ""]) => text.split(" … "));
   expect(quoted).toContain("No write succeeded");
+  expect(quoted).toContain("exceeded its event budget");
   expect(quoted.filter((text) => !source.includes(text))).toEqual([]);
 });
 
-test("the manual's index lists every page", () => {
-  const listed = new Set(linksOf("docs/README.md").map(({ target }) => target));
+test("the manual's two indexes list every page", () => {
+  const listed = new Set(
+    ["docs/README.md", "docs/services/README.md"].flatMap(linksOf).map(({ target }) => target),
+  );
   const pages = markdownIn("docs").filter(
     (page) => !/^docs\/(?:README|decisions\/|reference\/api\/)/.test(page),
   );

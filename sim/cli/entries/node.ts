@@ -1,6 +1,6 @@
 /**
  * Runs your own services, unchanged, on simulated machines (`cache-sim/node`): see
- * `docs/simulator/services.md`.
+ * `docs/services/services.md`.
  */
 export {
   defineSystem,

@@ -80,7 +80,7 @@ export type GeneratedOperations = Readonly<Record<`$${string}`, never>>;
 
 /**
  * Generates operations and checks from an OpenAPI 3 or Swagger 2 description. See
- * `docs/simulator/openapi.md`.
+ * `docs/services/openapi.md`.
  *
  * @param description a YAML or JSON file, relative to the machine file; the description itself; or the
  * request that fetches it from the first service, such as `GET /docs-json`
@@ -106,7 +106,7 @@ export interface TestsSettings {
 }
 
 /**
- * Uses existing HTTP tests as the workload. See `docs/simulator/existing-tests.md`.
+ * Uses existing HTTP tests as the workload. See `docs/services/existing-tests.md`.
  *
  * @param files the test files, relative to the machine file
  */
@@ -141,7 +141,7 @@ export interface RecordedSettings {
 
 /**
  * Generates operations and checks from recorded requests. Nothing is sent to the recorded host. See
- * `docs/simulator/recorded.md`.
+ * `docs/services/recorded.md`.
  *
  * @param source a file, relative to the machine file: HAR, `curl` commands, a Postman collection, or the
  * output of `init --from`. Pass `tests(FILES)` to use the requests that those tests send
@@ -163,7 +163,7 @@ export interface RecordedTestsSettings {
 
 /**
  * Replays a test suite's requests, each with the stored state and time at which it was recorded. See
- * `docs/simulator/existing-tests.md`.
+ * `docs/services/existing-tests.md`.
  *
  * @param source the file written by `cache-sim record -- npm test`, relative to the machine file
  */

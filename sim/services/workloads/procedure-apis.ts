@@ -14,7 +14,7 @@ export interface GraphqlSettings extends TrpcSettings {
 
 /**
  * Generates an operation for each query and mutation of a GraphQL API. See
- * `docs/simulator/graphql-and-trpc.md`.
+ * `docs/services/graphql-and-trpc.md`.
  *
  * @param path the endpoint's path, such as `/graphql`
  */
@@ -28,7 +28,7 @@ export function graphql(
 
 /**
  * Generates an operation for each query and mutation of a tRPC router. See
- * `docs/simulator/graphql-and-trpc.md`.
+ * `docs/services/graphql-and-trpc.md`.
  *
  * @param path where the router is mounted, such as `/trpc`
  */

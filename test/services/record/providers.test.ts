@@ -321,7 +321,7 @@ test("the providers file has no secrets or personal data, and the private values
 
 test("the providers file shown in backends.md creates and captures an order", () => {
   const [text = ""] =
-    /# shop\.providers\.yaml[^`]*/.exec(readFileSync("docs/simulator/backends.md", "utf8")) ?? [];
+    /# shop\.providers\.yaml[^`]*/.exec(readFileSync("docs/services/backends.md", "utf8")) ?? [];
   const ask = askerOf(read(text));
   const path = `/v1/orders/${ask("POST /v1/orders", { amount: 7, currency: "eur" }).json.id}`;
   const answers = [`GET ${path}`, `POST ${path}/capture`, `GET ${path}`].map((line) => ask(line).json);

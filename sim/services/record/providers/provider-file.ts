@@ -19,7 +19,7 @@ import type { RecordedCall } from "./watch-calls.ts";
 
 const HEADING = ` What providers answered in a recording, for http({ recorded }). A call gets the answer of the one that fits best.
  * is any value, {{sent.amount}} is echoed, {{made.id}} is new each time, and {{word}} stands for a private value.
- See docs/simulator/backends.md in the package cache-sim.`;
+ See docs/services/backends.md in the package cache-sim.`;
 
 export interface ProviderContext {
   /**

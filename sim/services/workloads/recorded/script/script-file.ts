@@ -20,7 +20,7 @@ import { SOCKET_METHODS } from "../../sockets/methods.ts";
 
 const HEADING = ` The requests of recorded(), in an order in which they work. Each user sends those of signIn first.
  {{post-notes.body.id}} is a value from an earlier response, {{text}} and {{sample.700}} are made up, and {{env.NAME}} is a variable.
- See docs/simulator/recorded.md in the package cache-sim.`;
+ See docs/services/recorded.md in the package cache-sim.`;
 const VISITOR_NOTE =
   " Not recorded: a copy of the sign-up, since two visitors may choose the same name at once. It is not counted if the service rejects it.";
 
