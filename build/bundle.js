@@ -43,7 +43,7 @@ const REQUIRED_SIM = `try {
 export const modules = {
   cli: "sim/cli/main.ts",
   worker: "sim/cli/worker.ts",
-  replayer: "sim/cli/commands/replay-thread.ts",
+  replayer: "sim/cli/commands/replay/replay-thread.ts",
   hunter: "sim/cache/bugs/hunter.ts",
   "draw-thread": "sim/cli/library/draw-thread.ts",
   "module-hooks": "sim/engine/registry/own-modules/module-hooks.ts",

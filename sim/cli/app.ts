@@ -14,7 +14,7 @@ import {
   version,
 } from "@stricli/core";
 import { alternatives, didYouMean } from "../engine/text/suggest.ts";
-import type { SkeletonKind } from "./commands/write-skeleton.ts";
+import type { SkeletonKind } from "./commands/init/write-skeleton.ts";
 import type { CliContext } from "./context.ts";
 import { EXIT_CODES, type FlagsOf, type Route } from "./route.ts";
 import { bugs } from "./routes/bugs.ts";
@@ -116,7 +116,7 @@ function command<Declared extends Route>(
 }
 
 const skeleton = (kind: SkeletonKind) => async () => ({
-  default: (await import("./commands/write-skeleton.ts")).initSkeleton(kind),
+  default: (await import("./commands/init/write-skeleton.ts")).initSkeleton(kind),
 });
 
 const initCommands = buildRouteMap({
@@ -126,8 +126,8 @@ const initCommands = buildRouteMap({
     invariant: command(initInvariant, skeleton("invariant")),
     system: command(initSystem, skeleton("system")),
     service: command(initService, () => import("./commands/init-service-command.ts")),
-    ci: command(initCi, () => import("./commands/init-ci-command.ts")),
-    devcontainer: command(initDevcontainer, () => import("./commands/init-devcontainer-command.ts")),
+    ci: command(initCi, () => import("./commands/init/init-ci-command.ts")),
+    devcontainer: command(initDevcontainer, () => import("./commands/init/init-devcontainer-command.ts")),
   },
   docs: { brief: init.brief, fullDescription: init.intro },
 });
@@ -135,29 +135,29 @@ outros.set(initCommands, init.outro);
 
 const GROUPS = {
   "START HERE": {
-    run: command(run, () => import("./commands/run-command.ts")),
-    replay: command(replay, () => import("./commands/replay-command.ts")),
-    explore: command(explore, () => import("./commands/explore-command.ts")),
+    run: command(run, () => import("./commands/run/run-command.ts")),
+    replay: command(replay, () => import("./commands/replay/replay-command.ts")),
+    explore: command(explore, () => import("./commands/explore/explore-command.ts")),
     record: command(record, () => import("./commands/record-command.ts")),
     init: initCommands,
   },
   "WORK ON A FAILURE": {
-    explain: command(explain, () => import("./commands/explain-command.ts")),
-    shrink: command(shrink, () => import("./commands/shrink-command.ts")),
-    verify: command(verify, () => import("./commands/verify-command.ts")),
+    explain: command(explain, () => import("./commands/explain/explain-command.ts")),
+    shrink: command(shrink, () => import("./commands/shrink/shrink-command.ts")),
+    verify: command(verify, () => import("./commands/verify/verify-command.ts")),
     plan: command(plan, () => import("./commands/plan-command.ts")),
   },
   "SEARCH FURTHER": {
-    hunt: command(hunt, () => import("./commands/hunt-command.ts")),
+    hunt: command(hunt, () => import("./commands/hunt/hunt-command.ts")),
     orders: command(orders, () => import("./commands/orders-command.ts")),
-    check: command(check, () => import("./commands/check-command.ts")),
+    check: command(check, () => import("./commands/check/check-command.ts")),
     compare: command(compare, () => import("./commands/compare-command.ts")),
-    merge: command(merge, () => import("./commands/merge-command.ts")),
+    merge: command(merge, () => import("./commands/merge/merge-command.ts")),
   },
   "SET UP": {
-    list: command(list, () => import("./commands/list-command.ts")),
+    list: command(list, () => import("./commands/list/list-command.ts")),
     doctor: command(doctor, () => import("./commands/doctor-command.ts")),
-    calibrate: command(calibrate, () => import("./commands/calibrate-command.ts")),
+    calibrate: command(calibrate, () => import("./commands/calibrate/calibrate-command.ts")),
     clean: command(clean, () => import("./commands/clean-command.ts")),
   },
   "CHECK THE SIMULATOR ITSELF": {

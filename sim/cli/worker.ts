@@ -21,9 +21,9 @@ import type { CompareTask } from "../experiments/compare/compare-all.ts";
 import type { CellTask } from "../experiments/study/cell.ts";
 import type { ValidationTask } from "./commands/validate-command.ts";
 import type { DiagnoseTask } from "./commands/diagnose-task.ts";
-import type { VerifyTask } from "./commands/verify-task.ts";
+import type { VerifyTask } from "./commands/verify/verify-task.ts";
 import type { PrepareTask } from "./commands/prepare-task.ts";
-import type { PageTask } from "./commands/page-thread.ts";
+import type { PageTask } from "./commands/run/report/render-pages.ts";
 import { scenarioOperationCount } from "../engine/plan/arrivals.ts";
 import { limitHeapGrowth } from "./tune-v8.ts";
 import { runTrials } from "./library/systems.ts";
@@ -97,7 +97,7 @@ async function work(task: Task): Promise<unknown> {
       return diagnose(task, await withFilesOfPlan(registry, task.plan));
     }
     case "verify": {
-      const { verify } = await import("./commands/verify-task.ts");
+      const { verify } = await import("./commands/verify/verify-task.ts");
       registry = await withFilesOfPlan(registry, task.plan);
       return verify(task, registry);
     }

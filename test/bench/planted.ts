@@ -16,7 +16,7 @@ import { createHuntSeeds } from "../../sim/campaign/search/hunt.ts";
 import { rowOf } from "../../sim/campaign/search/ledger.ts";
 import { runBatch } from "../../sim/campaign/search/run-batch.ts";
 import { createSchedule } from "../../sim/campaign/search/schedule.ts";
-import { prepareCampaign } from "../../sim/cli/commands/prepare-campaign.ts";
+import { prepareCampaign } from "../../sim/cli/commands/run/prepare/prepare-campaign.ts";
 import type { CliContext } from "../../sim/cli/context.ts";
 import { tuneV8 } from "../../sim/cli/tune-v8.ts";
 import type { System } from "../../sim/engine/contract/system.ts";

@@ -7,7 +7,7 @@
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { reasonOf } from "../../sim/engine/registry/expected-violations.ts";
-import { verify } from "../../sim/cli/commands/verify-task.ts";
+import { verify } from "../../sim/cli/commands/verify/verify-task.ts";
 import { loadJob } from "../../sim/cli/load-replayable.ts";
 import { planOf } from "../../sim/engine/registry/registry.ts";
 import { countEach, memoized } from "../../sim/engine/kernel/collections.ts";

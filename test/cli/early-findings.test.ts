@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import type { Finding } from "../../sim/campaign/search/findings.ts";
-import { earlyFindings, keepFindings } from "../../sim/cli/commands/keep-findings.ts";
+import { earlyFindings, keepFindings } from "../../sim/cli/commands/run/save/keep-findings.ts";
 import type { FailingPlan } from "../../sim/engine/shrink/failure.ts";
 
 function plansOf(...causes: string[]) {

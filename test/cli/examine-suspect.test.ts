@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { examineSuspect } from "../../sim/cli/commands/examine-suspect.ts";
+import { examineSuspect } from "../../sim/cli/commands/merge/examine-suspect.ts";
 import { drawFromFile } from "../../sim/cli/load-replayable.ts";
 import type { Violation } from "../../sim/engine/contract/invariant.ts";
 import type { Plan } from "../../sim/engine/contract/plan.ts";

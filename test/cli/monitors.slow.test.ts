@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import type { CampaignDocument } from "../../sim/campaign/search/document/document.ts";
-import { type JobFlags, prepareCampaign } from "../../sim/cli/commands/prepare-campaign.ts";
+import { type JobFlags, prepareCampaign } from "../../sim/cli/commands/run/prepare/prepare-campaign.ts";
 import type { CliContext } from "../../sim/cli/context.ts";
 import { loadReplayable } from "../../sim/cli/load-replayable.ts";
 import { cli, emptyFolder } from "../support/cli.ts";

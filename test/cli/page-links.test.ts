@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { afterAll, expect, test } from "vitest";
-import { pageLinks } from "../../sim/cli/commands/write-outputs.ts";
+import { pageLinks } from "../../sim/cli/commands/run/report/write-outputs.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "page-links-"));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { regressionsFor } from "../../sim/cli/commands/kept-plans.ts";
+import { regressionsFor } from "../../sim/cli/commands/run/search/replay-saved-plans.ts";
 import { regressionStore } from "../../sim/campaign/search/plan-store.ts";
 import { loadedScenario } from "../support/scenario-files.ts";
 

@@ -2,10 +2,10 @@
 import { EventEmitter } from "node:events";
 import { expect, test } from "vitest";
 import { emptyTally } from "../../sim/campaign/search/tally.ts";
-import type { PreparedCampaign } from "../../sim/cli/commands/prepare-campaign.ts";
-import type { FinishedCampaign } from "../../sim/cli/commands/printed-campaign.ts";
+import type { PreparedCampaign } from "../../sim/cli/commands/run/prepare/prepare-campaign.ts";
+import type { FinishedCampaign } from "../../sim/cli/commands/run/search/search-with-progress.ts";
 import { searchInStages } from "../../sim/cli/commands/search-in-stages.ts";
-import { startBudget } from "../../sim/cli/commands/time-budget.ts";
+import { startBudget } from "../../sim/cli/commands/run/search/time-budget.ts";
 import { catchInterrupt } from "../../sim/cli/interrupt.ts";
 
 const signals = () => new EventEmitter() as NodeJS.Process;

@@ -1,7 +1,7 @@
 import { readdirSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { expect, test } from "vitest";
-import { createSpillFiles } from "../../sim/cli/commands/spill-files.ts";
+import { createSpillFiles } from "../../sim/cli/commands/check/spill-files.ts";
 
 test("spill files return what was written to them, and leave no file in the temp folder", async () => {
   const isOwn = (name: string): boolean => name.startsWith("cache-sim-check-");

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { showStudyProgress } from "../../sim/cli/commands/study-progress.ts";
+import { showStudyProgress } from "../../sim/cli/commands/explore/study-progress.ts";
 import { createControl } from "../../sim/engine/threads/control.ts";
 
 test("a policy comparison's progress count does not decrease while a worker's result is in transit", () => {

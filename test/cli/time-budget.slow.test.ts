@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { isOutOfTime } from "../../sim/campaign/report/campaign/verdict.ts";
 import type { CampaignRow } from "../../sim/campaign/search/ledger.ts";
-import { startBudget } from "../../sim/cli/commands/time-budget.ts";
+import { startBudget } from "../../sim/cli/commands/run/search/time-budget.ts";
 import { root, spawnCli } from "../support/cli.ts";
 
 const cwd = mkdtempSync(join(tmpdir(), "time-budget-"));

@@ -1,7 +1,7 @@
 // This comes first, because mutants may loop while the others load.
 import { beginRun } from "./limited.ts";
 import { basename } from "node:path";
-import { loadRegressions, regressionFiles } from "../../sim/cli/commands/kept-plans.ts";
+import { loadRegressions, regressionFiles } from "../../sim/cli/commands/run/search/replay-saved-plans.ts";
 import { registry } from "../../sim/cli/known.ts";
 import { expectedViolations } from "../../sim/engine/registry/expected-violations.ts";
 import { rowFindings } from "../../sim/campaign/search/findings.ts";

@@ -1,4 +1,4 @@
-import { campaignJobs } from "../../sim/cli/commands/campaign-jobs.ts";
+import { campaignJobs } from "../../sim/cli/commands/run/prepare/campaign-jobs.ts";
 import { soundPolicies } from "../../sim/cli/known.ts";
 import { scenarioFiles } from "../../sim/cli/scenario-files.ts";
 import type { Job } from "../../sim/engine/registry/job.ts";

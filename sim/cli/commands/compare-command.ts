@@ -24,8 +24,8 @@ import { optionsFor, planOf, type Registry } from "../../engine/registry/registr
 import { type NamedTrace, renderTraceDifference } from "../../campaign/report/run/trace-difference.ts";
 import type { Page } from "../../campaign/report/text/page.ts";
 import { replayWithinMemory } from "../watch-replay.ts";
-import type { FileJob } from "./campaign-jobs.ts";
-import { prepareCampaign } from "./prepare-campaign.ts";
+import type { FileJob } from "./run/prepare/campaign-jobs.ts";
+import { prepareCampaign } from "./run/prepare/prepare-campaign.ts";
 import { scenarioOperationCount } from "../../engine/plan/arrivals.ts";
 import { beginWork } from "../interrupt.ts";
 import { thisWriter } from "../../campaign/report/run/trace-lines.ts";

@@ -23,8 +23,8 @@ import { createStatusLine, showWhile } from "../status-line.ts";
 import { writeProblem } from "../write-problem.ts";
 import type { Diagnosed, DiagnoseTask } from "./diagnose-task.ts";
 import type { RunFlags } from "../routes/run.ts";
-import type { FindingPlans } from "./save-findings.ts";
-import { startBudget, type TimeBudget } from "./time-budget.ts";
+import type { FindingPlans } from "./run/save/save-findings.ts";
+import { startBudget, type TimeBudget } from "./run/search/time-budget.ts";
 
 /** The time allowed for diagnosis, as a fraction of the time that the search took. */
 const SHARE = 0.25;

@@ -42,7 +42,7 @@ import {
   trialLines,
 } from "./init-text.ts";
 import { answersOf, type Terminal, terminalOf } from "./init-ways.ts";
-import { writeNew } from "./write-skeleton.ts";
+import { writeNew } from "./init/write-skeleton.ts";
 import {
   basename,
   dirname,

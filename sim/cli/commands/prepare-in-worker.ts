@@ -13,7 +13,7 @@ import { createStatusLine, showWhile } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
 import type { Prepared, PrepareTask } from "./prepare-task.ts";
 import type { SurveyTask } from "./survey-task.ts";
-import { startBudget, type TimeBudget } from "./time-budget.ts";
+import { startBudget, type TimeBudget } from "./run/search/time-budget.ts";
 
 export interface PreparationFlags {
   readonly runLimit?: number | undefined;

@@ -4,9 +4,9 @@ import { identityOf } from "../../campaign/search/tally.ts";
 import { RACES } from "../../campaign/trials/trials.ts";
 import type { Interrupt } from "../interrupt.ts";
 import { UsageError } from "../usage-error.ts";
-import type { PreparedCampaign } from "./prepare-campaign.ts";
-import type { FinishedCampaign } from "./printed-campaign.ts";
-import type { TimeBudget } from "./time-budget.ts";
+import type { PreparedCampaign } from "./run/prepare/prepare-campaign.ts";
+import type { FinishedCampaign } from "./run/search/search-with-progress.ts";
+import type { TimeBudget } from "./run/search/time-budget.ts";
 
 /**
  * @param catchInterrupt handles signals between the stages, where `search` does not

@@ -3,7 +3,7 @@ import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, describe, expect, test } from "vitest";
 import { invariants } from "../../../sim/cache/invariants/index.ts";
-import { exampleSkeleton } from "../../../sim/cli/commands/example-skeleton.ts";
+import { exampleSkeleton } from "../../../sim/cli/commands/init/example-skeleton.ts";
 import { subjectPath } from "../../../sim/cli/user-subjects.ts";
 import { run } from "../../../sim/engine/run/run.ts";
 import { optionsFor, planOf } from "../../../sim/engine/registry/registry.ts";

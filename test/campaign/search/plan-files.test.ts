@@ -7,7 +7,7 @@ import { planSchema } from "../../../sim/engine/contract/plan.ts";
 import type { Finding } from "../../../sim/campaign/search/findings.ts";
 import { planFileName } from "../../../sim/campaign/search/plan-files.ts";
 import { reportStore } from "../../../sim/campaign/search/plan-store.ts";
-import { type FindingPlans, keepPlans } from "../../../sim/cli/commands/save-findings.ts";
+import { type FindingPlans, keepPlans } from "../../../sim/cli/commands/run/save/save-findings.ts";
 import { planText } from "../../../sim/engine/plan/plan-text.ts";
 import { toyPlan } from "../../support/toy-plan.ts";
 

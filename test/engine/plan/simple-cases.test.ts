@@ -7,7 +7,7 @@ import type { Batch } from "../../../sim/campaign/search/batches.ts";
 import type { DocumentRow } from "../../../sim/campaign/search/document/document.ts";
 import { shareBudget } from "../../../sim/campaign/search/schedule.ts";
 import { emptyTally } from "../../../sim/campaign/search/tally.ts";
-import { selectPolicyJobs } from "../../../sim/cli/commands/policy-jobs.ts";
+import { selectPolicyJobs } from "../../../sim/cli/commands/run/prepare/policy-jobs.ts";
 import type { SubjectGuarantees, SystemMachines } from "../../../sim/engine/contract/system.ts";
 import { listCases } from "../../../sim/engine/plan/draw/simple-cases.ts";
 import { preparePlan } from "../../../sim/engine/registry/prepare-plan.ts";

@@ -5,7 +5,7 @@ import { afterAll, describe, expect, test } from "vitest";
 import { invariants } from "../../../sim/cache/invariants/index.ts";
 import { type Figure, estimate, type Measure } from "../../../sim/engine/check/measures/measure.ts";
 import { measureByName } from "../../../sim/engine/check/measures/index.ts";
-import { exampleSkeleton } from "../../../sim/cli/commands/example-skeleton.ts";
+import { exampleSkeleton } from "../../../sim/cli/commands/init/example-skeleton.ts";
 import { subjectPath } from "../../../sim/cli/user-subjects.ts";
 import { readScenario } from "../../../sim/engine/plan/load/load-file.ts";
 import { loadPlan } from "../../../sim/engine/plan/load/load-plan.ts";

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterAll, describe, expect, test } from "vitest";
-import { verify } from "../../../sim/cli/commands/verify-task.ts";
+import { verify } from "../../../sim/cli/commands/verify/verify-task.ts";
 import { loadJob } from "../../../sim/cli/load-replayable.ts";
 import { registryFor } from "../../../sim/cli/user-subjects.ts";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";

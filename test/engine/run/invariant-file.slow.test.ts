@@ -3,7 +3,7 @@ import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, describe, expect, test } from "vitest";
 import { invariants } from "../../../sim/cache/invariants/index.ts";
-import { exampleSkeleton } from "../../../sim/cli/commands/example-skeleton.ts";
+import { exampleSkeleton } from "../../../sim/cli/commands/init/example-skeleton.ts";
 import { invariantPath } from "../../../sim/cli/user-subjects.ts";
 import { invariantOf } from "../../../sim/engine/contract/invariant-file.ts";
 import { loadPlan } from "../../../sim/engine/plan/load/load-plan.ts";

@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import { expect, test } from "vitest";
-import { usualSets } from "../../../sim/cli/commands/prepare-campaign.ts";
+import { usualSets } from "../../../sim/cli/commands/run/prepare/prepare-campaign.ts";
 import { untestedIn } from "../../../sim/engine/check/untested.ts";
 import { failover } from "../../../sim/engine/plan/draw/term-patterns.ts";
 import { planOf } from "../../../sim/engine/registry/registry.ts";

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
 import type { CampaignDocument } from "../../../sim/campaign/search/document/document.ts";
-import { usualSets } from "../../../sim/cli/commands/prepare-campaign.ts";
+import { usualSets } from "../../../sim/cli/commands/run/prepare/prepare-campaign.ts";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";
 import { withEarlyAudit } from "../../../sim/engine/plan/early-audit.ts";
 import { optionsFor, planOf } from "../../../sim/engine/registry/registry.ts";

@@ -1,0 +1,175 @@
+import { join } from "node:path";
+import { withDeployments } from "../../../cache/configuration/deploy-winner.ts";
+import { measures } from "../../../engine/check/measures/index.ts";
+import { alignedLines } from "../../../campaign/report/text/columns.ts";
+import { failureText } from "../../../experiments/report/study/answer.ts";
+import { renderStudy, verdictLines } from "../../../experiments/report/study/screen.ts";
+import { visible } from "../../../campaign/report/text/visible.ts";
+import type { Scenario } from "../../../engine/plan/scenario/scenario.ts";
+import { explore, NothingToReportError } from "../../../experiments/study/explore.ts";
+import type { RecordingReader } from "../../../engine/files/recordings.ts";
+import { startWorkers } from "../../../campaign/search/worker-pool.ts";
+import { type StudyCondition, scenariosOf, type Study } from "../../../experiments/study/study.ts";
+import type { CellResult, CellTask } from "../../../experiments/study/cell.ts";
+import { type CliContext, pageFor, printLines, toAction } from "../../context.ts";
+import { EXIT, type ExitCode } from "../../exit-code.ts";
+import { catchInterrupt } from "../../interrupt.ts";
+import { createRecordings } from "../../recordings.ts";
+import type { ExploreFlags } from "../../routes/explore.ts";
+import { createStatusLine } from "../../status-line.ts";
+import { readStudy, studyPath } from "../../study-files.ts";
+import { UsageError } from "../../usage-error.ts";
+import { registryFor } from "../../user-subjects.ts";
+import { writeStudyReports } from "./study-reports.ts";
+import { showStudyProgress } from "./study-progress.ts";
+import { configurationRemarks } from "../../../engine/plan/scenario/scenario-configuration.ts";
+import { findSubject, type Registry } from "../../../engine/registry/registry.ts";
+import { isSameSubject, subjectProblem } from "../../../engine/contract/subject-text.ts";
+
+/** Runs each study, prints its results, and writes them to the folder of `--out`. */
+async function exploreStudies(
+  context: CliContext,
+  flags: ExploreFlags,
+  ...files: string[]
+): Promise<ExitCode> {
+  const { stdout, stderr, env } = context.process;
+  if (flags.measures) {
+    printLines(stdout, alignedLines(measures.map(({ name, unit, summary }) => [name, unit, summary])));
+    return EXIT.ok;
+  }
+  if (files.length === 0) {
+    throw new UsageError("expected the file of a study, such as studies/quorum-sizes.yaml");
+  }
+  const recordings = createRecordings();
+  const studies: { file: string; study: Study }[] = [];
+  for (const { file, study } of files
+    .map((word) => studyPath(word, context.process.cwd()))
+    .map((file) => ({ file, study: readStudy(file) }))) {
+    studies.push({ file, study: await withRecordings(withFlags(study, flags), file, recordings) });
+  }
+  if (flags.out !== undefined) requireUniqueNames(studies);
+  printLines(stderr, recordings.remarks());
+  const scenarios = studies.flatMap(({ study }) => [...scenariosOf(study).values()]);
+  printLines(stderr, [...new Set(studies.flatMap(({ study }) => remarksOn(study)))].map(visible));
+  const registry = await registryFor(
+    studies.flatMap(({ study }) => study.candidates.map(({ policy }) => policy)),
+    { invariants: scenarios.flatMap(({ invariants = [] }) => invariants) },
+  );
+  for (const { file, study } of studies) requireValidParameters(file, study, registry);
+  const pool = startWorkers<CellTask, CellResult>(flags.workers);
+  const interrupt = catchInterrupt(context.process, context.takeOver);
+  const status = createStatusLine(stderr);
+  let exitCode: ExitCode = EXIT.ok;
+  try {
+    for (const [index, { file, study }] of studies.entries()) {
+      if (interrupt.exitCode !== null) {
+        printLines(stderr, [`interrupted after ${index} of ${studies.length} studies`]);
+        break;
+      }
+      const { stop, ...listeners } = showStudyProgress(pool, (text) =>
+        status.show(visible(`${study.name}: ${text}`)),
+      );
+      const results = await explore(study, { pool, ...listeners, signal: interrupt.signal }).finally(stop);
+      const report = withDeployments(results, study, registry);
+      status.clear();
+      const invocation = {
+        // The suggested commands name the study as the user did, rather than by its path inside the package.
+        file: files[index] ?? file,
+        isFull: flags.full,
+        isQuick: flags.quick,
+        hasReports: flags.out !== undefined,
+      };
+      const page = pageFor(stdout, env);
+      printLines(stdout, [...(index === 0 ? [] : [""]), ...renderStudy(report, invocation, page), ""]);
+      if (failureText(report) !== null) exitCode = EXIT.violation;
+      if (flags.out !== undefined) {
+        const options = { folder: flags.out, studyFile: file, pagesMax: flags.pages, registry };
+        const { page: html, problems } = await writeStudyReports(study, report, options);
+        if (problems.length === 0)
+          printLines(stdout, [visible(`reports: ${join(flags.out, html)} (.md, .csv, .json)`)]);
+        else if (exitCode === EXIT.ok) exitCode = EXIT.usage;
+        printLines(stderr, problems);
+      }
+      printLines(stdout, verdictLines(report, invocation, page));
+    }
+  } catch (error) {
+    if (!(error instanceof NothingToReportError)) throw error;
+    status.clear();
+    printLines(stderr, ["interrupted before there was a result"]);
+  } finally {
+    status.clear();
+    interrupt.release();
+    await pool.close();
+  }
+  return interrupt.exitCode ?? exitCode;
+}
+
+/** Returns notes about the parts of a study's scenarios that the study does not test. */
+function remarksOn(study: Study): string[] {
+  const isCompared = (policy: string): boolean =>
+    study.candidates.some((each) => isSameSubject(each.policy, policy));
+  return [...scenariosOf(study).values()].flatMap((scenario) => [
+    ...configurationRemarks(scenario),
+    ...(scenario.policies ?? [])
+      .filter((policy) => !isCompared(policy))
+      .map(
+        (policy) =>
+          `${study.name}: the scenario is configured for ${policy}, which is not among the study's policies`,
+      ),
+    ...(scenario.expect.length > 0
+      ? [`${study.name}: a study does not check scenario.expect: move those lines to bounds`]
+      : []),
+  ]);
+}
+
+/** The parameters of a user's policy are known only once its file has been loaded. */
+function requireValidParameters(
+  file: string,
+  { candidates, conditions }: Study,
+  { systems }: Registry,
+): void {
+  for (const { policy, setting } of candidates) {
+    const subject = findSubject(systems, policy)?.guarantees;
+    for (const { cluster } of conditions.flatMap(({ scenarios }) => scenarios.get(setting) ?? [])) {
+      const wrong = subjectProblem(policy, subject ? [subject] : [], cluster.replication);
+      if (wrong !== null) throw new UsageError(visible(`${file}: ${policy}: ${wrong}`));
+    }
+  }
+}
+
+/** Rejects two studies with the same name, because their reports would overwrite each other. */
+function requireUniqueNames(studies: readonly { readonly file: string; readonly study: Study }[]): void {
+  const fileByName = new Map<string, string>();
+  const problems = studies.flatMap(({ file, study: { name } }) => {
+    const first = fileByName.get(name);
+    fileByName.set(name, first ?? file);
+    if (first === undefined) return [];
+    return [visible(`${file}: ${first} is called "${name}" too: rename one, or leave out --out`)];
+  });
+  if (problems.length > 0) throw new UsageError(problems);
+}
+
+async function withRecordings(study: Study, file: string, recordings: RecordingReader): Promise<Study> {
+  const conditions: StudyCondition[] = [];
+  const policies = study.candidates.map(({ policy }) => policy);
+  for (const condition of study.conditions) {
+    const scenarios = new Map<string, Scenario>();
+    for (const [setting, scenario] of condition.scenarios) {
+      scenarios.set(setting, await recordings.complete(scenario, file, policies));
+    }
+    conditions.push({ ...condition, scenarios });
+  }
+  return { ...study, conditions };
+}
+
+function withFlags(study: Study, { seeds, precision, quick }: ExploreFlags): Study {
+  const base = quick
+    ? { ...study, seeds: 2, seedsMax: undefined, isQuick: true, confirmSeeds: 0, safeLoad: undefined }
+    : study;
+  const most = seeds ?? base.seedsMax ?? base.seeds;
+  const counts =
+    base.seedsMax === undefined ? { seeds: most } : { seeds: Math.min(base.seeds, most), seedsMax: most };
+  return { ...base, ...counts, precision: precision ?? study.precision };
+}
+
+export default toAction(exploreStudies);

@@ -1,0 +1,8 @@
+import type { CampaignDocument } from "../../../../campaign/search/document/document.ts";
+import { DocumentError, readDocument } from "../../../../campaign/search/document/load-document.ts";
+import { asUsageError } from "../../../usage-error.ts";
+
+/** Reads a report. Throws a UsageError if the file is not a report. */
+export function documentIn(file: string): CampaignDocument {
+  return asUsageError(DocumentError, () => readDocument(file));
+}

@@ -1,0 +1,44 @@
+/** Tracks a command's `--time-budget`, and the steps that have used it. */
+import { span } from "../../../../campaign/report/text/units.ts";
+import { cacheFolder } from "../../../../engine/files/disk-cache.ts";
+
+export interface TimeBudget {
+  /** The remaining time, or Infinity if there is no budget. */
+  leftMs(): number;
+  signal(): AbortSignal | undefined;
+  /** Starts a named step, and ends the previous one. */
+  begin(step: string): void;
+  /** Records that the current step's result is cached, so that later commands can reuse it. */
+  noteKept(): void;
+  /** The error message for a budget that ran out during the current step, before anything was tested. */
+  usedUpLines(): string[];
+}
+
+/** The longest delay that Node.js timers support. A timer with a longer delay fires immediately. */
+const TIMER_MS_MAX = 2 ** 31 - 1;
+
+export function startBudget(budgetMs = Infinity, nowMs = (): number => performance.now()): TimeBudget {
+  const startedMs = nowMs();
+  const steps: { readonly name: string; isKept: boolean; readonly fromMs: number }[] = [];
+  const leftMs = (): number => startedMs + budgetMs - nowMs();
+  return {
+    leftMs,
+    signal: () =>
+      leftMs() < TIMER_MS_MAX ? AbortSignal.timeout(Math.max(0, Math.ceil(leftMs()))) : undefined,
+    begin: (name) =>
+      void steps.push({ name, isKept: false, fromMs: steps.length === 0 ? startedMs : nowMs() }),
+    noteKept: () => void Object.assign(steps.at(-1) ?? {}, { isKept: true }),
+    usedUpLines() {
+      const hasCache = cacheFolder() !== null;
+      const lines = steps.map(({ name, isKept, fromMs }, at) => {
+        const next = steps[at + 1];
+        const end = next === undefined ? ", not finished" : isKept && hasCache ? ", kept on disk" : "";
+        return `  ${name}: ${span((next?.fromMs ?? nowMs()) - fromMs)}${end}`;
+      });
+      const advice = hasCache
+        ? "The next command reuses the finished steps, so it gets further. If it stops at the same step, run it once with a larger --time-budget, or with none. In CI, keep the disk cache between jobs."
+        : "Give a larger --time-budget, or switch the disk cache on, so that later commands reuse these steps.";
+      return [`--time-budget: its ${span(budgetMs)} ended before anything was tested.`, ...lines, advice];
+    },
+  };
+}

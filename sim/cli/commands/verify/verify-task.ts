@@ -1,0 +1,74 @@
+/**
+ * Verifies one finding, and explains it if it still fails. This runs in a worker because user code may loop
+ * forever.
+ */
+import { type FindingStory, ownStoryOf } from "../../../campaign/search/diagnosis.ts";
+import { verifyBound } from "../../../campaign/search/expectations/verify-bound.ts";
+import type { Plan } from "../../../engine/contract/plan.ts";
+import type { Registry } from "../../../engine/registry/registry.ts";
+import { withFilesOf, withFilesOfPlan } from "../../../engine/registry/with-files.ts";
+import {
+  type Conclusion,
+  FailedRun,
+  type Verification,
+  VerificationRuns,
+  type VerifyOptions,
+} from "../../../engine/regressions/verification.ts";
+import { verifyPlan } from "../../../engine/regressions/verify-plan.ts";
+import { diagnose } from "../diagnose-task.ts";
+
+export interface VerifyTask {
+  readonly kind: "verify";
+  readonly plan: Plan;
+  /** The plans of the same system's other findings, by id. */
+  readonly others: readonly (readonly [string, Plan])[];
+  readonly earlier?: VerifyOptions["earlier"];
+  readonly runsMax: number;
+  readonly original: VerifyOptions["original"];
+}
+
+export interface Verified {
+  readonly verification: Verification;
+  /** The explanation of the failure if it still occurs, and otherwise null. */
+  readonly story: FindingStory | null;
+}
+
+export async function verify(
+  { plan, others, earlier = [], runsMax, original }: VerifyTask,
+  given: Registry,
+): Promise<Verified> {
+  let registry =
+    original === null || typeof original === "string" ? given : await withFilesOf(given, original);
+  for (const each of earlier) registry = await withFilesOfPlan(registry, each);
+  const runs = new VerificationRuns(plan, { registry, others: new Map(others), earlier, runsMax, original });
+  const conclusion = await conclude(runs).catch((error: unknown) => {
+    if (error instanceof FailedRun) return error.conclusion;
+    throw error;
+  });
+  const verification = { ...conclusion, tried: runs.tried, notes: [...runs.notes] };
+  if (conclusion.verdict !== "still-fails") return { verification, story: null };
+  const { kind, violation } = conclusion.failure;
+  if (kind !== "violation" || violation.steps !== undefined)
+    return { verification, story: ownStoryOf(violation) };
+  const { invariant: name, summary } = violation;
+  const diagnosed = await diagnose(
+    {
+      kind: "diagnose",
+      plan: conclusion.plan,
+      name,
+      summary,
+      shrinkMs: 0,
+      pageCommand: null,
+      isStrict: false,
+    },
+    registry,
+  );
+  return { verification, story: diagnosed?.story ?? ownStoryOf(violation) };
+}
+
+async function conclude(runs: VerificationRuns): Promise<Conclusion> {
+  const { regression, trials } = runs.saved;
+  if (trials !== undefined)
+    return (await import("../../../services/trials/verify-trials.ts")).verifyTrials(runs);
+  return regression?.kind === "bound" ? verifyBound(runs, regression) : verifyPlan(runs);
+}
