@@ -7,6 +7,8 @@ import { storedKeyOf } from "./protocols.ts";
 import { valueText } from "./cache-words.ts";
 import type { Snapshot } from "../../engine/contract/system-node.ts";
 import { tryJson } from "../../engine/text/try-json.ts";
+import { isTerm } from "../../engine/world/faults/term.ts";
+import { writtenKeysOf } from "./own-copies.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
 
 /**
@@ -27,13 +29,14 @@ export function createSnapshots(
   const described = new WeakMap<object, unknown>();
   let last: { readonly state: CacheState; readonly json: string | null; readonly snapshot: Snapshot } | null =
     null;
-  let keys: string[] | undefined;
+  let keys: Set<string> | undefined;
   let exposed: Exposed = {};
   return () => {
     const state = read();
     if (state === null) return null;
-    keys ??= [...new Set(plan.operations.map(({ key }) => storedKeyOf(plan, key)))].slice(0, COPIED_KEYS_MAX);
-    const json = exposedJson(policyNode(), keys);
+    keys ??= withKeys(new Set(), plannedKeysOf(plan));
+    // Scripts, simple cases and sequences choose keys during the run.
+    const json = exposedJson(policyNode(), withKeys(keys, writtenKeysOf(plan)));
     if (last?.state === state && last.json === json) return last.snapshot;
     if (json !== null && json !== last?.json) exposed = JSON.parse(json) as Exposed;
     const { variables, copies } = exposed;
@@ -64,6 +67,19 @@ export function createSnapshots(
  */
 const COPIED_KEYS_MAX = 100;
 
+function plannedKeysOf(plan: Plan): string[] {
+  return [...plan.operations, ...plan.faults.filter(isTerm)].map(({ key }) => storedKeyOf(plan, key));
+}
+
+/** Adds keys to the set until it is full. */
+function withKeys(keys: Set<string>, added: Iterable<string>): Set<string> {
+  for (const key of added) {
+    if (keys.size === COPIED_KEYS_MAX) break;
+    keys.add(key);
+  }
+  return keys;
+}
+
 /** The results of a policy's `variables` and `copyOf`. */
 type Exposed = Partial<Record<"variables" | "copies", Readonly<Record<string, unknown>>>>;
 
@@ -71,10 +87,10 @@ type Exposed = Partial<Record<"variables" | "copies", Readonly<Record<string, un
  * Serializes the policy's variables and copies. Errors are recorded instead of thrown, so that recording
  * cannot change the run.
  */
-function exposedJson(node: PolicyNode | undefined, keys: readonly string[]): string | null {
+function exposedJson(node: PolicyNode | undefined, keys: ReadonlySet<string>): string | null {
   if (node?.variables === undefined && node?.copyOf === undefined) return null;
   try {
-    const copies = node.copyOf && new Map(keys.map((key) => [key, node.copyOf?.(key) ?? undefined]));
+    const copies = node.copyOf && new Map([...keys].map((key) => [key, node.copyOf?.(key) ?? undefined]));
     return JSON.stringify(
       { variables: node.variables && { ...node.variables() }, copies },
       (_name, value: unknown) => {

@@ -17,6 +17,9 @@ import { tryOr } from "../../engine/kernel/try-or.ts";
  */
 const writtenByPlan = new WeakMap<Plan, Map<string, Set<string>>>();
 
+/** The stored keys that any node has been asked to write so far, in the order of their first writes. */
+export const writtenKeysOf = (plan: Plan): Iterable<string> => writtenByPlan.get(plan)?.keys() ?? [];
+
 export function notingWrites(node: PolicyNode, plan: Plan): PolicyNode {
   if (node.copyOf === undefined) return node;
   const written = memoized(writtenByPlan, plan, () => new Map<string, Set<string>>());

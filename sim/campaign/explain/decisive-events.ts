@@ -10,6 +10,7 @@ import { countEach, sumOf } from "../../engine/kernel/collections.ts";
 import type { TraceEvent } from "../../engine/kernel/trace-sink.ts";
 import { valueAt } from "../../engine/plan/load/load-issues.ts";
 import { ownerOf } from "../../engine/trace/causality.ts";
+import { isDataLoss } from "../../engine/trace/data-loss.ts";
 import type { Claim, ClaimKind, ClaimsByKind } from "../../engine/world/machines/claims.ts";
 import { lastInputs, nearestCauses, originOf } from "./data-flow.ts";
 import type { ReplicaChange } from "./replica-changes.ts";
@@ -63,8 +64,8 @@ export function decisiveEvents(run: FailedRun): DecisiveEvent[] {
   if (last === undefined) return ofFaults;
   const { earlier, start } = contradicted(run, outcomes, last);
   const between = events.slice((start ?? earlier).index, last.index);
-  const ofKind = (kinds: RegExp, label?: string): DecisiveEvent[] =>
-    between.filter(({ kind }) => kinds.test(kind)).map((event) => selected(event, label));
+  const ofKind = (kinds: RegExp): DecisiveEvent[] =>
+    between.filter(({ kind }) => kinds.test(kind)).map((event) => selected(event));
 
   const lastExchange = exchangeBefore(events, last);
   const sources = new Set([last, ...lastExchange].map(({ machine }) => machine));
@@ -73,7 +74,7 @@ export function decisiveEvents(run: FailedRun): DecisiveEvent[] {
   const received = atSources.filter(
     ({ event, isSilent }) => !isSilent && events[event]?.kind === "net.deliver",
   );
-  const losses = ofKind(/^disk\.(loss|rot|older|foreign)$/, "data lost");
+  const losses = between.filter(isDataLoss).map((event) => selected(event, "data lost"));
   const crashes = ofKind(/^machine\.crash$/);
   const elections = electionsUntil(run, last);
   const drops = between.filter(({ kind, activity }) => kind === "net.drop" && activity === ownerOf(earlier));

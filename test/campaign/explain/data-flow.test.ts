@@ -8,6 +8,8 @@ import { explanationOf } from "../../../sim/campaign/report/run/explanation.ts";
 import { faultText } from "../../../sim/campaign/report/run/plan-summary.ts";
 import { renderReplay } from "../../../sim/campaign/report/run/replay-report.ts";
 import { plainStyle } from "../../../sim/campaign/report/text/style.ts";
+import type { Plan } from "../../../sim/engine/contract/plan.ts";
+import { defined } from "../../support/defined.ts";
 import { replay } from "../../../sim/engine/trace/replay.ts";
 import { cachePlan, replayCache } from "../../support/cache-plan.ts";
 import { repeatedDelete, repeatedDeletePlan as plan } from "../../support/repeated-delete.ts";
@@ -110,6 +112,21 @@ test("a list of large objects in a message is abbreviated to its length", () => 
 test("a replay shows a node's copy of a key from the policy's copyOf() if it has one, not from the store", async () => {
   const { states } = await replay(plan, repeatedDelete({ copyOf: (key) => ({ key, slot: 7 }) }));
   expect(states.after("n1", 10)?.copyOf?.("k")).toBe("{key=k slot=7}");
+});
+
+test("a replay shows the copies of keys that only a sequence of faults writes", async () => {
+  const actions = [0, 7].map((key) => ({ do: "write", node: "peer", key }) as const);
+  const term = { kind: "term", id: "t1", key: "k", order: ["n1", "n2", "n3"], waitMs: 100, lingerMs: 0 };
+  const faults = [{ ...term, startMs: 0, endMs: 3000, actions }] as Plan["faults"];
+  const phases = { healMs: 3000, settleMs: 3000, endMs: 3000 };
+  const system = repeatedDelete({ copyOf: (key) => `copy of ${key}` });
+  const { states, events } = await replay({ ...plan, operations: [], faults, phases }, system);
+  const state = defined(states.after("n2", events.length));
+  expect(["k", "k-7", "k-8"].map((key) => state.copyOf?.(key))).toEqual([
+    '"copy of k"',
+    '"copy of k-7"',
+    null,
+  ]);
 });
 
 test("replay shows the messages that nodes received if the policy does not expose its stored values", async () => {

@@ -94,3 +94,11 @@ test("shortening a 200-step explanation keeps the first message if it is the onl
   expect(leftOut).toBeGreaterThan(0);
   expect(steps[0]?.step.event).toBe(0);
 });
+
+test.each([
+  [0, "n2 keeps all 198 bytes that were not synced", false],
+  [5, "n2 LOST the last 5 of 198 bytes that were not synced", true],
+])("a crash that loses %i unsynced bytes is a loss of data only if it loses some", (bytes, text, isLoss) => {
+  const step = { ...lost(1, ""), kind: "disk.loss", data: { bytes, of: 198 } };
+  expect(describeStory([step], cachePlan(), () => null).decisive).toMatchObject([{ text, isLoss }]);
+});

@@ -66,7 +66,9 @@ const WORDS: Readonly<Record<string, (data: Data) => string>> = {
   "disk.full": () => "DISK FULL, nothing written",
   "disk.failure": ({ what }) => `DISK FAILS: ${text(what)}`,
   "disk.loss": ({ bytes, of }) =>
-    `LOST the last ${String(bytes)} of ${String(of)} bytes that were not synced`,
+    bytes === 0
+      ? `keeps all ${String(of)} bytes that were not synced`
+      : `LOST the last ${String(bytes)} of ${String(of)} bytes that were not synced`,
   "disk.rot": ({ byte }) => `BIT FLIPPED in byte ${String(byte)} of its file`,
   "disk.older": ({ bytes }) => `gets an OLDER COPY of its disk, with ${String(bytes)} bytes`,
   "disk.foreign": ({ bytes }) => `gets the DISK OF AN EARLIER CLUSTER, with ${String(bytes)} bytes`,

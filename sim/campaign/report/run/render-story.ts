@@ -2,6 +2,7 @@ import { listed } from "../../../engine/check/wording.ts";
 import type { Plan } from "../../../engine/contract/plan.ts";
 import type { DescribeEvent } from "../../../engine/contract/system.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
+import { isDataLoss } from "../../../engine/trace/data-loss.ts";
 import type { StoryStep } from "../../explain/causal-past.ts";
 import { requestText } from "./certificate.ts";
 import { eventText } from "./event-text.ts";
@@ -97,7 +98,7 @@ function decisiveSteps(
         label,
         machine,
         from: kind.startsWith("net.") && typeof from === "string" ? from : null,
-        isLoss: ["net.drop", "disk.loss", "machine.crash"].includes(kind),
+        isLoss: kind === "net.drop" || kind === "machine.crash" || isDataLoss(step),
         ...(step.source && { place: shortPlace(step.source) }),
       };
     });
@@ -221,11 +222,12 @@ function mostImportant(described: readonly DescribedStep[]): DescribedStep[] {
 const ROUTINE = 7;
 
 /** A step's importance. Steps with lower ranks are kept first. */
-function rankOf({ kind, role, changes, isAfterTimer, timeUs, priority, isRequired }: StoryStep): number {
+function rankOf(step: StoryStep): number {
+  const { kind, role, changes, isAfterTimer, timeUs, priority, isRequired } = step;
   if (priority !== undefined || isRequired === true) return -1;
   if (kind === "machine.boot" && timeUs === 0) return ROUTINE;
-  if (/^disk\.(append|sync|replace)$/.test(kind) && changes === undefined && isAfterTimer !== true)
-    return ROUTINE + 1;
+  const isHarmless = /^disk\.(append|sync|replace|loss)$/.test(kind) && !isDataLoss(step);
+  if (isHarmless && changes === undefined && isAfterTimer !== true) return ROUTINE + 1;
   if (role === "decisive") return 1;
   if (kind.startsWith("client.")) return 0;
   if (/^(fault|machine|operator|process)\.|^disk\.(?!append|sync|replace)/.test(kind)) return 2;
