@@ -12,7 +12,7 @@ import { entryIn, isOfTests, isRecorded, recordedIn } from "../../services/recor
 import { choosePrograms, type Project, type Starts, variablesOf } from "../../services/record/programs.ts";
 import {
   readRecording,
-  type Recording,
+  type ServiceRecording,
   recordingOf,
   saveRecording,
   withEarlier,
@@ -35,7 +35,7 @@ import { testRecordingOf, withEntry } from "../../services/record/tests/test-rec
 export interface RecordedSession {
   /** The machine file's path, relative to the project root. */
   readonly file: string;
-  readonly recording: Recording;
+  readonly recording: ServiceRecording;
   /** With `--send`, the variable values that were substituted into the request file. */
   readonly sent?: Readonly<Variables> | undefined;
 }
@@ -159,7 +159,7 @@ function requireWhole(session: Session, chosen: readonly Starts[], exitCode: num
  * Picks the machine file for a new recording: the one that `init` wrote for this program, or else one named
  * after its package.
  */
-function newFileOf(root: string, { programs: [{ entry, cwd }] }: Recording): string {
+function newFileOf(root: string, { programs: [{ entry, cwd }] }: ServiceRecording): string {
   const folder = resolve(root, cwd);
   const [ofProgram = "", ofPackage = "service.sim.ts"] = [resolve(root, entry), join(folder, "any")].map(
     (program) => `${namesOf({ launch: { program }, folder }, root)[0] ?? "service"}.sim.ts`,
@@ -171,7 +171,7 @@ function newFileOf(root: string, { programs: [{ entry, cwd }] }: Recording): str
  * Saves a recording of tests, replacing any earlier one. Its machine file is separate from that of the
  * running service.
  */
-function keepTests(session: Session, { root, fileFor, entry }: Task, now: Recording): RecordedSession {
+function keepTests(session: Session, { root, fileFor, entry }: Task, now: ServiceRecording): RecordedSession {
   const file = fileFor(true) ?? newFileOf(root, now).replace(".sim.", "-tests.sim.");
   if (isRecorded(root, file) && !isOfTests(root, file))
     throw new UsageError(

@@ -7,7 +7,7 @@ import { readUserText } from "../../engine/files/env-file.ts";
 import { rewrite } from "../../services/init/existing/rewrite.ts";
 import { hasGuard, withGuards } from "../../services/init/existing/working-writes.ts";
 import { join } from "../../services/nodejs/host/paths.ts";
-import { type Recording, updateRecording } from "../../services/record/recording.ts";
+import { type ServiceRecording, updateRecording } from "../../services/record/recording.ts";
 import {
   outsideOfTests,
   type Tried,
@@ -26,7 +26,7 @@ import { UsageError } from "../usage-error.ts";
 const ROUNDS_MAX = 4;
 
 interface Attempt {
-  readonly recording: Recording;
+  readonly recording: ServiceRecording;
   readonly written: Written;
   readonly tried: Tried;
 }
@@ -39,7 +39,7 @@ export async function replayTests(
   root: string,
   file: string,
   path: string,
-  recorded: Recording,
+  recorded: ServiceRecording,
   stderr: NodeJS.WriteStream,
 ): Promise<Attempt> {
   if (recorded.programs[0].entry === "")
@@ -47,7 +47,7 @@ export async function replayTests(
       "The tests are recorded, but they do not show which file starts the service, and no script leads to one. Name it:",
       `  ${commandLine(["npx", "cache-sim", "record", "--system", path, "--entry", "./src/server.js"])}`,
     ]);
-  async function attempt(recording: Recording, round = 1): Promise<Attempt> {
+  async function attempt(recording: ServiceRecording, round = 1): Promise<Attempt> {
     const written = await writeFiles(root, file, recording);
     const tried = await tryRecording(path);
     const next =

@@ -7,14 +7,14 @@ import type { DiskWrite } from "../nodejs/net/wiretap.ts";
 import type { ProgramInstance } from "../nodejs/program-instance.ts";
 import type { CallListener } from "./connection.ts";
 import type { LiveCall } from "./live-call.ts";
-import type { Recording } from "./tapped-socket.ts";
+import type { TappedCallLog } from "./tapped-socket.ts";
 
 /** @returns whether a listener made the write fail */
 export function tellOfDiskCall(
   listeners: ReadonlySet<CallListener>,
   instance: ProgramInstance,
   { verb, paths }: DiskWrite,
-  recording: Recording,
+  recording: TappedCallLog,
 ): boolean {
   const names = paths.map((path) =>
     path.startsWith(`${instance.folder}/`) ? relative(instance.folder, path) : path,

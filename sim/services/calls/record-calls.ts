@@ -19,7 +19,7 @@ import { LostWrites } from "./lost-writes.ts";
 import { Origins } from "./origins.ts";
 import { linesWithoutSecrets } from "../../engine/files/source-secrets.ts";
 import { StepNames } from "./steps.ts";
-import { type Recording, TappedSocket } from "./tapped-socket.ts";
+import { type TappedCallLog, TappedSocket } from "./tapped-socket.ts";
 import { thrownAt } from "./user-stack.ts";
 import type { CallListener, CallLog, WriteListener } from "./connection.ts";
 
@@ -65,7 +65,7 @@ function addListener<Listener>(listeners: Set<Listener>, listener: Listener): ()
   return () => void listeners.delete(listener);
 }
 
-function trafficOf({ calls, connections }: Recording): Traffic {
+function trafficOf({ calls, connections }: TappedCallLog): Traffic {
   const all = [...connections.values()];
   return {
     calls,
@@ -132,7 +132,7 @@ export function recordCalls(
     nextOrder: () => ++order,
     catchUp: () => recording.decrypting?.catchUp(),
   });
-  const recording: Recording = {
+  const recording: TappedCallLog = {
     calls: [],
     secrets,
     needsContent,

@@ -15,7 +15,7 @@ import type { Origins } from "./origins.ts";
 import { Sender } from "./steps.ts";
 import { withoutPool } from "../../engine/files/without-pool.ts";
 
-export interface Recording extends CallLog {
+export interface TappedCallLog extends CallLog {
   readonly origins: Origins;
   /** The connections, keyed by the client's socket. */
   readonly connections: Map<Socket, Connection>;
@@ -38,7 +38,7 @@ const TLS_WRITES: Readonly<Record<string, (data: never, areBuffers: boolean) => 
 };
 
 export class TappedSocket implements SocketTap {
-  private readonly recording: Recording;
+  private readonly recording: TappedCallLog;
   private readonly instance: ProgramInstance;
   private readonly handle: TappedHandle;
   private readonly opener: Attribution;
@@ -48,7 +48,7 @@ export class TappedSocket implements SocketTap {
   private plainBytes = 0;
   private decryptedBytes = 0;
 
-  constructor(recording: Recording, instance: ProgramInstance, handle: TappedHandle) {
+  constructor(recording: TappedCallLog, instance: ProgramInstance, handle: TappedHandle) {
     this.recording = recording;
     this.instance = instance;
     this.handle = handle;

@@ -20,7 +20,7 @@ import type { Frameworks } from "./observe/frameworks.ts";
 import { libraryWrites } from "./observe/library-routes.ts";
 import type { LoginLeads } from "./observe/login-search.ts";
 import { writingRoutes } from "./observe/registered.ts";
-import { loaderOf, type Recording, replayRecording, userOf } from "./observe/replay-recording.ts";
+import { loaderOf, type RecordingToReplay, replayRecording, userOf } from "./observe/replay-recording.ts";
 import { seededAccounts, type Seeds } from "./observe/seeded-accounts.ts";
 import { collectionsIn } from "./project/collections.ts";
 import { sourcesOfDraft } from "./project/draft-sources.ts";
@@ -68,8 +68,7 @@ export async function createExplorer(draft: Draft, inputs: BootInputs, answered:
     const { account } = answered;
     const mail = draft.backends.find(({ settings }) => settings.mailboxPort !== undefined);
     const own = Object.entries(declared).find(([key]) => key.startsWith("$"))?.[1] as
-      | OpenapiSettings
-      | undefined;
+      OpenapiSettings | undefined;
     return {
       ...answered,
       own: own?.login,
@@ -124,7 +123,7 @@ export async function createExplorer(draft: Draft, inputs: BootInputs, answered:
       };
       const caller = createCaller(client, name, port, reads);
       const { recording } = answered;
-      const { $recorded } = client.declared as { readonly $recorded?: Recording["settings"] };
+      const { $recorded } = client.declared as { readonly $recorded?: RecordingToReplay["settings"] };
       const settings = recording === undefined ? $recorded : { source: recording.path };
       if (settings === undefined || load === undefined) return exploreApi(caller, leads);
       // Probe the API only if a login is needed, since probing could create the accounts that the recording

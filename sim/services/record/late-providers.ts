@@ -9,7 +9,7 @@ import { type Proof, prove } from "../init/prove.ts";
 import { forgetInputs } from "../nodejs/files/inputs.ts";
 import { join } from "../nodejs/host/paths.ts";
 import { isLoopback } from "../nodejs/net/addressing.ts";
-import type { Recording } from "./recording.ts";
+import type { ServiceRecording } from "./recording.ts";
 import { writeFiles } from "./write-files.ts";
 
 /** Replays the machine file at `path`, and adds stubs for any hosts that its delayed jobs call. */
@@ -17,7 +17,7 @@ export async function proveWithLateProviders(
   root: string,
   file: string,
   path: string,
-  recording: Recording,
+  recording: ServiceRecording,
 ): Promise<Proof> {
   const all: Seen[] = [];
   let known: readonly string[] = [];

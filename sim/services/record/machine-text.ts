@@ -23,7 +23,7 @@ import { isLoopback, plainHost } from "../nodejs/net/addressing.ts";
 import { noteOf } from "../workloads/generated-workload.ts";
 import { mapFields } from "../workloads/openapi/json.ts";
 import type { RecordedProgram } from "./programs.ts";
-import { FILES, folderOf, type Recording, TESTS } from "./recording.ts";
+import { FILES, folderOf, type ServiceRecording, TESTS } from "./recording.ts";
 import { addressOf, type Peer, serverKey } from "../databases/live/peer.ts";
 import { storeMachineOf } from "./stores/store-machine.ts";
 import { withoutTls } from "./stores/without-tls.ts";
@@ -69,7 +69,7 @@ const isHostName = (host: string): boolean =>
   !isLoopback(host) && freeName(host, []) === host && host.includes(".");
 
 function backendsOf(
-  { programs, copies, tests, late = [] }: Recording,
+  { programs, copies, tests, late = [] }: ServiceRecording,
   inputs: MachineTextInputs,
   taken: { name: string }[],
   notes: string[],
@@ -159,7 +159,7 @@ function backendsOf(
 
 type NamedProgram = RecordedProgram & { readonly name: string };
 
-function namePrograms(recording: Recording, { root, file }: MachineTextInputs): NamedProgram[] {
+function namePrograms(recording: ServiceRecording, { root, file }: MachineTextInputs): NamedProgram[] {
   const named: NamedProgram[] = [];
   for (const program of recording.programs) {
     const names = namesOf(
@@ -195,7 +195,7 @@ function forwardOf(
   return Object.fromEntries([...others, ...own].filter(([from, to]) => from !== to)) as Variables;
 }
 
-export function machineTextOf(recording: Recording, inputs: MachineTextInputs): MachineText {
+export function machineTextOf(recording: ServiceRecording, inputs: MachineTextInputs): MachineText {
   const { root, file, isPublic } = inputs;
   const secrets: Variables = {};
   const notes: string[] = [];

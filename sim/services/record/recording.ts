@@ -34,7 +34,7 @@ const RECORDING = "recording.json";
 export const TESTS = "tests.json";
 export const FILES = "files.json";
 
-export interface Recording extends StateFiles {
+export interface ServiceRecording extends StateFiles {
   readonly version: typeof VERSION;
   readonly command: readonly string[];
   /** Set only if the command ran tests. Their requests are stored separately, in `tests.json`. */
@@ -62,13 +62,13 @@ export const folderOf = (file: string): string => `./.cache-sim/${stemOf(file)}.
  * Reads the saved recording of a machine file. Returns undefined if there is none. @throws InitError if it is
  * damaged
  */
-export function readRecording(root: string, file: string): Recording | undefined {
+export function readRecording(root: string, file: string): ServiceRecording | undefined {
   const folder = hostPath(join(root, folderOf(file)));
   // Recover the old folder if `saveRecording` was killed between its two renames.
   if (!existsSync(folder) && existsSync(`${folder}.old`)) renameSync(`${folder}.old`, folder);
   if (!existsSync(`${folder}/${RECORDING}`)) return undefined;
   const recording = tryOr(
-    () => JSON.parse(readFileSync(`${folder}/${RECORDING}`, "utf8")) as Recording,
+    () => JSON.parse(readFileSync(`${folder}/${RECORDING}`, "utf8")) as ServiceRecording,
     null,
   );
   if (recording?.version === VERSION) return recording;
@@ -106,8 +106,10 @@ export function recordingOf(
   chosen: readonly Starts[],
   command: readonly string[],
   project: Project,
-): Recording {
-  const programs = chosen.map((starts) => programOf(starts, project)) as unknown as Recording["programs"];
+): ServiceRecording {
+  const programs = chosen.map((starts) =>
+    programOf(starts, project),
+  ) as unknown as ServiceRecording["programs"];
   const port = busiestPort(servedBy(chosen[0] as Starts));
   const keys = new Set(programs.flatMap(({ peers }) => peers.filter(isStore).map(storeKey)));
   const processes = chosen.flat().map(withoutCompiler);
@@ -149,9 +151,9 @@ export function recordingOf(
  * missing.
  */
 export function withEarlier(
-  now: Recording,
-  earlier: Recording | undefined,
-): { recording: Recording; carried: Map<string, string> } {
+  now: ServiceRecording,
+  earlier: ServiceRecording | undefined,
+): { recording: ServiceRecording; carried: Map<string, string> } {
   const carried = new Map<string, string>();
   if (earlier === undefined) return { recording: now, carried };
   const programs = now.programs.map((program) => {
@@ -169,7 +171,7 @@ export function withEarlier(
       variables: { ...oldVariables, ...program.variables },
       peers: distinctPeers(peers),
     };
-  }) as unknown as Recording["programs"];
+  }) as unknown as ServiceRecording["programs"];
   const copies = [...now.copies];
   for (const { peer, file } of earlier.copies) {
     const isUsed = programs.some(({ peers }) => peers.some((each) => storeKey(each) === storeKey(peer)));
@@ -201,7 +203,7 @@ export function saveRecording(
   root: string,
   file: string,
   state: string,
-  recording: Recording,
+  recording: ServiceRecording,
   carried: ReadonlyMap<string, string>,
 ): void {
   const folder = hostPath(join(root, folderOf(file)));
@@ -214,6 +216,6 @@ export function saveRecording(
   rmSync(`${folder}.old`, { recursive: true, force: true });
 }
 
-export function updateRecording(root: string, file: string, recording: Recording): void {
+export function updateRecording(root: string, file: string, recording: ServiceRecording): void {
   writeSourceWhole(hostPath(join(root, folderOf(file), RECORDING)), JSON.stringify(recording), 0o600);
 }

@@ -21,7 +21,7 @@ import { type Added, type YamlVersions, withMoreCalls, withMoreRequests } from "
 import { isRecorded, recordedIn } from "./existing-file.ts";
 import { machineTextOf } from "./machine-text.ts";
 import { providerFileOf } from "./providers/provider-file.ts";
-import { folderOf, type Recording } from "./recording.ts";
+import { folderOf, type ServiceRecording } from "./recording.ts";
 import { withLinks } from "./write-links.ts";
 
 export interface Written {
@@ -95,7 +95,7 @@ function update(
 export async function writeFiles(
   root: string,
   file: string,
-  recording: Recording,
+  recording: ServiceRecording,
   sent?: Readonly<Variables>,
 ): Promise<Written> {
   const loaded = recording.code.map((path) => resolve(root, path));
@@ -183,7 +183,7 @@ export async function writeFiles(
 export function noteLinks(
   root: string,
   file: string,
-  { code }: Recording,
+  { code }: ServiceRecording,
   learned: readonly LearnedLink[],
 ): void {
   const name = requestsNameOf(root, file);

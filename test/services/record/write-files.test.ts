@@ -1,11 +1,11 @@
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import type { Recording } from "../../../sim/services/record/recording.ts";
+import type { ServiceRecording } from "../../../sim/services/record/recording.ts";
 import { writeFiles } from "../../../sim/services/record/write-files.ts";
 import { projectOf } from "../../support/user-project.ts";
 
-const recordingOf = (args: string[], copies: Recording["copies"] = []): Recording => ({
+const recordingOf = (args: string[], copies: ServiceRecording["copies"] = []): ServiceRecording => ({
   version: 1,
   command: [],
   startsAtMs: 0,

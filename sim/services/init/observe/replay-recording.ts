@@ -19,7 +19,7 @@ import { dirname, resolve } from "../../nodejs/host/paths.ts";
 import type { Login, LoginLeads } from "./login-search.ts";
 import { PASSWORD } from "./schema-shape.ts";
 
-export interface Recording {
+export interface RecordingToReplay {
   readonly settings: { readonly source: unknown; readonly variables?: object };
   /** Whether the machine file already uses this recording. */
   readonly isGiven: boolean;
@@ -62,7 +62,7 @@ export async function loaderOf(
 
 const ACCOUNTS_MAX = 3;
 
-export function userOf({ variables }: Script): Recording["user"] {
+export function userOf({ variables }: Script): RecordingToReplay["user"] {
   const password = variables.get("CACHE_SIM_PASSWORD");
   return password === undefined ? undefined : { name: variables.get("CACHE_SIM_USER") ?? "", password };
 }
@@ -73,7 +73,7 @@ export function userOf({ variables }: Script): Recording["user"] {
  */
 export async function replayRecording(
   caller: Caller,
-  { settings, isGiven, file, machine, env, load, user, writing }: Recording,
+  { settings, isGiven, file, machine, env, load, user, writing }: RecordingToReplay,
   { account, accounts }: LoginLeads,
   login: Login | undefined,
 ): Promise<Api> {

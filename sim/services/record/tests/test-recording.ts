@@ -21,7 +21,7 @@ import {
   type Starts,
   withoutCompiler,
 } from "../programs.ts";
-import { type Recording, TESTS, VERSION } from "../recording.ts";
+import { type ServiceRecording, TESTS, VERSION } from "../recording.ts";
 import type { Session } from "../session.ts";
 import { isScratch, takeStateFiles } from "../state-files.ts";
 import { isStore } from "../../databases/live/peer.ts";
@@ -66,7 +66,11 @@ function withoutRunnerFiles(seen: SeenProcess, root: string): SeenProcess {
 }
 
 /** Builds the recording, and writes the test requests into the session's state folder. @throws InitError */
-export function testRecordingOf(session: Session, command: readonly string[], project: Project): Recording {
+export function testRecordingOf(
+  session: Session,
+  command: readonly string[],
+  project: Project,
+): ServiceRecording {
   const { root } = project;
   const { requests, copied, sent, writer } = session.capture;
   const all = withoutMocks(
@@ -146,7 +150,11 @@ export function testRecordingOf(session: Session, command: readonly string[], pr
  * Sets the first program's entry point. Returns the recording unchanged if none is found.
  * @param given the absolute path of the file that starts the service
  */
-export function withEntry(recording: Recording, root: string, given: string | undefined): Recording {
+export function withEntry(
+  recording: ServiceRecording,
+  root: string,
+  given: string | undefined,
+): ServiceRecording {
   const [program, ...others] = recording.programs;
   if (given === undefined && program.entry !== "") return recording;
   const launch = launchOf(resolve(root, program.cwd), given);

@@ -10,7 +10,7 @@ import { forgetInputs } from "../../nodejs/files/inputs.ts";
 import { forgetOwnCode } from "../../nodejs/program/module-code.ts";
 import { ProgramError } from "../../nodejs/program/program-error.ts";
 import type { ReplaySummary } from "../../workloads/recorded-tests/summary.ts";
-import type { Recording } from "../recording.ts";
+import type { ServiceRecording } from "../recording.ts";
 import { noteOf } from "../../workloads/generated-workload.ts";
 
 export interface Tried extends ReplaySummary {
@@ -40,7 +40,7 @@ export async function tryRecording(file: string): Promise<Tried> {
 /**
  * Adds the addresses that the program connected to in the replay. Returns undefined if there are no new ones.
  */
-export function withReached(recording: Recording, { seen }: Tried): Recording | undefined {
+export function withReached(recording: ServiceRecording, { seen }: Tried): ServiceRecording | undefined {
   const { reached = [] } = recording.tests ?? {};
   const more = [...(seen?.targets.values() ?? [])].filter(
     ({ host, port, kind }) =>
@@ -57,7 +57,10 @@ export function withReached(recording: Recording, { seen }: Tried): Recording | 
  * If no write works, returns the recording with the program's shell commands stubbed out, as its tests did
  * not need them.
  */
-export function withCommands(recording: Recording, { seen, workedCount }: Tried): Recording | undefined {
+export function withCommands(
+  recording: ServiceRecording,
+  { seen, workedCount }: Tried,
+): ServiceRecording | undefined {
   const [program, ...others] = recording.programs;
   const lines = [...new Set(seen?.commands)].filter((line) => !Object.hasOwn(program.commands, line));
   if (workedCount > 0 || lines.length === 0) return undefined;
@@ -76,7 +79,7 @@ export function withCommands(recording: Recording, { seen, workedCount }: Tried)
  * Sets NODE_ENV to development, since many programs neither listen nor connect in test mode. Undefined unless
  * it was `test`.
  */
-export function outsideOfTests(recording: Recording): Recording | undefined {
+export function outsideOfTests(recording: ServiceRecording): ServiceRecording | undefined {
   const [program, ...others] = recording.programs;
   const { VITEST: _vitest, NODE_TEST_CONTEXT: _node, ...rest } = program.variables;
   if (rest["NODE_ENV"] !== "test") return undefined;
