@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { Baseline } from "../../../sim/services/nodejs/isolation/baseline.ts";
+import { SharedObjectBaseline } from "../../../sim/services/nodejs/isolation/baseline.ts";
 import { createMachines } from "../../../sim/services/nodejs/machines.ts";
 import { loadProgram } from "../../../sim/services/nodejs/program/program.ts";
 import { replaceMethod } from "../../../sim/services/nodejs/replacement.ts";
@@ -86,7 +86,7 @@ async function warningsOfWaits(text: string, pause: (index: number) => unknown):
 }
 
 test("consecutive kernel.run calls reuse one snapshot of built-ins, and still detect a late change", async () => {
-  const record = vi.spyOn(Baseline.prototype, "record");
+  const record = vi.spyOn(SharedObjectBaseline.prototype, "record");
   const text = "const alias = Set.prototype; setTimeout(() => (alias.late = 1), 55)";
   const warnings = await warningsOfWaits(text, (index) => {
     if (index === 1) record.mockClear();
@@ -145,7 +145,7 @@ test("a kernel.run call in which no program runs takes no snapshot of built-ins"
   const machines = createMachines({ programs: { n1: await program("setTimeout(() => {}, 500)") } });
   await machines.kernel.run(100_000);
   await setImmediate();
-  const record = vi.spyOn(Baseline.prototype, "record");
+  const record = vi.spyOn(SharedObjectBaseline.prototype, "record");
   onTestFinished(() => record.mockRestore());
   await machines.kernel.run(200_000);
   expect(record).not.toHaveBeenCalled();

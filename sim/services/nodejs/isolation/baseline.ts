@@ -69,7 +69,7 @@ function hasSameProperties({ values, others }: Snapshot): boolean {
   }
 }
 
-export class Baseline {
+export class SharedObjectBaseline {
   private readonly slots = new Map([...SHARED.keys()].map((owner) => [owner, new Map<PropertyKey, Slot>()]));
   private readonly snapshots = new Map<Shared, Snapshot>();
   private comparisonCount = 0;

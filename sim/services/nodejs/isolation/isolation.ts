@@ -10,7 +10,7 @@
 import { memoized, pushTo } from "../../../engine/kernel/collections.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 import { type Replacement, replaceMethod } from "../replacement.ts";
-import { Baseline, isOriginal, readSlot, type Slot, writeSlot } from "./baseline.ts";
+import { SharedObjectBaseline, isOriginal, readSlot, type Slot, writeSlot } from "./baseline.ts";
 import { SETTINGS, SHARED, type Shared } from "./shared-objects.ts";
 
 interface View {
@@ -27,7 +27,7 @@ let active: Isolation | null = null;
 export const activeIsolation = (): Isolation | null => active;
 
 export class Isolation {
-  private readonly baseline = new Baseline();
+  private readonly baseline = new SharedObjectBaseline();
   private readonly views = new WeakMap<ProgramInstance, View>();
   /** Patches that cannot be attributed to one program. They apply to all programs until the run ends. */
   private readonly strays: View = { watched: new Set(), patches: [], settings: [] };

@@ -58,7 +58,7 @@ interface Moment {
 /** The responses of reads when no write precedes them, keyed by state id and read id. */
 export type IdleReads = Map<string, TrialResponse>;
 
-export class Baseline {
+export class FaultFreeBaseline {
   readonly pair: TrialPair;
   readonly requests: readonly [PlanOperation, PlanOperation];
   readonly reads: readonly PlanOperation[];

@@ -24,7 +24,7 @@ import {
 } from "./points.ts";
 import { type Attempt, firstAnswerOf, lastAnswerOf } from "./attempt.ts";
 import { tryAway } from "./away.ts";
-import { Baseline, type IdleReads, type LongControls } from "./baseline.ts";
+import { FaultFreeBaseline, type IdleReads, type LongControls } from "./baseline.ts";
 import { isStuck, recoversLate } from "./late-recovery.ts";
 import { START, tryStart } from "./replicas.ts";
 import { splitsAmounts } from "./split-amounts.ts";
@@ -48,8 +48,7 @@ export interface FaultSettings extends PartialFailureSettings {
 
 /** One test case: either a fault at a call, or a fault-free duplicate or reordered delivery. */
 type Case =
-  | { readonly point: Point; readonly fault: Fault }
-  | { readonly fault: null; readonly isReordered: boolean };
+  { readonly point: Point; readonly fault: Fault } | { readonly fault: null; readonly isReordered: boolean };
 
 type Tried = Case & Pick<Attempt, "identity">;
 
@@ -94,7 +93,7 @@ export function searchFaults(context: TrialContext, settings: FaultSettings): Tr
     const name = JSON.stringify([pair.before, pair.requests, pair.workMs]);
     for (const restarts of new Set([pair.restarts === true || pair.suspect?.restarts === true, true])) {
       if (known.get(name)) break;
-      const baseline = new Baseline(context, idleReads, { ...pair, restarts }, settings.critical);
+      const baseline = new FaultFreeBaseline(context, idleReads, { ...pair, restarts }, settings.critical);
       known.set(name, (await baseline.prepare()) ? new FaultTrials(context, settings, baseline) : null);
     }
     return (await known.get(name)?.run(pair, confirms)) ?? UNTESTED;
@@ -114,9 +113,9 @@ export function searchFaults(context: TrialContext, settings: FaultSettings): Tr
 class FaultTrials {
   private readonly context: TrialContext;
   private readonly settings: FaultSettings;
-  private readonly baseline: Baseline;
+  private readonly baseline: FaultFreeBaseline;
 
-  constructor(context: TrialContext, settings: FaultSettings, baseline: Baseline) {
+  constructor(context: TrialContext, settings: FaultSettings, baseline: FaultFreeBaseline) {
     this.context = context;
     this.settings = settings;
     this.baseline = baseline;

@@ -22,7 +22,7 @@ import { fullPath, type Input, isMeantToWrite, type Route } from "./routes.ts";
 import type { Session } from "./session.ts";
 import { isMessage } from "../sockets/methods.ts";
 
-export interface Baseline {
+export interface RouteBaseline {
   readonly succeeded: ReadonlySet<Route>;
   /** The routes that never failed, with the inputs that they accepted. */
   readonly healthy: ReadonlyMap<Route, readonly Input[]>;
@@ -135,7 +135,7 @@ async function callAll(reader: Reader): Promise<{ calls: Call[]; hidden: Set<Exc
   return { calls, hidden };
 }
 
-export async function measureBaseline(session: Session): Promise<Baseline> {
+export async function measureBaseline(session: Session): Promise<RouteBaseline> {
   const { api, client, exchanges } = session;
   const reader: Reader = { session, client, id: "baseline", machine: api.machines[0], timeoutMs: TIMEOUT_MS };
   const refusal = await logIn(reader);

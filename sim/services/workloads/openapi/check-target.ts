@@ -7,7 +7,7 @@ import { shortened } from "../../../engine/text/shortened.ts";
 import { type Checked, type CheckTarget, type Quoted, runFinalCheck } from "../final-check.ts";
 import type { WorkloadCall } from "../generated-workload.ts";
 import type { Problem } from "../problem-invariants.ts";
-import type { Baseline } from "./baseline.ts";
+import type { RouteBaseline } from "./baseline.ts";
 import { answerText, type Exchange, isSuccess } from "./exchange.ts";
 import { expectationsOf } from "./expectations.ts";
 import { indexBy } from "./index-by.ts";
@@ -20,7 +20,7 @@ const RESPONSE_LENGTH_MAX = 300;
 
 export async function finalCheck(
   session: Session,
-  baseline: Baseline,
+  baseline: RouteBaseline,
   { id, machine, deadlineMs }: WorkloadCall,
 ): Promise<Checked> {
   const checked = await runFinalCheck(session.client, deadlineMs, (retries) =>
@@ -32,7 +32,7 @@ export async function finalCheck(
   return { ...checked, problems: [...checked.problems, ...mismatches] };
 }
 
-function targetOf(reader: Reader, baseline: Baseline): CheckTarget<Exchange> {
+function targetOf(reader: Reader, baseline: RouteBaseline): CheckTarget<Exchange> {
   const { session } = reader;
   const expectations = expectationsOf(session.exchanges, (route) => baseline.succeeded.has(route)).filter(
     ({ creation, deletion }) =>
@@ -52,7 +52,7 @@ function targetOf(reader: Reader, baseline: Baseline): CheckTarget<Exchange> {
   };
 }
 
-function* probes(reader: Reader, baseline: Baseline): Generator<(attempt: number) => Promise<Exchange>> {
+function* probes(reader: Reader, baseline: RouteBaseline): Generator<(attempt: number) => Promise<Exchange>> {
   const { session } = reader;
   const creatorsOf = indexBy(session.api.routes, ({ creates }) => [creates?.kind]);
   const isRenewed = (each: Exchange): boolean => each.operation === reader.id && isSuccess(each);
@@ -94,7 +94,10 @@ function quoted(exchange: Exchange): Quoted {
   return { label: route.label, request: words.join(" "), operation, status, response };
 }
 
-export function schemaProblems({ route, status, mismatch }: Exchange, { mismatched }: Baseline): Problem[] {
+export function schemaProblems(
+  { route, status, mismatch }: Exchange,
+  { mismatched }: RouteBaseline,
+): Problem[] {
   if (mismatch === undefined) return [];
   return [
     {

@@ -19,7 +19,7 @@ import {
 } from "../generated-workload.ts";
 import { invariantOf } from "../problem-invariants.ts";
 import { REQUEST } from "../route-table.ts";
-import { type Baseline, measureBaseline } from "./baseline.ts";
+import { type RouteBaseline, measureBaseline } from "./baseline.ts";
 import { answerText, isFailure } from "./exchange.ts";
 import { finalCheck, schemaProblems } from "./check-target.ts";
 import { drawInput, shrinkInput } from "./inputs.ts";
@@ -95,7 +95,7 @@ export async function loadOpenapi(given: unknown, context: WorkloadContext): Pro
   const values = new Map(Object.entries(settings.values));
   const api: Api = { routes, allRoutes: all, machines, port, values, mismatchOf: createSchemaCheck() };
   const byName = new Map(routes.map((route) => [route.name, route]));
-  const baselines = new Map<string, Baseline>();
+  const baselines = new Map<string, RouteBaseline>();
   for (const variant of variants)
     baselines.set(
       variant,
@@ -114,7 +114,7 @@ export async function loadOpenapi(given: unknown, context: WorkloadContext): Pro
   });
   const excluded = all.filter((route) => unwanted.has(route));
   const outcomesOf = (variant: string): Outcome[] => [
-    ...(baselines.get(variant) as Baseline).outcomes,
+    ...(baselines.get(variant) as RouteBaseline).outcomes,
     ...excluded.map((route) => ({ label: route.label, isWrite: isMeantToWrite(route), isExcluded: true })),
   ];
   return {
@@ -126,7 +126,7 @@ export async function loadOpenapi(given: unknown, context: WorkloadContext): Pro
     outcomesOf,
     invariants: OPENAPI_CHECKS.filter((name) => !skip.includes(name)).map(invariantOf),
     idleChecks(variant) {
-      const { durable, inLists, deletable, healthy } = baselines.get(variant) as Baseline;
+      const { durable, inLists, deletable, healthy } = baselines.get(variant) as RouteBaseline;
       const judged: Record<OpenapiCheck, number> = {
         "created-stays-readable": durable.size + inLists.size,
         "deleted-stays-deleted": deletable.size,
@@ -156,7 +156,7 @@ export async function loadOpenapi(given: unknown, context: WorkloadContext): Pro
     },
     start(client, variant, _plan, memory) {
       const session = createSession(api, client, memory);
-      const baseline = baselines.get(variant) as Baseline;
+      const baseline = baselines.get(variant) as RouteBaseline;
       return async (call) => {
         const route = byName.get(call.f);
         if (route === undefined) return finalCheck(session, baseline, call);

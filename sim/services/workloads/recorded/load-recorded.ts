@@ -33,7 +33,7 @@ import {
   routeOutcomes,
 } from "./outcomes.ts";
 import { readScript, readSource, type Source } from "./read-script.ts";
-import type { Baseline } from "./replay/baseline.ts";
+import type { ReplayBaseline } from "./replay/baseline.ts";
 import { finalCheck } from "./replay/check-target.ts";
 import { learnedLinksOf } from "./replay/learned-links.ts";
 import { type Log, Player } from "./replay/player.ts";
@@ -111,7 +111,7 @@ export async function loadRecorded(
     isInsideRun,
   });
   const operations = operationsOf(steps);
-  const first = baselines.get(variants[0]) as Baseline;
+  const first = baselines.get(variants[0]) as ReplayBaseline;
   // Drop anonymous users' operations that were rejected. They may work only once, like creating the first
   // admin.
   for (const [f, same] of operations)
@@ -131,7 +131,7 @@ export async function loadRecorded(
       ? CREATION_WEIGHT
       : 1;
   function outcomesOf(variant: string): Outcome[] {
-    const baseline = baselines.get(variant) as Baseline;
+    const baseline = baselines.get(variant) as ReplayBaseline;
     const chosenLabels = new Set([...operations.values()].map(([step]) => labelOf(step)));
     const uncalled = uncalledAmong(script.notRecorded ?? [], script.steps);
     return [
@@ -166,7 +166,7 @@ export async function loadRecorded(
       recording === undefined || script.privateValues !== undefined ? [] : [valuesFileOf(recording)],
     invariants: RECORDED_CHECKS.filter((name) => !skip.includes(name)).map(invariantOf),
     idleChecks(variant) {
-      const { durable, deleting, healthy } = baselines.get(variant) as Baseline;
+      const { durable, deleting, healthy } = baselines.get(variant) as ReplayBaseline;
       const judged = {
         "created-stays-readable": durable,
         "deleted-stays-deleted": deleting,
@@ -205,7 +205,7 @@ export async function loadRecorded(
       complete: (plan) => withFinalCheck(plan, machines[0]),
     },
     start(client, variant, _plan, memory) {
-      const baseline = baselines.get(variant) as Baseline;
+      const baseline = baselines.get(variant) as ReplayBaseline;
       const own = new Map([
         ...templates,
         ...withRepeatableSetup(templatesOf(operations, baseline), baseline),
@@ -251,7 +251,7 @@ function stepsOf(script: Script, basePath: string, { isNewCheckout }: WorkloadCo
  */
 function startClient(
   client: Client,
-  baseline: Baseline,
+  baseline: ReplayBaseline,
   templates: ReadonlyMap<string, Template>,
   memory: { state?: UserState; log?: Log },
 ): ReturnType<GeneratedWorkload["start"]> {
@@ -297,7 +297,7 @@ function operationsOf(steps: readonly RecordedStep[]): Map<string, [RecordedStep
 }
 
 /** For each operation, picks the first of its recorded requests that worked in the fault-free replay. */
-function templatesOf(operations: Operations, { service, refused }: Baseline): Map<string, Template> {
+function templatesOf(operations: Operations, { service, refused }: ReplayBaseline): Map<string, Template> {
   const best = (same: readonly [RecordedStep, ...RecordedStep[]]): RecordedStep =>
     same.find((step) => !refused.has(step)) ?? same[0];
   return new Map([...operations].map(([f, same]) => [f, service.templates.get(best(same).name) as Template]));
@@ -306,7 +306,7 @@ function templatesOf(operations: Operations, { service, refused }: Baseline): Ma
 /** Adds the repeatable writes from the sign-in sequence, so that runs with random faults test them too. */
 function withRepeatableSetup(
   chosen: ReadonlyMap<string, Template>,
-  { service }: Baseline,
+  { service }: ReplayBaseline,
 ): Map<string, Template> {
   const labels = new Set([...chosen.values()].map(({ label }) => label));
   const added = [...service.templates].filter(

@@ -6,7 +6,7 @@ import { groupBy } from "../../../engine/kernel/collections.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import { finalCheckNote, noteOf, type Outcome } from "../generated-workload.ts";
 import { isRead, labelOf, isReadOnlyPost } from "./http-request.ts";
-import type { Baseline } from "./replay/baseline.ts";
+import type { ReplayBaseline } from "./replay/baseline.ts";
 import { hasRecorded } from "./replay/recorded-values.ts";
 import type { Template } from "./replay/template.ts";
 import { namesNewAccount, type Sent } from "./replay/user.ts";
@@ -30,14 +30,17 @@ export type Operations = ReadonlyMap<string, readonly [RecordedStep, ...Recorded
  */
 export const refusalOf = (
   same: readonly [RecordedStep, ...RecordedStep[]],
-  { refused }: Baseline,
+  { refused }: ReplayBaseline,
 ): Sent | undefined => (same.every((step) => refused.has(step)) ? refused.get(same[0]) : undefined);
 
 /**
  * Like `refusalOf`, but a request also fails if it works only because ids in different tables happen to be
  * equal.
  */
-function failureOf(same: readonly RecordedStep[], { refused, unconfirmed }: Baseline): Sent | undefined {
+function failureOf(
+  same: readonly RecordedStep[],
+  { refused, unconfirmed }: ReplayBaseline,
+): Sent | undefined {
   const failures = same.map((step) => refused.get(step) ?? unconfirmed?.get(step.name));
   return failures.includes(undefined) ? undefined : failures[0];
 }
@@ -46,7 +49,7 @@ function failureOf(same: readonly RecordedStep[], { refused, unconfirmed }: Base
  * Returns the rejected sign-in requests, or none if signing in works without them (as when seed data has done
  * the setup).
  */
-export function failedSignIn(operations: Operations, baseline: Baseline): [RecordedStep, Sent][] {
+export function failedSignIn(operations: Operations, baseline: ReplayBaseline): [RecordedStep, Sent][] {
   const refused = [...baseline.refused].filter(([step]) => step.isSignIn);
   const hasLogin = [...baseline.service.templates.values()].some(
     ({ step, slots }) => step.isSignIn && slots.some(({ place }) => PASSWORD.test(place.name)),
@@ -72,7 +75,7 @@ export function outcomeOf(step: RecordedStep, sent: Sent | undefined, hasEffect 
 }
 
 /** Returns one outcome per route. A route works if any of its recorded requests does. */
-export function routeOutcomes(operations: Operations, baseline: Baseline): Outcome[] {
+export function routeOutcomes(operations: Operations, baseline: ReplayBaseline): Outcome[] {
   const routes = groupBy(
     [...operations.values()].flat(),
     (step) => `${step.account === VISITOR} ${labelOf(step)}`,
@@ -100,7 +103,7 @@ export function described({ template, refusal = "" }: Sent): string {
   return `${template.label} (${shortened(refusal, RESPONSE_LENGTH_MAX)}${cause})`;
 }
 
-export function notesOn(operations: Operations, baseline: Baseline): string[] {
+export function notesOn(operations: Operations, baseline: ReplayBaseline): string[] {
   const { service, refused, durable, deleting, secondSignIn } = baseline;
   const failed = [...operations.values()].flatMap((same) => refusalOf(same, baseline) ?? []);
   const signIn = failedSignIn(operations, baseline).map(([, sent]) => sent);

@@ -14,7 +14,7 @@ export interface Target extends Pick<FileOptions, "service" | "env" | "signal"> 
   readonly serviceEnv: FileOptions["env"];
 }
 
-export interface Baseline {
+export interface TestBaseline {
   /**
    * The tests that must pass after faults, by index in their file, since a test name may contain random data.
    */
@@ -41,7 +41,7 @@ export async function measureBaseline(
   client: Client,
   files: readonly TestFile[],
   target: Target,
-): Promise<Baseline> {
+): Promise<TestBaseline> {
   const options = { ...target, timeoutMs: TIMEOUT_MS };
   const first = new Map<TestFile, readonly TestResult[]>();
   const remarks = new Set<string>();
@@ -176,7 +176,7 @@ async function retryFile(
 /** Runs the tests after the faults have ended. Stops at the first file that fails. */
 export async function finalTests(
   client: Client,
-  { judges }: Baseline,
+  { judges }: TestBaseline,
   target: Target,
 ): Promise<{ passed: number; undecided: number; failures: Failure[] }> {
   const total = { passed: 0, undecided: 0, failures: [] as Failure[] };

@@ -17,7 +17,7 @@ import {
   withFinalOperation,
   type WorkloadContext,
 } from "../generated-workload.ts";
-import { type Baseline, type Failure, finalTests, measureBaseline, type Target } from "./judge-tests.ts";
+import { type TestBaseline, type Failure, finalTests, measureBaseline, type Target } from "./judge-tests.ts";
 import { runFile, type TestFile } from "./run-file.ts";
 import { findConfig, NO_CONFIG } from "./runner-config.ts";
 import type { Runner } from "./suite.ts";
@@ -73,7 +73,7 @@ export async function loadTests(given: unknown, context: WorkloadContext): Promi
   const { machines, variants } = context;
   const { files, targetOf } = testFilesOf(given, context);
   const names = files.map(({ name }) => name);
-  const baselines = new Map<string, Baseline>();
+  const baselines = new Map<string, TestBaseline>();
   for (const variant of variants)
     baselines.set(
       variant,
@@ -89,7 +89,7 @@ export async function loadTests(given: unknown, context: WorkloadContext): Promi
     },
     invariants: [testsPassAgain],
     idleChecks: (variant) =>
-      [...(baselines.get(variant) as Baseline).judges.values()].some(({ size }) => size > 0)
+      [...(baselines.get(variant) as TestBaseline).judges.values()].some(({ size }) => size > 0)
         ? []
         : [testsPassAgain.name],
     notes: notesOf(baselines, (baseline) => baseline.notes),
@@ -101,7 +101,7 @@ export async function loadTests(given: unknown, context: WorkloadContext): Promi
       (client, variant, { phases }) =>
       async ({ f, input, machine, signal, atMs }) => {
         const target = { ...targetOf(variant, machine), signal };
-        const baseline = baselines.get(variant) as Baseline;
+        const baseline = baselines.get(variant) as TestBaseline;
         if (f === FINAL_TESTS) return finalTests(client, baseline, target);
         if (atMs > phases.healMs) return { skipped: "too late" };
         const file = [...baseline.judges.keys()].find(({ name }) => name === input);

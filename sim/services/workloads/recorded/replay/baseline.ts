@@ -21,7 +21,7 @@ import { isDeletion, isReady, linksTo, sourcesOf } from "./sources.ts";
 import { hasKeys, type Template } from "./template.ts";
 import { type Caller, isFailure, isUnauthorized, type Sent, type Service, User } from "./user.ts";
 
-export interface Baseline {
+export interface ReplayBaseline {
   /**
    * The service and its request templates, corrected so that each takes its ids from the right earlier
    * responses.
@@ -93,7 +93,7 @@ export async function measureBaseline(
   steps: readonly RecordedStep[],
   { service, learning, refused, behaviours }: Awaited<ReturnType<typeof replayOnce>>,
   confirmed?: ConfirmedLinks,
-): Promise<Baseline> {
+): Promise<ReplayBaseline> {
   const { player, numbers, templates, caller } = learning;
   const { user } = player;
   const setupWrites = findSetupWrites(player);

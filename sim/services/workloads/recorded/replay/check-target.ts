@@ -3,7 +3,7 @@ import { type Checked, EXPIRY, type Quoted, runFinalCheck } from "../../final-ch
 import type { WorkloadCall } from "../../generated-workload.ts";
 import { leavesOf, textsIn } from "../../openapi/json.ts";
 import { retried } from "../../read-back.ts";
-import type { Baseline } from "./baseline.ts";
+import type { ReplayBaseline } from "./baseline.ts";
 import { locate } from "./inputs.ts";
 import { type Known, type Played, type Player, subjectOf } from "./player.ts";
 import { expectedResource } from "./resource-reads.ts";
@@ -13,7 +13,7 @@ import { type Caller, isFailure, type Sent } from "./user.ts";
 /** A created resource, which must still exist unless its deletion is also given. */
 type Expectation = readonly [resource: Played, deletion?: Played];
 
-export const finalCheck = (player: Player, baseline: Baseline, call: WorkloadCall): Promise<Checked> =>
+export const finalCheck = (player: Player, baseline: ReplayBaseline, call: WorkloadCall): Promise<Checked> =>
   runFinalCheck<Sent>(player.user.client, call.deadlineMs, (retries) => {
     const { user } = player;
     const { client, service } = user;
@@ -63,7 +63,10 @@ export const finalCheck = (player: Player, baseline: Baseline, call: WorkloadCal
  * A recording does not say what a write does, so nothing is expected of a resource that another write may
  * have touched.
  */
-function expectationsOf(played: readonly Played[], { durable, deleting, service }: Baseline): Expectation[] {
+function expectationsOf(
+  played: readonly Played[],
+  { durable, deleting, service }: ReplayBaseline,
+): Expectation[] {
   // Even a 4xx may have had an effect, since many handlers return 400 for any database error.
   const writes = played.filter(({ template, reply }) => !template.isRead && reply.status !== 401);
   if (writes.some(({ template, refusal }) => template.isRefused === true && refusal === undefined)) return [];

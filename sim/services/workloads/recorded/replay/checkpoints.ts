@@ -18,7 +18,7 @@ import {
 import { isReadOnlyPost } from "../http-request.ts";
 import { isMeantToFail, VISITOR } from "../script/script.ts";
 import { formOf, targetOf } from "../script/to-script.ts";
-import type { Baseline } from "./baseline.ts";
+import type { ReplayBaseline } from "./baseline.ts";
 import { accountsIn, hasJoined } from "./other-sender.ts";
 import { type Adjustment, isOriginal, type RequestBuilder } from "./request-builder.ts";
 import { isSessionStep } from "./setup-writes.ts";
@@ -61,7 +61,7 @@ function adjustmentsOf(template: Template): Adjustment[] {
   ];
 }
 
-export type SeenEffects = Pick<Baseline, "effective" | "postedReads">;
+export type SeenEffects = Pick<ReplayBaseline, "effective" | "postedReads">;
 
 export class Checkpoints implements RecordedSession {
   private readonly builder: RequestBuilder;

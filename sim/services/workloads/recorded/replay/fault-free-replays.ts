@@ -6,7 +6,7 @@ import { givenSecrets } from "../../../../engine/text/secrets.ts";
 import { type Client, onceWithoutFaults, type WorkloadContext } from "../../generated-workload.ts";
 import { isMessage } from "../../sockets/methods.ts";
 import type { RecordedStep } from "../script/script.ts";
-import { type Baseline, callerOf, measureBaseline, replayOnce } from "./baseline.ts";
+import { type ReplayBaseline, callerOf, measureBaseline, replayOnce } from "./baseline.ts";
 import { type ConfirmedLinks, confirmLinks } from "./confirm-links.ts";
 import {
   type Behaviours,
@@ -62,7 +62,7 @@ export async function replayWithoutFaults(
       confirmed,
       faithful,
     }: { readonly confirmed?: ConfirmedLinks | undefined; readonly faithful?: Behaviours },
-  ): Promise<{ behaviours: Behaviours; baseline?: Baseline }> {
+  ): Promise<{ behaviours: Behaviours; baseline?: ReplayBaseline }> {
     const { service, origins, run } = serviceOf(variant);
     const purpose = faithful ? "tried" : confirmed ? "corrected" : "recorded";
     // Only plain data is stored for later commands, so the service's `variable` function is added afterwards.
@@ -82,15 +82,15 @@ export async function replayWithoutFaults(
     steps: readonly RecordedStep[],
     variant: string,
     confirmed?: ConfirmedLinks,
-  ): Promise<Baseline> {
-    return (await tryReplay(steps, variant, { confirmed })).baseline as Baseline;
+  ): Promise<ReplayBaseline> {
+    return (await tryReplay(steps, variant, { confirmed })).baseline as ReplayBaseline;
   }
 
   /**
    * Tests the ids that may have been taken from the wrong response, and measures the baseline again if any
    * was wrong.
    */
-  async function withConfirmedLinks(baseline: Baseline, variant: string): Promise<Baseline> {
+  async function withConfirmedLinks(baseline: ReplayBaseline, variant: string): Promise<ReplayBaseline> {
     const { doubtfulLinks } = baseline;
     if (doubtfulLinks === null || isInsideRun) return baseline;
     const { service, run } = serviceOf(variant);
@@ -117,7 +117,7 @@ export async function replayWithoutFaults(
   const faithful: Behaviours = isInsideRun ? new Map() : await observeFaithfully(subscribed, observe);
   const idle = rejectionsWithoutEffect(subscribed, faithful);
   const simplified = subscribed.filter((step) => !idle.includes(step));
-  const tried = new Map<readonly RecordedStep[], Baseline | undefined>();
+  const tried = new Map<readonly RecordedStep[], ReplayBaseline | undefined>();
   async function tryValues(candidate: readonly RecordedStep[]): Promise<Behaviours> {
     const { behaviours, baseline } = await tryReplay(candidate, variants[0], { faithful });
     tried.set(candidate, baseline);
@@ -128,7 +128,7 @@ export async function replayWithoutFaults(
     { faithful, simplified: await tryValues(simplified) },
     tryValues,
   );
-  const baselines = new Map<string, Baseline>();
+  const baselines = new Map<string, ReplayBaseline>();
   for (const variant of variants) {
     const baseline =
       (variant === variants[0] ? tried.get(steps) : undefined) ?? (await replay(steps, variant));

@@ -8,7 +8,7 @@ import { fieldsOf } from "../../openapi/json.ts";
 import { CONNECTION_OF, isListener, isMessage, isOnSocket, KEEP_OPEN } from "../../sockets/methods.ts";
 import { isRead, labelOf } from "../http-request.ts";
 import { placeholdersIn, type RecordedValues, type RecordedStep } from "../script/script.ts";
-import type { Baseline } from "./baseline.ts";
+import type { ReplayBaseline } from "./baseline.ts";
 
 /** A connection with too many subscriptions replays only the first 4 and the last 8. */
 const [FIRST_MAX, LAST_MAX] = [4, 8];
@@ -22,7 +22,7 @@ export const onOpenConnections = <T extends RecordedStep>(steps: readonly T[]): 
  * Returns the names of the messages that are subscriptions, given a baseline measured with connections kept
  * open.
  */
-export function subscriptionsIn({ service, effective }: Baseline): string[] {
+export function subscriptionsIn({ service, effective }: ReplayBaseline): string[] {
   const messages = [...service.templates.values()].filter(({ step }) => isMessage(step.method));
   const writes = new Set(
     messages.flatMap(({ step, label, isSetup }) =>
