@@ -13,7 +13,7 @@ import { groupBy, memoized, pushTo } from "../../engine/kernel/collections.ts";
 import { foundBy, possibleWrites } from "./commands.ts";
 import { EMPTY, type KeyContext, type KeyState, nextStates, type Step } from "./key-state.ts";
 
-type Verdict = "legal" | "illegal" | "undecided";
+type Legality = "legal" | "illegal" | "undecided";
 
 interface Position {
   readonly state: KeyState;
@@ -64,14 +64,14 @@ const NARROW: readonly Breadth[] = [
 ];
 
 /** @param effortMax roughly how many steps to try before giving up */
-export function searchOrder(steps: readonly Step[], context: KeyContext, effortMax: number): Verdict {
+export function searchOrder(steps: readonly Step[], context: KeyContext, effortMax: number): Legality {
   const quick = search(steps, context, COMPLETE, effortMax / 20);
   if (quick !== "undecided") return quick;
   if (NARROW.some((breadth) => search(steps, context, breadth, effortMax / 6) === "legal")) return "legal";
   return search(steps, context, COMPLETE, effortMax / 4);
 }
 
-function search(steps: readonly Step[], context: KeyContext, breadth: Breadth, effortMax: number): Verdict {
+function search(steps: readonly Step[], context: KeyContext, breadth: Breadth, effortMax: number): Legality {
   const inOrder = steps.toSorted((a, b) => a.fromUs - b.fromUs);
   const required = inOrder.filter(({ untilUs }) => untilUs < Infinity);
   const optional = optionalSteps(inOrder, breadth);

@@ -63,7 +63,7 @@ export interface SafeLoad {
   readonly safe: RateLimit | null;
 }
 
-type Verdict = boolean | { readonly problem: string };
+type RateVerdict = boolean | { readonly problem: string };
 type Subject = Pick<CellTask, "scenario" | "policy"> & { readonly bounds: readonly Bound[] };
 
 /**
@@ -108,7 +108,7 @@ export function searchSafeLoads(
     rate: number,
     firstSeed = 1,
     seedCount = options.seeds,
-  ): Promise<Verdict> {
+  ): Promise<RateVerdict> {
     const recovery = scenario.origin === undefined ? "recovery" : "time-to-recover";
     const measure = hasTriggers(scenario) ? recovery : "availability";
     const measures = [measure, ...bounds.map((bound) => bound.measure)];
@@ -130,7 +130,7 @@ export function searchSafeLoads(
   }
 
   /** A short run can end before a growing queue makes requests fail, so one more run looks for that queue. */
-  async function trySustained(calm: Subject, rate: number): Promise<Verdict> {
+  async function trySustained(calm: Subject, rate: number): Promise<RateVerdict> {
     const verdict = await tryRate(calm, rate);
     if (verdict !== true) return verdict;
     const scenario = atRate(calm.scenario, HEADROOM * rate, "even");
@@ -158,7 +158,7 @@ export function searchSafeLoads(
       bisectRate(options, (rate) => trySustained(calm, rate)),
     );
     const { seeds, confirmSeeds = seeds } = options;
-    const tryFresh = (rate: number): Promise<Verdict> => tryRate(subject, rate, seeds + 1, confirmSeeds);
+    const tryFresh = (rate: number): Promise<RateVerdict> => tryRate(subject, rate, seeds + 1, confirmSeeds);
     const safe = hasTriggers(subject.scenario)
       ? await confirmRate(options, await searchSafe(subject, sustained), tryFresh)
       : null;
@@ -177,7 +177,11 @@ function isMissed(bound: Bound, figures: readonly Figure[]): boolean {
   });
 }
 
-function verdictOf({ figures: [figure], error }: SeedResult, measure: string, availability: number): Verdict {
+function verdictOf(
+  { figures: [figure], error }: SeedResult,
+  measure: string,
+  availability: number,
+): RateVerdict {
   if (error !== null) return { problem: error };
   if (figure?.kind === "ratio" && figure.whole > 0) return figure.part / figure.whole >= availability;
   if (figure?.kind === "value" && figure.isEndless === true) return false;
@@ -188,7 +192,7 @@ function verdictOf({ figures: [figure], error }: SeedResult, measure: string, av
 /** Bisects on a logarithmic scale. Assumes that all rates below a passing one pass too. */
 export async function bisectRate(
   { from, to, precision }: Pick<SafeLoadOptions, "from" | "to" | "precision">,
-  tryRate: (rate: number) => Promise<Verdict>,
+  tryRate: (rate: number) => Promise<RateVerdict>,
 ): Promise<RateLimit> {
   let passed: number | null = null;
   let failed: number | null = null;
@@ -216,7 +220,7 @@ export async function bisectRate(
 export async function confirmRate(
   { from, precision }: Pick<SafeLoadOptions, "from" | "precision">,
   found: RateLimit,
-  tryRate: (rate: number) => Promise<Verdict>,
+  tryRate: (rate: number) => Promise<RateVerdict>,
 ): Promise<RateLimit> {
   let { passed, failed } = found;
   while (passed !== null) {

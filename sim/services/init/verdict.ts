@@ -13,7 +13,7 @@ import type { Cause, Writes } from "../machine-file/tested/writes.ts";
 
 export const STATUSES = ["works", "works-in-part", "blocked"] as const;
 
-export interface Verdict {
+export interface InitVerdict {
   readonly status: (typeof STATUSES)[number];
   readonly question: Question | undefined;
 }
@@ -40,7 +40,7 @@ const WORKING_SHARE_MIN = 1 / 3;
  * Decides whether the machine file works. If a recording could help, the project's Postman collections are
  * suggested first.
  */
-export function verdictOf(discovery: Discovery, proof: Proof, writes: Writes): Verdict {
+export function verdictOf(discovery: Discovery, proof: Proof, writes: Writes): InitVerdict {
   const { status, question } = judge(discovery, proof, writes);
   const { collections: choices = [], api } = discovery;
   if (
@@ -58,8 +58,8 @@ function judge(
   { draft, api, problem, unset = [], otherPorts = [], missingTables, refusalLoop, logged }: Discovery,
   proof: Proof,
   writes: Writes,
-): Verdict {
-  const blocked = (question: Question): Verdict => ({ status: "blocked", question });
+): InitVerdict {
+  const blocked = (question: Question): InitVerdict => ({ status: "blocked", question });
   if (draft.setupProblem !== undefined)
     return blocked({
       problem: `The setup fails, and is left out: ${draft.setupProblem}`,
@@ -107,7 +107,7 @@ function judge(
       question: { problem: "No route but GET / was found", ways: ["from", "curl"] },
     };
   if (status !== "blocked" && isEnough) return { status, question: undefined };
-  const asking = (question: Question): Verdict => ({ status, question });
+  const asking = (question: Question): InitVerdict => ({ status, question });
   if (install !== undefined) return asking(install);
   const { cause, summary, operations: [first, ...others] = [] } = rootCause(writes) ?? {};
   if (cause === undefined || first === undefined)

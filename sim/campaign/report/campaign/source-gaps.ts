@@ -37,7 +37,7 @@ export interface SourceReport {
 }
 
 type Gap = Omit<SourceGap, "file"> & { readonly column: number; readonly condition?: Condition };
-type Verdict = Pick<Gap, "kind" | "runCount" | "summary">;
+type GapDescription = Pick<Gap, "kind" | "runCount" | "summary">;
 type RunsWith = (outcome: keyof typeof OUTCOME) => number;
 
 export function sourceReports(rows: readonly CampaignRow[]): SourceReport[] {
@@ -56,7 +56,7 @@ export function sourceReports(rows: readonly CampaignRow[]): SourceReport[] {
   });
 }
 
-const byImportance = (a: Verdict, b: Verdict): number =>
+const byImportance = (a: GapDescription, b: GapDescription): number =>
   GAP_KINDS.indexOf(a.kind) - GAP_KINDS.indexOf(b.kind) || a.runCount - b.runCount;
 
 export function gapsIn(source: SourceFile): SourceGap[] {
@@ -95,12 +95,12 @@ export function gapsIn(source: SourceFile): SourceGap[] {
 const quoted = (code: string): string => `\`${shortened(code, QUOTE_LENGTH_MAX)}\``;
 const inOnly = (runCount: number): string => `in only ${counted(runCount, "run")}`;
 
-function mattered(subject: string, runCount: number): Verdict {
+function mattered(subject: string, runCount: number): GapDescription {
   if (runCount === 0) return { kind: "never-mattered", runCount, summary: `${subject} never mattered` };
   return { kind: "rare", runCount, summary: `${subject} mattered ${inOnly(runCount)}` };
 }
 
-function caught(runCount: number): Verdict | null {
+function caught(runCount: number): GapDescription | null {
   const summary = `\`catch\` caught a TypeError, ReferenceError or AssertionError in ${counted(runCount, "run")}`;
   return runCount === 0 ? null : { kind: "caught", runCount, summary };
 }
@@ -111,7 +111,7 @@ function judge(
   runsWith: RunsWith,
   extremes: Extremes | null,
   fileText: string,
-): Verdict | null {
+): GapDescription | null {
   const { kind, text, parts: [left, operator, right] = ["", "", ""] } = condition;
   if (kind === "modulo" || kind === "slice") return unreachedThreshold(condition, extremes, fileText);
   if (kind === "catch") return caught(runsWith("true"));
@@ -145,7 +145,7 @@ function unreachedThreshold(
   { kind, parts }: Condition,
   extremes: Extremes | null,
   fileText: string,
-): Verdict | null {
+): GapDescription | null {
   if (extremes === null || parts === undefined) return null;
   const left = { code: parts[0], min: extremes[0], max: extremes[1] };
   const right = { code: parts[2], min: extremes[2], max: extremes[3] };

@@ -7,7 +7,7 @@ import { namelessText } from "../../../engine/shrink/signature.ts";
 import type { RowChange } from "../outcome.ts";
 import { breaksSomething, endsProcess, type Fault, FAULTS } from "./points.ts";
 import { LENGTH_MAX, tablesOf } from "./summary.ts";
-import type { Suspect, Verdict } from "./verdict.ts";
+import type { Suspect, FaultVerdict } from "./verdict.ts";
 
 /** @param name the name of the request or job, used only if no table is damaged */
 export function causeOf(suspect: Suspect, name: string): string {
@@ -39,7 +39,7 @@ function classOf(fault: Fault | null): string {
   return breaksSomething(fault) ? "a failed call" : "a delay";
 }
 
-function damagedRows({ kind, stage: { diff } }: Verdict): readonly RowChange[] {
+function damagedRows({ kind, stage: { diff } }: FaultVerdict): readonly RowChange[] {
   if (kind === "hang" || kind === "unreadable") return [];
   if (kind === "twice") return diff.doubled;
   return diff.missing.length > 0 ? diff.missing : diff.extra;

@@ -2,11 +2,11 @@
 import type { Impact } from "../../../campaign/trials/trials.ts";
 import { differByAmount } from "../amounts.ts";
 import type { Left } from "./effect-diff.ts";
-import type { Verdict } from "./verdict.ts";
+import type { FaultVerdict } from "./verdict.ts";
 
-export function impactOf({ kind, stage: { diff, seen } }: Verdict): Impact | undefined {
+export function impactOf({ kind, stage: { diff, seen } }: FaultVerdict): Impact | undefined {
   if (kind === "repaired") return "temporary damage";
-  const wrongRows: Partial<Record<Verdict["kind"], readonly Left[]>> = {
+  const wrongRows: Partial<Record<FaultVerdict["kind"], readonly Left[]>> = {
     twice: diff.doubled,
     lost: diff.missing,
     incomplete: diff.missing,

@@ -9,10 +9,10 @@ import type { Attempt } from "./attempt.ts";
 import type { EffectDiff } from "./effect-diff.ts";
 import type { OpenTrial } from "./open-trial.ts";
 import { isSameValue } from "./stuck-values.ts";
-import type { Verdict } from "./verdict.ts";
+import type { FaultVerdict } from "./verdict.ts";
 
 /** Whether the failure consists only of unfinished work, which could still complete later. */
-export const isStuck = ({ first: { diff } }: Attempt, verdict: Verdict | null): boolean =>
+export const isStuck = ({ first: { diff } }: Attempt, verdict: FaultVerdict | null): boolean =>
   verdict?.isFailure === true &&
   ["unfinished", "incomplete", "half-done", "repaired"].includes(verdict.kind) &&
   diff.extent === "partial" &&

@@ -6,7 +6,7 @@ import { answersOf } from "../observation.ts";
 import { QUEUE_KEY } from "../settings.ts";
 import { STEPS_MAX } from "../steps.ts";
 import { isMail, writesTo } from "./points.ts";
-import type { Suspect, Verdict } from "./verdict.ts";
+import type { Suspect, FaultVerdict } from "./verdict.ts";
 
 /** The calls around the fault, and those that have changed something. */
 export function chosenCalls(
@@ -70,7 +70,7 @@ export function chosenCalls(
 export function blamedLine(
   shown: readonly Call[],
   target: Call | undefined,
-  verdict: Verdict,
+  verdict: FaultVerdict,
 ): SourceLine | null | undefined {
   const isDamage = (call: Call): boolean =>
     [...verdict.stage.diff.doubled, ...verdict.stage.diff.extra].some(({ table }) => writesTo(call, table));

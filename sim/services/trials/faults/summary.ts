@@ -10,7 +10,7 @@ import { type Attempt, firstAnswerOf, hasAllTables, lastAnswerOf, missingRouteIn
 import type { EffectDiff, Left } from "./effect-diff.ts";
 import { type Fault, isMail } from "./points.ts";
 import { clearestOf } from "./stuck-values.ts";
-import { kindOf, type Suspect, type Verdict } from "./verdict.ts";
+import { kindOf, type Suspect, type FaultVerdict } from "./verdict.ts";
 
 export const LENGTH_MAX = { row: 110, value: 60, call: 50 };
 
@@ -151,7 +151,7 @@ export function requestSummary(suspect: Suspect, target: Call | undefined, wordi
 
 export function jobSummary({ attempt, verdict }: Suspect, target: Call, name: string): string {
   const { seen, diff } = verdict.stage;
-  const harms: Partial<Record<Verdict["kind"], string | null>> = {
+  const harms: Partial<Record<FaultVerdict["kind"], string | null>> = {
     crash: seen.crash,
     twice: `the ${name} takes effect twice, in ${tablesOf(diff.doubled)}.`,
     unfinished: `the ${name} never ends its work: ${stuckText(diff)}.`,

@@ -29,7 +29,7 @@ import { isStuck, recoversLate } from "./late-recovery.ts";
 import { START, tryStart } from "./replicas.ts";
 import { splitsAmounts } from "./split-amounts.ts";
 import { warningText } from "./summary.ts";
-import { checkOf, judge, type Suspect, type Verdict } from "./verdict.ts";
+import { checkOf, judge, type Suspect, type FaultVerdict } from "./verdict.ts";
 
 /**
  * How long a search waits for the system to recover from a fault. BullMQ finds a stalled job within this
@@ -54,7 +54,7 @@ type Tried = Case & Pick<Attempt, "identity">;
 
 interface Judged {
   readonly attempt: Attempt;
-  readonly verdict: Verdict | null;
+  readonly verdict: FaultVerdict | null;
 }
 
 interface Attempted {
@@ -412,9 +412,9 @@ class FaultTrials {
 function countsOf(
   request: string,
   { fault, retry, identity }: Attempt,
-  verdict: Verdict | null,
+  verdict: FaultVerdict | null,
 ): FaultCount[] {
-  const count = (column: TrialFault, found: Verdict | null) => faultCount(request, column, found);
+  const count = (column: TrialFault, found: FaultVerdict | null) => faultCount(request, column, found);
   if (fault === null) return [count(identity === "key" ? "retry" : "redelivery", verdict)];
   const isOfRetry = verdict?.stage === retry;
   return [

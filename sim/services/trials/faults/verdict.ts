@@ -7,7 +7,7 @@ import { type Attempt, missingRouteIn, type Stage } from "./attempt.ts";
 import { FAILURES, type Kind, type RuleName, WARNINGS } from "./rules.ts";
 import { isSet } from "./stuck-values.ts";
 
-export interface Verdict {
+export interface FaultVerdict {
   readonly rule: RuleName;
   readonly kind: Kind;
   readonly isFailure: boolean;
@@ -16,7 +16,7 @@ export interface Verdict {
 }
 
 /** Returns the verdict of the first rule that applies, or null if none does. */
-export function judge(attempt: Attempt): Verdict | null {
+export function judge(attempt: Attempt): FaultVerdict | null {
   for (const [rule, { kind, find }] of Object.entries({ ...FAILURES, ...WARNINGS })) {
     const stage = find(attempt);
     if (!stage) continue;
@@ -30,15 +30,15 @@ export function judge(attempt: Attempt): Verdict | null {
 
 export interface Suspect {
   readonly attempt: Attempt;
-  readonly verdict: Verdict;
+  readonly verdict: FaultVerdict;
 }
 
-export const checkOf = ({ kind }: Verdict): TrialCheck =>
+export const checkOf = ({ kind }: FaultVerdict): TrialCheck =>
   kind === "twice" ? NO_DUPLICATE_EFFECTS : ALL_OR_NONE;
 
 /**
  * The kind of failure to report. An incomplete write that left an in-progress value behind is reported as
  * `unfinished`.
  */
-export const kindOf = ({ kind, stage }: Verdict): Kind =>
+export const kindOf = ({ kind, stage }: FaultVerdict): Kind =>
   kind === "incomplete" && stage.diff.stuck.some(isSet) ? "unfinished" : kind;
