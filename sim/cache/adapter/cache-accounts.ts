@@ -3,7 +3,7 @@ import type { Cache } from "../../../src/index.ts";
 import type { ServerCounts } from "../../../src/server/host.ts";
 import { createConfiguredPlacement } from "../../../src/replication/membership/placement.ts";
 import { namedKeyOf } from "../../../src/base/key-names.ts";
-import type { Gauge, Tally } from "../../engine/contract/accounts.ts";
+import type { Gauge, Tally } from "../../engine/contract/counter-log.ts";
 import { type Operation, readsInsteadOfComparing, REFUSED } from "../../engine/contract/history.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { MachineTimers } from "../../engine/world/clocks/machine-clock.ts";

@@ -2,7 +2,7 @@
 import { ms } from "@phyxius/clock";
 import { ProblemError } from "../../../src/cluster/problems.ts";
 import { type Cache, CacheError, InvalidArgumentError } from "../../../src/index.ts";
-import type { Gauge, Tally } from "../../engine/contract/accounts.ts";
+import type { Gauge, Tally } from "../../engine/contract/counter-log.ts";
 import type { ReplicaEntry } from "../../engine/contract/invariant.ts";
 import type { KnownMembers } from "../../engine/contract/members.ts";
 import type { ChangeWatch } from "../monitors/change-watch.ts";

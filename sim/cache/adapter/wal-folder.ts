@@ -4,7 +4,7 @@ import { createDiskOn } from "../../../src/storage/wal/file-disk.ts";
 import { UnopenedError } from "../../../src/storage/wal/disk.ts";
 import { errorCode } from "../../../src/storage/wal/error-code.ts";
 import type { Disk } from "../../../src/index.ts";
-import type { Gauge } from "../../engine/contract/accounts.ts";
+import type { Gauge } from "../../engine/contract/counter-log.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { DiskPort } from "../../engine/world/disks/disk-port.ts";
 import { createSimulatedComputer, type SimulatedComputer } from "./simulated-computer.ts";

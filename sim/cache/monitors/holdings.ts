@@ -1,4 +1,4 @@
-import type { Gauge } from "../../engine/contract/accounts.ts";
+import type { Gauge } from "../../engine/contract/counter-log.ts";
 
 /**
  * Counts the resources that a node's components should hold only while work is in progress. See

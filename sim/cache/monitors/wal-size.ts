@@ -1,6 +1,6 @@
 /** Checks that a node's write-ahead log stays within its size bound. */
 import { tapped } from "../../../src/base/iterables.ts";
-import type { Gauge } from "../../engine/contract/accounts.ts";
+import type { Gauge } from "../../engine/contract/counter-log.ts";
 import type { Disk } from "../../../src/index.ts";
 import { onEnd } from "./watching.ts";
 

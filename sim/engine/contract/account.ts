@@ -9,7 +9,7 @@ export type CaseResult =
 /** One case, or `count` cases with the same result. */
 export type Case = CaseResult & { readonly name?: string; readonly count?: number };
 
-export interface Account {
+export interface CaseAccount {
   /** What the cases are, in the plural. */
   readonly noun: string;
   readonly cases: readonly Case[];

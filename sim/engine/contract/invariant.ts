@@ -1,7 +1,7 @@
 import { includesInternalChecks, type MonitorLevel } from "./monitor-level.ts";
 import type { TimeSpan } from "../kernel/time-span.ts";
 import type { ClaimKind, ClaimsByKind } from "../world/machines/claims.ts";
-import type { Gauge, IncarnationAccount } from "./accounts.ts";
+import type { Gauge, IncarnationAccount } from "./counter-log.ts";
 import type { IncarnationAudit } from "./audit-ledger.ts";
 import type { Call, CodeExcerpt } from "./call.ts";
 import type { IncarnationHealth } from "./health-ledger.ts";

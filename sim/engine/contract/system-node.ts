@@ -1,4 +1,4 @@
-import type { Gauge, Tally } from "./accounts.ts";
+import type { Gauge, Tally } from "./counter-log.ts";
 import type { ReplicaEntry } from "./invariant.ts";
 import type { KnownMembers, MembersChange } from "./members.ts";
 import type { Memory } from "./memory.ts";

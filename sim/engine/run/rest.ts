@@ -1,5 +1,5 @@
 /** Waits until a healed system is quiescent, and inspects its machines. */
-import type { Gauge } from "../contract/accounts.ts";
+import type { Gauge } from "../contract/counter-log.ts";
 import { promisesFor } from "../contract/conditional-promises.ts";
 import type { Invariant, MachineEnd, RunRecord } from "../contract/invariant.ts";
 import { runUntil } from "./run-until.ts";

@@ -8,7 +8,7 @@ import { MachineStopped } from "../world/machines/hooks.ts";
 import { machinesByLane } from "../world/machines/lanes.ts";
 import type { MachineEnv } from "../world/machines/machine-env.ts";
 import { type BuiltWorld, createWorld, type WorldOptions } from "../world/world.ts";
-import { type Accounts, createAccounts } from "../contract/accounts.ts";
+import { type CounterLog, createCounterLog } from "../contract/counter-log.ts";
 import { type AuditLedger, createAuditLedger } from "../contract/audit-ledger.ts";
 import type { HealthNote } from "../contract/health-ledger.ts";
 import type { Host } from "../contract/host.ts";
@@ -49,7 +49,7 @@ export interface Observations {
   readonly audit: AuditLedger;
   /** The health checks of each incarnation, in the order of their first checks. */
   readonly health: ByIncarnation<{ readonly notes: HealthNote[] }>;
-  readonly accounts: Accounts;
+  readonly accounts: CounterLog;
   /** The time of each crash, keyed by `machine@incarnation`. */
   readonly crashedAtUs: Map<string, number>;
   readonly rejections: Rejection[];
@@ -382,7 +382,7 @@ function createObservations(): Observations {
   return {
     audit: createAuditLedger(),
     health: byIncarnation(() => ({ notes: [] })),
-    accounts: createAccounts(),
+    accounts: createCounterLog(),
     crashedAtUs: new Map(),
     rejections: [],
     contradictions: [],

@@ -16,7 +16,7 @@ import {
 import type { KnownAccount } from "./observe/account-routes.ts";
 import { PASSWORD } from "./observe/schema-shape.ts";
 import { variablesInCode, variablesInProducts } from "./project/products.ts";
-import type { Account } from "./questions.ts";
+import type { LoginAccount } from "./questions.ts";
 import { join } from "../nodejs/host/paths.ts";
 
 export const FIRST_ACCOUNT =
@@ -96,7 +96,7 @@ export function clearFirstAccount(app: App): void {
  * Returns variables that create the user's chosen account, or none if the project sets them or its code
  * contains that email.
  */
-export function variablesForAccount(app: App, { user, password }: Account): Variables {
+export function variablesForAccount(app: App, { user, password }: LoginAccount): Variables {
   const names = accountVariables(app, true);
   const isTaken = (name: string): boolean => (isSet(app, name) || isFixed(app, name)) && !isMadeUp(app, name);
   if (names.length === 0 || names.some(isTaken)) return {};

@@ -3,7 +3,7 @@
  * as flags.
  */
 
-export interface Account {
+export interface LoginAccount {
   /** An email address or a user name. */
   readonly user: string;
   readonly password: string;
@@ -19,7 +19,7 @@ export interface Answers {
   /** `--env`: environment variables for the program. */
   readonly env?: Readonly<Record<string, string>> | undefined;
   /** `--account`: the account to sign in with. */
-  readonly account?: Account | undefined;
+  readonly account?: LoginAccount | undefined;
   /** `--header`: headers to send with each request. */
   readonly header?: Readonly<Record<string, string>> | undefined;
   /** `--curl`: a curl command for a request that is known to work. */

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { bounds } from "../../../sim/engine/check/invariants/bounds.ts";
-import { createAccounts, type Gauge } from "../../../sim/engine/contract/accounts.ts";
+import { createCounterLog, type Gauge } from "../../../sim/engine/contract/counter-log.ts";
 import { run } from "../../../sim/engine/run/run.ts";
 import type { System } from "../../../sim/engine/contract/system.ts";
 import { cacheSystem } from "../../../sim/cache/cache.ts";
@@ -8,7 +8,7 @@ import { cachePlan } from "../../support/cache-plan.ts";
 import { record } from "./history-builder.ts";
 
 function summariesOf(...levels: readonly number[]): readonly string[] {
-  const accounts = createAccounts();
+  const accounts = createCounterLog();
   levels.forEach((level, index) => {
     const gauges = (): Gauge[] => [{ name: "records", level, max: 10 }];
     accounts.look("n1", 1, { gauges }, index * 1000);

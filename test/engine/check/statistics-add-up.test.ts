@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { statisticsAddUp } from "../../../sim/engine/check/invariants/statistics-add-up.ts";
-import type { IncarnationAccount, Tally } from "../../../sim/engine/contract/accounts.ts";
+import type { IncarnationAccount, Tally } from "../../../sim/engine/contract/counter-log.ts";
 import { run } from "../../../sim/engine/run/run.ts";
 import { talliesOfServer } from "../../../sim/cache/adapter/cache-accounts.ts";
 import { cacheSystem } from "../../../sim/cache/cache.ts";

@@ -6,7 +6,7 @@ import { mustSatisfy, mustBe } from "../harness/checks.ts";
 
 type Counts = Record<string, number>;
 
-export interface Account extends End<unknown> {
+export interface EndWithEvents extends End<unknown> {
   readonly events: readonly CacheEvent[];
 }
 
@@ -39,7 +39,11 @@ function countedAs(end: CacheEvent): string[] {
  * Runs a call and checks that each of its operations has one start event and one end event, and is counted
  * once. The call must not use a loader, and its node must run no other call.
  */
-export async function account(cache: Cache, what: string, call: () => Promise<unknown>): Promise<Account> {
+export async function account(
+  cache: Cache,
+  what: string,
+  call: () => Promise<unknown>,
+): Promise<EndWithEvents> {
   const events: CacheEvent[] = [];
   const expected = countsOf(cache);
   const unsubscribe = cache.subscribe((event) => void (event.operation !== null && events.push(event)));

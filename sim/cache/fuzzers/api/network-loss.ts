@@ -5,7 +5,7 @@
 import { IndeterminateError, UnavailableError } from "../../../../src/index.ts";
 import type { RandomInt } from "../harness/random.ts";
 import { mustSatisfy, has, mustBe } from "../harness/checks.ts";
-import { type Account, account } from "./events-and-statistics.ts";
+import { type EndWithEvents, account } from "./events-and-statistics.ts";
 import { failureOf, ONE_WAY_MS, type Trial, withTrials } from "./trials.ts";
 
 const CALLS = 4;
@@ -55,7 +55,7 @@ function requireBlame(
   { cluster, cache, key, version }: Trial,
   what: string,
   error: UnavailableError,
-  { events }: Account,
+  { events }: EndWithEvents,
 ): void {
   const silent = cluster.caches.map(({ self }) => self).filter((node) => node !== cache.self);
   const { answers } = error;

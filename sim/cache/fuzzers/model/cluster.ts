@@ -8,7 +8,7 @@ import { isDiskFull } from "../../../../src/storage/wal/disk.ts";
 import type { CacheSetup } from "../../../../src/node/setup.ts";
 import type { InMemoryNetwork } from "../../../../src/wire/transport/in-memory-transport.ts";
 import type { Transport } from "../../../../src/wire/transport/transport.ts";
-import type { Gauge } from "../../../engine/contract/accounts.ts";
+import type { Gauge } from "../../../engine/contract/counter-log.ts";
 import { createHoldings, type Holdings } from "../../monitors/holdings.ts";
 import { type DiskProblem, FakeDisk } from "../harness/fake-disk.ts";
 import { aheadOf, type Shift, shifted } from "../harness/skew.ts";

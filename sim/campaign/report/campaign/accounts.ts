@@ -1,7 +1,7 @@
 /** Derives the account of each search from the rows of a campaign, so that merged reports have it too. */
 import { shortList } from "../../../engine/check/wording.ts";
 import {
-  type Account,
+  type CaseAccount,
   bestOf,
   type Case,
   type CaseResult,
@@ -21,7 +21,7 @@ import { namesOf } from "./warnings.ts";
 
 type Rows = readonly (CampaignRow & { readonly reachable?: readonly string[] })[];
 
-interface SearchAccount extends Account {
+interface SearchAccount extends CaseAccount {
   /** Puts a phrase such as "3 of 137 simple cases" into a sentence. */
   readonly headline: (share: string) => string;
 }
@@ -40,7 +40,7 @@ export const accountsOf = (rows: Rows): SearchAccount[] =>
     obligations(rows),
   ].filter(({ cases }) => countCases(cases) > 0);
 
-export const listedAccounts = (rows: Rows): (Account & { policy: string })[] =>
+export const listedAccounts = (rows: Rows): (CaseAccount & { policy: string })[] =>
   [...groupBy(rows, ({ policy }) => policy)].flatMap(([policy, own]) =>
     accountsOf(own).map(({ noun, cases }) => ({ policy, noun, cases })),
   );

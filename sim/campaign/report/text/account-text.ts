@@ -1,15 +1,15 @@
 /** Renders the account of any search. */
-import { type Account, type Case, countCases } from "../../../engine/contract/account.ts";
+import { type CaseAccount, type Case, countCases } from "../../../engine/contract/account.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { count } from "./units.ts";
 
 /** A phrase such as "3 of 137 simple cases". By default it counts the tested cases. */
-export const shareText = ({ noun, cases }: Account, part = countCases(cases, "tested")): string =>
+export const shareText = ({ noun, cases }: CaseAccount, part = countCases(cases, "tested")): string =>
   `${count(part)} of ${count(countCases(cases))} ${noun}`;
 
 /** Counts and names the cases with this status, in one text for each reason. */
 export function reasonTexts(
-  account: Account,
+  account: CaseAccount,
   status: Case["status"],
   listText: (title: string, names: string[]) => string,
 ): string[] {

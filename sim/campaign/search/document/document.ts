@@ -4,7 +4,7 @@
  */
 import { z } from "zod";
 import type { ListedTested } from "../../trials/count-schemas.ts";
-import type { Account } from "../../../engine/contract/account.ts";
+import type { CaseAccount } from "../../../engine/contract/account.ts";
 import type { Invariant } from "../../../engine/contract/invariant.ts";
 import type { MonitorLevel } from "../../../engine/contract/monitor-level.ts";
 import type { IsExpected } from "../../../engine/registry/expected-violations.ts";
@@ -51,8 +51,7 @@ export interface CampaignDocument {
   readonly shardArguments?: readonly string[] | undefined;
   /** In a shard's report: the Git commit and the names of the `--invariant` files that it ran. */
   readonly shardCode?:
-    | { readonly commit?: string | undefined; readonly invariants: readonly string[] }
-    | undefined;
+    { readonly commit?: string | undefined; readonly invariants: readonly string[] } | undefined;
   /** The `--reports` folder. Set only if findings must be replayed from their saved plans. */
   readonly reportsFolder?: string | undefined;
   readonly regressions: RegressionCounts;
@@ -72,7 +71,7 @@ export interface CampaignDocument {
   readonly tested?: readonly ListedTested[];
   readonly unexercised?: readonly (SourceGap & { readonly policy: string })[] | undefined;
   readonly simpleCases?: readonly ListedCases[];
-  readonly accounts?: readonly (Account & { readonly policy: string })[];
+  readonly accounts?: readonly (CaseAccount & { readonly policy: string })[];
   /** The figures that depend on the computer and its load. */
   readonly timings: {
     readonly workers: number;

@@ -1,4 +1,4 @@
-import type { IncarnationAccount, Tally } from "../../contract/accounts.ts";
+import type { IncarnationAccount, Tally } from "../../contract/counter-log.ts";
 import type { Operation } from "../../contract/history.ts";
 import type { RunRecord } from "../../contract/invariant.ts";
 import { isAnswered } from "../answered.ts";

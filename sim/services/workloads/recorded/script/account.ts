@@ -1,7 +1,7 @@
 /** The accounts of a recording, and its requests with their senders. */
 import type { RecordedExchange } from "./select-requests.ts";
 
-export interface Account {
+export interface RecordedAccount {
   /** Whether the sign-in creates the account. */
   readonly signsUp: boolean;
   /** Whether requests after the sign-in create the account. */
@@ -12,10 +12,10 @@ export interface Account {
 
 export interface Attributed extends RecordedExchange {
   /** The sending account, or undefined if nobody signs in. */
-  readonly account: Account | undefined;
+  readonly account: RecordedAccount | undefined;
   /** `creation` means that another account, such as an administrator, signs up the `created` account. */
   readonly role: "sign-up" | "creation" | "join" | "login" | "logout" | undefined;
-  readonly created?: Account;
+  readonly created?: RecordedAccount;
   /** Never true if cookies and tokens were stripped. */
   readonly hasSession?: boolean;
   /** The passwords that the service generated. */

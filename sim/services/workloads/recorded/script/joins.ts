@@ -2,11 +2,11 @@
 import { CSRF } from "../../login-visit.ts";
 import { suggestsSignUp } from "../../request-names.ts";
 import { isGenerated, isRead, labelOf } from "../http-request.ts";
-import type { Account, Attributed } from "./account.ts";
+import type { RecordedAccount, Attributed } from "./account.ts";
 import { valuesOf } from "./inner-values.ts";
 import { EMAIL, PASSWORD } from "./stand-ins.ts";
 
-type Fields = Account["fields"];
+type Fields = RecordedAccount["fields"];
 
 export const namesIn = (fields: Fields): string[] =>
   [...fields].flatMap(([value, field]) => (field === "password" ? [] : value));
@@ -33,9 +33,10 @@ interface Visit extends Pick<Attributed, "request" | "role"> {
 export function joinedBy(
   { request, role, fields, logins, startsSession }: Visit,
   earlier: readonly Attributed[],
-  accounts: readonly Account[],
-): Account | undefined {
-  const ownerOf = (value: string): Account | undefined => accounts.find((each) => each.fields.has(value));
+  accounts: readonly RecordedAccount[],
+): RecordedAccount | undefined {
+  const ownerOf = (value: string): RecordedAccount | undefined =>
+    accounts.find((each) => each.fields.has(value));
   const isKnown = (each: Fields): boolean => namesIn(each).some(ownerOf);
   const hasPassword = namesIn(fields).length < fields.size;
   // The response that each generated value came from. A mailed token has none.

@@ -5,7 +5,7 @@
 import { isRandom } from "../../../../engine/text/secret-names.ts";
 import { leavesOf } from "../../openapi/json.ts";
 import { graphqlOf, type HttpRequest, isGenerated, type Place } from "../http-request.ts";
-import { IDENTITY } from "./accounts.ts";
+import { IDENTITY } from "./attribute-requests.ts";
 import type { PrivateValues } from "./private-values.ts";
 import type { Sources } from "./project-sources.ts";
 import { EMAIL, GENERIC } from "./stand-ins.ts";

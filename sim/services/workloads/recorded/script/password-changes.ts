@@ -3,7 +3,7 @@
  * recorded after a change must therefore send that one.
  */
 import type { HttpRequest } from "../http-request.ts";
-import type { Account, Attributed } from "./account.ts";
+import type { RecordedAccount, Attributed } from "./account.ts";
 import { mapInnerValues, valuesOf } from "./inner-values.ts";
 import { namesIn } from "./joins.ts";
 import { PASSWORD } from "./stand-ins.ts";
@@ -19,7 +19,7 @@ export function withFirstPasswords(
   all: readonly Attributed[],
   setApart: readonly Attributed[],
 ): Map<HttpRequest, HttpRequest> {
-  const entranceOf = (account: Account | undefined): Attributed | undefined =>
+  const entranceOf = (account: RecordedAccount | undefined): Attributed | undefined =>
     all.find(
       (each) =>
         each.role !== undefined &&

@@ -3,7 +3,7 @@
  * replay can tell.
  */
 import { isRead } from "../http-request.ts";
-import type { Account, Attributed } from "./account.ts";
+import type { RecordedAccount, Attributed } from "./account.ts";
 import { valuesOf } from "./inner-values.ts";
 import type { RecordedExchange } from "./select-requests.ts";
 
@@ -16,7 +16,7 @@ function isRejectedWrite({ request, reply }: RecordedExchange): boolean {
   return !isRead(request) && status >= 400 && status < 500 && status !== 429;
 }
 
-export function asRejected(exchange: RecordedExchange, account?: Account): Attributed {
+export function asRejected(exchange: RecordedExchange, account?: RecordedAccount): Attributed {
   return { ...exchange, account, role: undefined, issued: new Set(), isRejected: true };
 }
 

@@ -10,7 +10,7 @@ import { LOGIN_PAGE, SETUP } from "../../request-names.ts";
 import { isRead, labelOf, labelsOf } from "../http-request.ts";
 import { isRefusal, pendingTokensOf } from "../response-parts.ts";
 import type { Attributed } from "./account.ts";
-import { attribute } from "./accounts.ts";
+import { attribute } from "./attribute-requests.ts";
 import { withCreationsApart } from "./created-accounts.ts";
 import { type Draft, renamed, withMadeUpAccount } from "./draft.ts";
 import { withoutSuperseded } from "./earlier-sessions.ts";

@@ -9,8 +9,8 @@ import { fieldsOf, type Id, stemOf, textOf } from "../../openapi/json.ts";
 import { isUnknown } from "../formats/recorded-request.ts";
 import { type HttpRequest, isGenerated, isRead, labelOf, type Place } from "../http-request.ts";
 import { madeUp } from "../made-up.ts";
-import type { Account, Attributed } from "./account.ts";
-import { passwordKey } from "./accounts.ts";
+import type { RecordedAccount, Attributed } from "./account.ts";
+import { passwordKey } from "./attribute-requests.ts";
 import { Linker, typeOf } from "./infer-links.ts";
 import { mapInnerValues, valuesOf } from "./inner-values.ts";
 import { Names } from "./names.ts";
@@ -66,7 +66,7 @@ export class StepWriter {
    * replacement's seed.
    */
   private readonly choices = new Map<string, number>();
-  private readonly accounts: (Account | undefined)[];
+  private readonly accounts: (RecordedAccount | undefined)[];
   private readonly numbers = new Map<string, number>();
   private readonly headerValues = new Map<string, string[]>();
   private readonly slugs = new Set<string>();
@@ -164,7 +164,7 @@ export class StepWriter {
     return step;
   }
 
-  private nameOf(account: Account | undefined): string {
+  private nameOf(account: RecordedAccount | undefined): string {
     const index = this.accounts.indexOf(account);
     return index === 0 ? MAIN_ACCOUNT : `user${index + 1}`;
   }

@@ -52,17 +52,17 @@ export interface IncarnationAccount {
   readonly peaks: readonly GaugePeak[];
 }
 
-export interface Accountable {
+export interface CounterSource {
   tallies?(): readonly Tally[];
   gauges?(): readonly Gauge[];
 }
 
-export interface Accounts {
+export interface CounterLog {
   note(machine: string, incarnation: number, note: SystemNote): void;
   /** Reads a machine's gauges, and updates their peaks. */
-  look(machine: string, incarnation: number, node: Accountable, atUs: number): void;
+  look(machine: string, incarnation: number, node: CounterSource, atUs: number): void;
   /** Reads a machine's final counters, when its process ends or when the run ends while it is still up. */
-  close(machine: string, incarnation: number, node: Accountable, atUs: number): void;
+  close(machine: string, incarnation: number, node: CounterSource, atUs: number): void;
   /** Returns the account of each incarnation, in the order in which they were first seen. */
   incarnations(): readonly IncarnationAccount[];
 }
@@ -71,14 +71,14 @@ function peakOf<Peak extends Gauge>(peaks: readonly Peak[], name: string): Peak 
   return peaks.find((peak) => peak.name === name);
 }
 
-export function createAccounts(): Accounts {
+export function createCounterLog(): CounterLog {
   const incarnations = byIncarnation(() => ({
     tallies: [] as readonly Tally[],
     told: new Map<string, number>(),
     peaks: [] as Mutable<GaugePeak>[],
   }));
 
-  function look(machine: string, incarnation: number, node: Accountable, atUs: number): void {
+  function look(machine: string, incarnation: number, node: CounterSource, atUs: number): void {
     const gauges = node.gauges?.();
     if (gauges === undefined) return;
     const { peaks } = incarnations.of(machine, incarnation);

@@ -5,7 +5,7 @@ import { CSRF } from "../../login-visit.ts";
 import { leavesOf, textOf } from "../../openapi/json.ts";
 import { says, suggestsSignIn, suggestsSignOut, suggestsSignUp } from "../../request-names.ts";
 import { type HttpRequest, isGenerated, isRead, labelOf } from "../http-request.ts";
-import type { Account, Attributed } from "./account.ts";
+import type { RecordedAccount, Attributed } from "./account.ts";
 import { valuesOf } from "./inner-values.ts";
 import { isSetEarlier, joinedBy, namesIn } from "./joins.ts";
 import { credentialHeadersOf, isCredentialName, JWT } from "./offers.ts";
@@ -20,9 +20,9 @@ const SESSION = /sess|sid|token|auth|jwt|login|remember/i;
 const LOGIN_VALUES_MAX = 5;
 
 export function attribute(exchanges: readonly RecordedExchange[]): Attributed[] {
-  const accounts: Account[] = [];
-  const sessions = new Sessions<Account>(exchanges);
-  const signIns = new Map<Account, HttpRequest[]>();
+  const accounts: RecordedAccount[] = [];
+  const sessions = new Sessions<RecordedAccount>(exchanges);
+  const signIns = new Map<RecordedAccount, HttpRequest[]>();
   const signUpLabels = new Set<string>();
   const signInLabels = new Set<string>();
   const loginLabels = new Set<string>();
@@ -30,17 +30,17 @@ export function attribute(exchanges: readonly RecordedExchange[]): Attributed[] 
   const ownFields = unnamedIdentityFields(exchanges, issued);
   const credentials = exchanges.map(({ request }) => credentialsIn(request, issued, ownFields));
   const { mayLogIn, logsInLater } = loginTestsOf(exchanges, credentials);
-  const loggedOut = new Set<Account | undefined>();
+  const loggedOut = new Set<RecordedAccount | undefined>();
   // An account that uses Basic auth keeps its recorded credentials, since that header cannot be built from
   // generated ones.
   const inBasic = new Set(exchanges.map(({ request }) => basicUserOf(request)));
-  let current: Account | undefined;
+  let current: RecordedAccount | undefined;
 
   const all: Attributed[] = [];
   function attributed(exchange: RecordedExchange, at: number): Attributed {
     const { request, reply } = exchange;
     const label = labelOf(request);
-    const fields = credentials[at] as Account["fields"];
+    const fields = credentials[at] as RecordedAccount["fields"];
     const names = namesIn(fields);
     const hasPassword = names.length < fields.size;
     const hasIssued = issued.size > 0 && valuesOf(request).some(({ text }) => issued.has(text));
@@ -172,7 +172,7 @@ export function attribute(exchanges: readonly RecordedExchange[]): Attributed[] 
 
 function loginTestsOf(
   exchanges: readonly RecordedExchange[],
-  credentials: Account["fields"][],
+  credentials: RecordedAccount["fields"][],
 ): { mayLogIn: (exchange: RecordedExchange) => boolean; logsInLater: (at: number) => boolean } {
   const hasCookies = exchanges.some(({ reply }) => Object.keys(reply?.parts.cookie ?? {}).length > 0);
   // A login may show no new cookie: the service may keep the visitor's session, and Chrome omits cookies from
@@ -184,7 +184,7 @@ function loginTestsOf(
       (!hasCookies || SESSION.test(textOf(exchange.request.headers["cookie"]))));
   function logsInLater(at: number): boolean {
     const label = labelOf((exchanges[at] as RecordedExchange).request);
-    const names = namesIn(credentials[at] as Account["fields"]);
+    const names = namesIn(credentials[at] as RecordedAccount["fields"]);
     return credentials.some((later, then) => {
       if (then <= at || ![...later.values()].includes("password") || !names.some((name) => later.has(name)))
         return false;
@@ -199,12 +199,16 @@ function loginTestsOf(
 function withAnonymousAccounts(all: Attributed[]): Attributed[] {
   const indexes = anonymousSessions(all);
   if (indexes === undefined) return all;
-  const accounts = [...new Set(indexes)].map((): Account => ({ signsUp: false, fields: new Map() }));
+  const accounts = [...new Set(indexes)].map((): RecordedAccount => ({ signsUp: false, fields: new Map() }));
   return all.map((each, at) => ({ ...each, account: accounts[indexes[at] as number] }));
 }
 
 /** A session is renewed by a request that carries it, or by a write with a refresh token in its body. */
-function noteRenewal(sessions: Sessions<Account>, exchange: RecordedExchange, carried?: Account): void {
+function noteRenewal(
+  sessions: Sessions<RecordedAccount>,
+  exchange: RecordedExchange,
+  carried?: RecordedAccount,
+): void {
   const { request } = exchange;
   const mayRefresh = carried === undefined && !isRead(request) && givesSession(exchange);
   const owner = mayRefresh ? sessions.ownerOf(bodyValuesOf(request).map(({ text }) => text)) : carried;
@@ -221,7 +225,7 @@ const bodyValuesOf = (request: HttpRequest): ReturnType<typeof valuesOf> =>
 function isNamedBy(
   request: HttpRequest,
   names: readonly string[],
-  { fields }: Account,
+  { fields }: RecordedAccount,
   signIns: readonly HttpRequest[] = [],
 ): boolean {
   if (!names.some((name) => fields.has(name))) return false;
@@ -318,7 +322,7 @@ function givesSession({ request, reply }: RecordedExchange): boolean {
 }
 
 /** Whether the request body has anything besides credentials, a CSRF token and checkboxes. */
-const hasOtherData = (request: HttpRequest, credentials: Account["fields"]): boolean =>
+const hasOtherData = (request: HttpRequest, credentials: RecordedAccount["fields"]): boolean =>
   valuesOf(request).some(
     ({ text, place }) =>
       place.part === "body" &&
@@ -362,8 +366,8 @@ function credentialsIn(
   request: HttpRequest,
   issued: ReadonlySet<string>,
   ownFields: ReadonlySet<string>,
-): Account["fields"] {
-  const fields: Account["fields"] = new Map();
+): RecordedAccount["fields"] {
+  const fields: RecordedAccount["fields"] = new Map();
   const values = valuesOf(request).filter(
     ({ text, place }) => text !== "" && (place.part === "body" || place.part === "query"),
   );
