@@ -31,7 +31,7 @@ export function withFirstStart(system: ProgramSystem, parts: SystemParts): Progr
     const { found, code } = await cachedRuns<{ found: Awaited<ReturnType<typeof measure>>; code?: string[] }>(
       deployment,
       ["first start", variant, readyMs],
-      async () => tracking?.withItsCode(measure) ?? { found: await measure() },
+      async () => tracking?.trackExecutedCode(measure) ?? { found: await measure() },
       {
         accepts: (kept) => !tracksCode || kept.code !== undefined,
         renew: (kept, paths) =>

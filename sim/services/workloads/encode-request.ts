@@ -14,12 +14,12 @@ export const CONTENT_TYPES = {
 };
 
 /** Returns a string unchanged, and any other value as JSON. */
-export const plain = (value: unknown): string =>
+export const textOrJson = (value: unknown): string =>
   typeof value === "string" ? value : JSON.stringify(value ?? null);
 
 /** @param pairs the form's fields, as `[name, value]` */
 export const encodeForm = (pairs: readonly (readonly unknown[])[]): string =>
-  pairs.map((pair) => pair.map((each) => encodeURIComponent(plain(each))).join("=")).join("&");
+  pairs.map((pair) => pair.map((each) => encodeURIComponent(textOrJson(each))).join("=")).join("&");
 
 export const withQuery = (path: string, query: string): string => (query === "" ? path : `${path}?${query}`);
 

@@ -1,7 +1,7 @@
 /** Models every single-key call: its documented effect in each state of the key. */
 import { oneOf } from "../harness/random.ts";
 import { type Call, DEFAULT_TTL_MS, type DrawCall, drawTtl, entryOf, PRESENT } from "./drawn-calls.ts";
-import { DEAD_TAG, freshOf, LIVE_TAG, plain } from "./key-states.ts";
+import { DEAD_TAG, freshOf, LIVE_TAG, untaggedState } from "./key-states.ts";
 import { UPDATES } from "./update-effects.ts";
 
 const OTHER_VERSION = "1.nobody@1";
@@ -31,7 +31,7 @@ const set: DrawCall = (_held, pick) => {
     kind: "set",
     run: ({ part, key, options }) => part.set(key, 8, ttlMs, { ...options, tags }),
     result: undefined,
-    next: { ...plain(8, ttlMs ?? DEFAULT_TTL_MS), tags },
+    next: { ...untaggedState(8, ttlMs ?? DEFAULT_TTL_MS), tags },
     starts: ttlMs === Infinity ? {} : { ttlMs: ttlMs ?? DEFAULT_TTL_MS },
   };
 };
@@ -69,7 +69,7 @@ const compareAndSet: DrawCall = (held, pick) => {
     // The version is not checked if the value's tag was deleted (`isDead`), because a failed compare-and-set
     // may still return that value's version.
     result: isSet ? { isSet, version } : { isSet, value: fresh?.value, ...(!isDead && { version }) },
-    next: isSet ? plain(8, ttlMs ?? DEFAULT_TTL_MS) : undefined,
+    next: isSet ? untaggedState(8, ttlMs ?? DEFAULT_TTL_MS) : undefined,
     starts: expected === PRESENT || isDead ? {} : { expected },
     ends: { isSet, ...(!isDead && { version }) },
   };

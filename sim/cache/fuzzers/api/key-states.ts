@@ -19,7 +19,7 @@ export interface StoredKeyState {
   readonly tags: readonly string[];
 }
 
-export const plain = (value: unknown, leftMs: number): StoredKeyState => ({
+export const untaggedState = (value: unknown, leftMs: number): StoredKeyState => ({
   value,
   leftMs,
   staleMs: 0,
@@ -28,17 +28,17 @@ export const plain = (value: unknown, leftMs: number): StoredKeyState => ({
 
 export const STATES: Readonly<Record<string, StoredKeyState | null>> = {
   "no value": null,
-  "a value": plain(7, 300),
-  "a value in its last millisecond": plain(7, 1),
-  "a value that has just ended": plain(7, 0),
-  "a value without an end": plain(7, Infinity),
-  "the value null": plain(null, 300),
-  "a value that will be stale": { ...plain(7, 301), staleMs: 300 },
-  "a value that has just become stale": { ...plain(7, 300), staleMs: 300 },
-  "the word that there is no value": plain(undefined, 300),
-  "a value with a tag": { ...plain(7, 300), tags: [LIVE_TAG] },
+  "a value": untaggedState(7, 300),
+  "a value in its last millisecond": untaggedState(7, 1),
+  "a value that has just ended": untaggedState(7, 0),
+  "a value without an end": untaggedState(7, Infinity),
+  "the value null": untaggedState(null, 300),
+  "a value that will be stale": { ...untaggedState(7, 301), staleMs: 300 },
+  "a value that has just become stale": { ...untaggedState(7, 300), staleMs: 300 },
+  "the word that there is no value": untaggedState(undefined, 300),
+  "a value with a tag": { ...untaggedState(7, 300), tags: [LIVE_TAG] },
   "a loaded value with a tag": { value: 7, leftMs: 300, staleMs: 100, tags: [LIVE_TAG] },
-  "a value with a deleted tag": { ...plain(7, 300), tags: [DEAD_TAG] },
+  "a value with a deleted tag": { ...untaggedState(7, 300), tags: [DEAD_TAG] },
 };
 
 export async function prepare(

@@ -9,7 +9,7 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 import { mustSatisfy, has } from "../harness/checks.ts";
 import { account } from "./events-and-statistics.ts";
 import { callsOf } from "./call-effects.ts";
-import { plain } from "./key-states.ts";
+import { untaggedState } from "./key-states.ts";
 
 const THROWN: readonly unknown[] = [new TypeError("a mistake"), "a mistake", { code: "unavailable" }];
 const CALLS = 8;
@@ -55,7 +55,7 @@ export function checkPolicyExceptions(pick: RandomInt): Promise<string | null> {
       fault.when = null;
       await cache.set(KEY, 7, TTL_MS);
       const { version } = await cache.read(KEY);
-      const call = oneOf(pick, callsOf("paxos"))(plain(7, TTL_MS), pick);
+      const call = oneOf(pick, callsOf("paxos"))(untaggedState(7, TTL_MS), pick);
       fault.when = nodes.length === 1 || pick(3) === 0 ? "before" : "after";
       fault.thrown = oneOf(pick, THROWN);
       const what = `a policy threw ${fault.when} ${call.name}, and`;

@@ -7,7 +7,7 @@ import { oneOf, type RandomInt } from "../harness/random.ts";
 import { has } from "../harness/checks.ts";
 import { callsOf } from "./call-effects.ts";
 import type { Call } from "./drawn-calls.ts";
-import { DEAD_TAG, LIVE_TAG, plain } from "./key-states.ts";
+import { DEAD_TAG, LIVE_TAG, untaggedState } from "./key-states.ts";
 
 export const ONE_WAY_MS = 2;
 const USUAL_MS = 40;
@@ -47,7 +47,7 @@ export function withTrials(
       const cache = oneOf(pick, cluster.caches);
       const part = pick(4) === 0 ? cache.namespace(API_NAMESPACE) : cache;
       const tags = oneOf(pick, [[], [LIVE_TAG], [DEAD_TAG]]);
-      const call = oneOf(pick, callsOf(policy))({ ...plain(7, TTL_MS), tags }, pick);
+      const call = oneOf(pick, callsOf(policy))({ ...untaggedState(7, TTL_MS), tags }, pick);
       const what = `${call.name} of a value with the tags [${tags.join()}]`;
       return async () => {
         cluster.links.delayOf = () => ONE_WAY_MS;

@@ -2,7 +2,7 @@
 import type { EntryChange } from "../../../../src/index.ts";
 import { oneOf } from "../harness/random.ts";
 import { type Call, DEFAULT_TTL_MS, type DrawCall, drawTtl, entryOf, PRESENT } from "./drawn-calls.ts";
-import { freshOf, type StoredKeyState, plain } from "./key-states.ts";
+import { freshOf, type StoredKeyState, untaggedState } from "./key-states.ts";
 
 /**
  * An update keeps the existing value's tags. Unless a TTL is given, it also keeps the expiry and the stale
@@ -15,7 +15,7 @@ function updated(
 ): StoredKeyState | null {
   if (value === undefined) return null;
   if (fresh !== null && ttlMs === undefined) return { ...fresh, value };
-  return { ...plain(value, ttlMs ?? DEFAULT_TTL_MS), tags: fresh?.tags ?? [] };
+  return { ...untaggedState(value, ttlMs ?? DEFAULT_TTL_MS), tags: fresh?.tags ?? [] };
 }
 
 function asUpdate(name: string, run: Call["run"], result: unknown, next?: StoredKeyState | null): Call {

@@ -5,7 +5,7 @@ import type { Draw } from "../../../engine/kernel/draw.ts";
 import { failKnown } from "../../workload/api/api-call.ts";
 import { getAll, getSome, setAll } from "./all-keys.ts";
 import { TTLS_MS } from "./operations.ts";
-import { hasPrimary, mayRestart, recover, recoverFromCrash } from "./recovery.ts";
+import { hasPrimary, isRestartSafe, recover, recoverFromCrash } from "./recovery.ts";
 import { drawNode, partOf, type Session, sparesOf } from "./session.ts";
 import { STALE_MS } from "./world.ts";
 
@@ -45,7 +45,8 @@ const ANSWERS: ReadonlySet<string> = new Set(["policy-reply", "ping", "pong"]);
 export async function loseClearing(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, pass, trail } = session;
   const { namespace, replication } = world;
-  if (namespace === undefined || replication < 2 || !hasPrimary(session) || !mayRestart(session)) return null;
+  if (namespace === undefined || replication < 2 || !hasPrimary(session) || !isRestartSafe(session))
+    return null;
   const placement = createPlacement({ nodes: cluster.members(), replication });
   const [primary = ""] = placement.ownersOf(generationKeyOf(namespace));
   if (primary === world.nodes[0]) return null;

@@ -4,7 +4,7 @@ import { must } from "../../workload/api/api-call.ts";
 import { without } from "../harness/settings.ts";
 import { getAll, setAll } from "./all-keys.ts";
 import { unready } from "./quiescence.ts";
-import { hasPrimary, mayRestart, recover, recoverFromCrash } from "./recovery.ts";
+import { hasPrimary, isRestartSafe, recover, recoverFromCrash } from "./recovery.ts";
 import { drawNode, eventually, type Session } from "./session.ts";
 import { STALE_MS } from "./world.ts";
 
@@ -16,7 +16,7 @@ const NOTED_MS = 1200;
 export async function restart(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, pass } = session;
   const isKept = world.syncMs !== null && draw.uniform("kept") < 0.6;
-  if (!mayRestart(session) || (!isKept && world.replication < 2)) return null;
+  if (!isRestartSafe(session) || (!isKept && world.replication < 2)) return null;
   // Sometimes leave an existing network partition in place, so that a node that restarts without its data has
   // to wait for the unreachable member.
   if (hasPrimary(session) || draw.uniform("silent") < 0.5) await recover(session);
@@ -34,7 +34,7 @@ export async function restart(session: Session, draw: Draw): Promise<string | nu
 /** A node loses its write-ahead log while another node, whose log is intact, is down. */
 export async function loseJournal(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, pass } = session;
-  if (world.replication < 2 || hasPrimary(session) || !mayRestart(session)) return null;
+  if (world.replication < 2 || hasPrimary(session) || !isRestartSafe(session)) return null;
   await recover(session);
   const node = draw.pick("node", cluster.members().slice(1));
   const down = draw.pick("down", without(cluster.members(), node));
@@ -49,7 +49,7 @@ export async function loseJournal(session: Session, draw: Draw): Promise<string 
 
 export async function powerLoss(session: Session): Promise<string | null> {
   const { world, cluster } = session;
-  if (!mayRestart(session)) return null;
+  if (!isRestartSafe(session)) return null;
   await recover(session);
   await Promise.all(world.nodes.map((node) => cluster.restart(node, "kept")));
   const problem = unready(session);
@@ -64,7 +64,7 @@ export async function powerLoss(session: Session): Promise<string | null> {
  */
 export async function crampedRestart(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, pass } = session;
-  if (!mayRestart(session)) return null;
+  if (!isRestartSafe(session)) return null;
   await recover(session);
   session.trail.push("all lose power, and have no room for a second journal");
   await Promise.all(world.nodes.map((node) => cluster.restart(node, "cramped")));
@@ -81,7 +81,7 @@ export async function crampedRestart(session: Session, draw: Draw): Promise<stri
  */
 export async function fullRestart(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, pass } = session;
-  if (hasPrimary(session) || !mayRestart(session) || world.capacity === "tight") return null;
+  if (hasPrimary(session) || !isRestartSafe(session) || world.capacity === "tight") return null;
   // Skip `multi-paxos`, because its leader election has to write to disk, and so cannot succeed on full
   // disks.
   if (world.policy === "multi-paxos") return null;
@@ -109,7 +109,7 @@ export async function forget(session: Session, draw: Draw): Promise<string | nul
   const { world, cluster, pass, model } = session;
   const [first = "", ...others] = cluster.members();
   const isThree = others.length === 2 && world.replication === 3;
-  if (!isThree || world.syncMs !== null || hasPrimary(session) || !mayRestart(session)) return null;
+  if (!isThree || world.syncMs !== null || hasPrimary(session) || !isRestartSafe(session)) return null;
   await recover(session);
   await Promise.all(others.map((node) => cluster.restart(node, "lost")));
   // Also crash the first node only if the cluster has no spare nodes. Otherwise the membership may have

@@ -9,7 +9,7 @@ import type { Draw } from "../../../engine/kernel/draw.ts";
 import { failKnown, must } from "../../workload/api/api-call.ts";
 import { setAll } from "./all-keys.ts";
 import { disagreeing } from "./quiescence.ts";
-import { hasPrimary, mayRestart, recover } from "./recovery.ts";
+import { hasPrimary, isRestartSafe, recover } from "./recovery.ts";
 import { drawNode, eventually, partOf, type Session, sparesOf, valueText } from "./session.ts";
 import { STALE_MS, TIMING } from "./world.ts";
 
@@ -60,7 +60,7 @@ async function requireLatest(
 export async function twoForget(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, pass, trail } = session;
   const isPossible = world.replication >= 3 && world.syncMs === null && world.capacity !== "tight";
-  if (!isPossible || hasPrimary(session) || !mayRestart(session)) return null;
+  if (!isPossible || hasPrimary(session) || !isRestartSafe(session)) return null;
   await recover(session);
   const [first = "", ...others] = cluster.members();
   const forgetting = draw.shuffle("nodes", others).slice(0, 2);

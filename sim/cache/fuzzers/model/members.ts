@@ -5,7 +5,7 @@ import { endOf, must } from "../../workload/api/api-call.ts";
 import { without } from "../harness/settings.ts";
 import { unsettled } from "./quiescence.ts";
 import { useKeys } from "./operations.ts";
-import { cutOff, hasPrimary, mayRestart, recover, recoverFromCrash } from "./recovery.ts";
+import { cutOff, hasPrimary, isRestartSafe, recover, recoverFromCrash } from "./recovery.ts";
 import { eventually, PATIENCE_MS, type Session, sparesOf } from "./session.ts";
 import { TIMING } from "./world.ts";
 
@@ -48,7 +48,7 @@ export async function move(session: Session, draw: Draw): Promise<string | null>
     // Never inject the fault on the node that is being drained, because the membership change would wait for
     // it.
     const node = draw.pick("victim", without(members.slice(1), ...drain));
-    const restarts = kind === "restart" && mayRestart(session) && !hasPrimary(session);
+    const restarts = kind === "restart" && isRestartSafe(session) && !hasPrimary(session);
     trail.push(`${node} ${restarts ? "restarts" : "is cut off"}`);
     await (restarts ? cluster.restart(node, "kept") : cutOff(session, node));
   }
@@ -96,7 +96,7 @@ export async function rivals(session: Session, draw: Draw): Promise<string | nul
  */
 export async function lose(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster } = session;
-  if (world.replication < 3 || !mayRestart(session)) return null;
+  if (world.replication < 3 || !isRestartSafe(session)) return null;
   await recover(session);
   const members = cluster.members();
   const node = draw.pick("node", members.slice(1));
@@ -117,7 +117,7 @@ export async function lose(session: Session, draw: Draw): Promise<string | null>
 export async function newcomerForgets(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, pass, trail } = session;
   const [newcomer] = sparesOf(session);
-  const isPossible = world.replication >= 3 && world.capacity !== "tight" && mayRestart(session);
+  const isPossible = world.replication >= 3 && world.capacity !== "tight" && isRestartSafe(session);
   if (newcomer === undefined || !isPossible || hasPrimary(session)) return null;
   await recover(session);
   const outdated = draw.pick("outdated", cluster.members().slice(1));

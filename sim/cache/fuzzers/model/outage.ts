@@ -13,7 +13,7 @@ import { busy, disagreeing } from "./quiescence.ts";
 import type { MessageDelays } from "./cluster.ts";
 import type { OutageSettings } from "./key-call.ts";
 import { LASTING_MS, replace, TTLS_MS, useKey } from "./operations.ts";
-import { hasPrimary, mayRestart, recover } from "./recovery.ts";
+import { hasPrimary, isRestartSafe, recover } from "./recovery.ts";
 import { drawNode, eventually, newName, partOf, type Session, timed } from "./session.ts";
 import { STALE_MS } from "./world.ts";
 
@@ -71,7 +71,7 @@ async function badDisks(session: Session, draw: Draw): Promise<string | null> {
 async function crash(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster } = session;
   const hasJournal = world.syncMs !== null;
-  if (hasPrimary(session) || !mayRestart(session) || (!hasJournal && world.replication < 2)) return null;
+  if (hasPrimary(session) || !isRestartSafe(session) || (!hasJournal && world.replication < 2)) return null;
   const members = cluster.members();
   const nodes = hasJournal
     ? members.filter((node) => draw.uniform(`crash ${node}`) < 0.7)

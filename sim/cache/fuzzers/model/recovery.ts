@@ -13,7 +13,7 @@ export const hasPrimary = ({ world }: Session): boolean => world.policy === "asy
  * Restarts are ruled out after a backward clock step: a new node would reject the existing timestamps as
  * being in the future.
  */
-export const mayRestart = ({ happened }: Session): boolean => !happened.has("setBack");
+export const isRestartSafe = ({ happened }: Session): boolean => !happened.has("setBack");
 
 /** Heals any partition, and waits until all members can vote and agree on the primaries. */
 export async function recover(session: Session): Promise<void> {

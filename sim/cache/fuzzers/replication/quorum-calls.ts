@@ -9,7 +9,7 @@ import { mustMatch } from "../harness/checks.ts";
 import { AskingNode, SELF } from "./asking-node.ts";
 import { type Question, QUESTIONS } from "./drawn-requests.ts";
 import { QuorumModel } from "./quorum-model.ts";
-import { askSelf, type Calling, drawReplicas, drawStep, mayRestart } from "./quorum-steps.ts";
+import { askSelf, type Calling, drawReplicas, drawStep, restartPeerAtRandom } from "./quorum-steps.ts";
 
 const STEPS_MAX = 14;
 
@@ -51,7 +51,7 @@ function drawCall(pick: RandomInt, lingers: boolean): Calling {
 function start(scene: Calling, done: readonly string[], lingers: boolean): void {
   const { node, model, call } = scene;
   askSelf(scene);
-  mayRestart(scene);
+  restartPeerAtRandom(scene);
   call.start();
   model.settle(node);
   const toAsk = model.silent().slice(model.isTimed ? model.counted.size - model.needed : 0);

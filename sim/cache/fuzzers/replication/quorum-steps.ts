@@ -45,7 +45,7 @@ export function askSelf({ pick, node, question, model }: Calling): void {
     model.counted.set(SELF, own);
 }
 
-export function mayRestart({ pick, node }: Calling): void {
+export function restartPeerAtRandom({ pick, node }: Calling): void {
   const peer = oneOf(pick, NODES.slice(1));
   if (pick(2) === 0) node.incarnations.set(peer, node.incarnationOf(peer) + 1);
 }
@@ -54,7 +54,7 @@ const answer: Step = (scene) => {
   const { pick, node, question, model, call } = scene;
   const from = shuffled(pick, model.silent()).find((peer) => model.asked.has(peer));
   if (from === undefined) return [];
-  mayRestart(scene);
+  restartPeerAtRandom(scene);
   const given = question.answer(pick, node.incarnationOf(from));
   model.counted.set(from, given);
   call.onReply(from, given.reply);
@@ -74,7 +74,7 @@ const answerInVain: Step = ({ pick, node, question, model, call }) => {
 };
 
 const repeat: Step = (scene) => {
-  mayRestart(scene);
+  restartPeerAtRandom(scene);
   askSelf(scene);
   scene.call.resend();
   scene.model.settle(scene.node);

@@ -139,7 +139,7 @@ export class ActionRunner {
       case "take-over":
         return yield* this.takeOver(node);
       case "split-vote":
-        if (this.faults.mayRestart([cast.leader]).length === 0) return;
+        if (this.faults.reserveRestarts([cast.leader]).length === 0) return;
         return yield* splitVote(run, cast.leader, cast.peer, cast.other);
       case "heal":
         return yield* this.heal();
@@ -157,7 +157,7 @@ export class ActionRunner {
       if (this.interceptor?.isArmed !== true) return;
       if (effect === "cut-sender") return this.faults.cut(from);
       const crashes = this.faults
-        .mayRestart([effect === "restart-sender" ? from : to])
+        .reserveRestarts([effect === "restart-sender" ? from : to])
         .map((each) => crashOf(each));
       this.faults.add(...crashes);
       run.stage.after(BRIEF_MS, () => run.inject(run.active.filter((fault) => !crashes.includes(fault))));

@@ -100,10 +100,11 @@ export class SequenceFaults {
   }
 
   /**
-   * Returns those of the machines that may crash now. The simulator cannot see when a policy has restored
+   * Returns those of the machines that may crash now, and counts them as having lost their data if they will.
+   * The simulator cannot see when a policy has restored
    * lost data, so only a minority of the nodes may ever lose theirs.
    */
-  mayRestart(machines: readonly string[], losesDisk = false): readonly string[] {
+  reserveRestarts(machines: readonly string[], losesDisk = false): readonly string[] {
     const { forgetful, run } = this;
     const { budget, guarantees, nodes } = run.simulation;
     const running = machines.filter((machine) => nodes.has(machine));
@@ -117,7 +118,7 @@ export class SequenceFaults {
 
   *restart({ nodes, cuts, heals, losesDisk }: ActionOf<"restart">): Steps {
     const { run } = this;
-    const victims = this.mayRestart(this.machinesOf(nodes), losesDisk);
+    const victims = this.reserveRestarts(this.machinesOf(nodes), losesDisk);
     run.requires(victims.length > 0, "too many nodes would lose their data", notApplicable);
     const outsider = cuts && this.machineOf(cuts);
     const stays =

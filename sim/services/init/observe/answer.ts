@@ -37,7 +37,7 @@ export const lastName = (path: string): string => path.replace(/.*\./, "");
  * Returns the response text with quotes unescaped and stack traces removed, so function names are not
  * mistaken for fields.
  */
-export const plain = ({ text }: ObservedResponse): string =>
+export const unescapedText = ({ text }: ObservedResponse): string =>
   text.replaceAll(/\\+"|&quot;|&#39;/g, '"').replaceAll(/(?:\\n|\n|<br>)(?: |&nbsp;)+at [^"\n]*/g, "");
 export const mentions = (response: ObservedResponse, path: string): boolean =>
   new RegExp(
@@ -45,7 +45,7 @@ export const mentions = (response: ObservedResponse, path: string): boolean =>
       .split(/[\W_]|(?=[A-Z])/)
       .join("[ _]?")}\\b`,
     "i",
-  ).test(plain(response));
+  ).test(unescapedText(response));
 const camelCase = (words: string): string =>
   words
     .replace(/^./, (first) => first.toLowerCase())
@@ -54,13 +54,13 @@ const camelCase = (words: string): string =>
 /** Returns the names of the fields that an error response reports as missing or invalid. */
 export const complaintsIn = (response: ObservedResponse): string[] =>
   (isAboutBody(response) ? COMPLAINTS : [])
-    .flatMap((pattern) => [...plain(response).matchAll(pattern)])
+    .flatMap((pattern) => [...unescapedText(response).matchAll(pattern)])
     .map(([, one, path = one ?? ""]) => camelCase(path.replace(/^body\./, "")))
     .filter((path) => !/^(?:body|value|params|query)\b/.test(path));
 
 /** Returns each list of allowed values in an error response, as a shape such as `a|b|c`. */
 export const choicesIn = (response: ObservedResponse): (string | undefined)[] =>
-  [...plain(response).matchAll(CHOICES)].map(([, list = ""]) =>
+  [...unescapedText(response).matchAll(CHOICES)].map(([, list = ""]) =>
     list
       .replace(/",".*/, "")
       .match(/[\w-]+/g)

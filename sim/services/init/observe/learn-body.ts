@@ -23,7 +23,7 @@ import {
   lastName,
   mayBeInvalid,
   mentions,
-  plain,
+  unescapedText,
 } from "./answer.ts";
 import { PROBE } from "./body-reads.ts";
 import { PASSWORD, schemaAt, shapeOf as wholeShapeOf } from "./schema-shape.ts";
@@ -133,7 +133,7 @@ export function shapeOf(schema: unknown): Shape {
 /**
  * Returns the response text without numbers and generated strings, so that error messages can be compared.
  */
-const saidIn = ({ answer }: Attempt): string => plain(answer).replaceAll(/\d+|\b[a-z]{8}\b/g, "");
+const saidIn = ({ answer }: Attempt): string => unescapedText(answer).replaceAll(/\d+|\b[a-z]{8}\b/g, "");
 
 type SendBody = (shape: Shape) => Promise<ObservedResponse>;
 

@@ -8,7 +8,7 @@ import { areModulesOf, createChangeTest } from "./function-ids.ts";
 import { type UseWatch, watchCode } from "./watch-code.ts";
 
 /** Runs `work`, and returns its result with the ids of the code that its runs executed. */
-export async function withItsCode<T>(work: () => Promise<T>): Promise<{ found: T; code: string[] }> {
+export async function trackExecutedCode<T>(work: () => Promise<T>): Promise<{ found: T; code: string[] }> {
   const runs: (readonly [CodeUse, UseWatch])[] = [];
   function begin(): UseWatch {
     const use = new CodeUse(() => true);

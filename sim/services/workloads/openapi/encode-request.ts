@@ -8,7 +8,7 @@ import {
   encodeForm,
   encodeMultipart,
   type FormPart,
-  plain,
+  textOrJson,
   withQuery,
 } from "../encode-request.ts";
 import type { EncodedRequest } from "../send-request.ts";
@@ -34,7 +34,7 @@ const RESERVED = /%(?:3A|2F|3F|40|24|2C|3B)/g;
 const ACCEPT = { accept: DEFAULT_ACCEPT };
 
 const itemsOf = (value: unknown): string[] =>
-  (isObject(value) ? Object.entries(value) : [value]).flat().map(plain);
+  (isObject(value) ? Object.entries(value) : [value]).flat().map(textOrJson);
 const parameterOf = ({ parameters }: Route, place: string, name: string): Fields =>
   fieldsOf(parameters.find((each) => each["in"] === place && each["name"] === name));
 
@@ -45,7 +45,7 @@ function inline(value: unknown, parameter: Fields, escape: (text: string) => str
   const isExploded = explode === true;
   const hasPairs = isExploded && isObject(value);
   const items = hasPairs
-    ? Object.entries(value).map(([key, each]) => `${escape(key)}=${escape(plain(each))}`)
+    ? Object.entries(value).map(([key, each]) => `${escape(key)}=${escape(textOrJson(each))}`)
     : itemsOf(value).map(escape);
   let prefix = style === "label" ? "." : "";
   if (style === "matrix") prefix = hasPairs ? ";" : `;${textOf(name)}=`;
@@ -53,7 +53,7 @@ function inline(value: unknown, parameter: Fields, escape: (text: string) => str
 }
 
 const contentOf = (content: unknown, value: unknown): string =>
-  JSON_TYPE.test(Object.keys(fieldsOf(content))[0] ?? "*/*") ? JSON.stringify(value) : plain(value);
+  JSON_TYPE.test(Object.keys(fieldsOf(content))[0] ?? "*/*") ? JSON.stringify(value) : textOrJson(value);
 
 /** Builds the request's path, without the query string. */
 export function pathOf(route: Route, input: Input): string {
@@ -95,9 +95,10 @@ function pairsOf(name: string, value: unknown, encoding: Fields): string[][] {
   if (content !== undefined) return [[name, contentOf(content, value)]];
   if (!hasStyle(encoding) && JSON_TYPE.test(textOf(contentType))) return [[name, JSON.stringify(value)]];
   if (style === "deepObject") return bracketed(name, value);
-  if (explode !== true) return [[name, itemsOf(value).join(plain(DELIMITERS[plain(style)] ?? ","))]];
+  if (explode !== true)
+    return [[name, itemsOf(value).join(textOrJson(DELIMITERS[textOrJson(style)] ?? ","))]];
   return isObject(value)
-    ? Object.entries(mapFields(value, plain))
+    ? Object.entries(mapFields(value, textOrJson))
     : itemsOf(value).map((item) => [name, item]);
 }
 
@@ -116,7 +117,7 @@ function formOf(fields: unknown, encodingOf: (name: string) => Fields): string {
 }
 
 function bracketed(name: string, value: unknown): string[][] {
-  if (typeof value !== "object" || value === null) return [[name, plain(value)]];
+  if (typeof value !== "object" || value === null) return [[name, textOrJson(value)]];
   return Object.entries(value).flatMap(([key, each]) => bracketed(`${name}[${key}]`, each));
 }
 
@@ -153,7 +154,7 @@ function bodyOf(body: NonNullable<Route["body"]>, value: unknown): [type: string
   const encodingOf = (name: string): Fields => fieldsOf(fieldsOf(encoding)[name]);
   if (JSON_TYPE.test(type)) return [type, exactJson(value, schema)];
   if (type.includes("urlencoded")) return [type, formOf(value, encodingOf)];
-  if (!type.startsWith("multipart/form-data")) return [type, plain(value)];
+  if (!type.startsWith("multipart/form-data")) return [type, textOrJson(value)];
   const parts = Object.entries(fieldsOf(value)).flatMap(([name, field]) => {
     const own = partsOf(schema)
       .flatMap(({ properties }) => partsOf(fieldsOf(properties)[name]))
@@ -177,7 +178,7 @@ function formParts(
     const { example, schema, required } = fieldsOf(header);
     const { const: only, enum: words, default: usual } = fieldsOf(schema);
     const text = example ?? only ?? listOf(words)[0] ?? usual ?? (required === true ? "1" : undefined);
-    return text === undefined || /^content-type$/i.test(key) ? [] : `${key}: ${plain(text)}`;
+    return text === undefined || /^content-type$/i.test(key) ? [] : `${key}: ${textOrJson(text)}`;
   });
   const stated = textOf(
     encoding["contentType"] ?? schemas.map((each) => each["contentMediaType"]).find(Boolean),
@@ -191,7 +192,7 @@ function formParts(
       ...(isFile && { filename: `file.${textOf(EXTENSIONS[subtype]) || subtype}` }),
       type,
       headers,
-      content: JSON_TYPE.test(type) ? JSON.stringify(each) : plain(each),
+      content: JSON_TYPE.test(type) ? JSON.stringify(each) : textOrJson(each),
     };
   });
 }

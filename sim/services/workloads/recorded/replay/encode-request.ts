@@ -6,7 +6,7 @@ import {
   encodeMultipart,
   type FormPart,
   pairsOf,
-  plain,
+  textOrJson,
   withQuery,
 } from "../../encode-request.ts";
 import { type Fields, fieldsOf, textOf } from "../../openapi/json.ts";
@@ -23,7 +23,7 @@ const FILE_CONTENTS: Fields = { pdf: "%PDF-1.4\n%%EOF\n", json: "{}" };
 export function encoded(request: HttpRequest): Omit<EncodedRequest, "method"> {
   const { path, query, headers, encoding } = request;
   const named = Object.entries(headers).map(
-    ([name, value]) => [name, plain(value).replace(/^(\w+ )(?=\1)/, "")] as const,
+    ([name, value]) => [name, textOrJson(value).replace(/^(\w+ )(?=\1)/, "")] as const,
   );
   const origin = textOf(headers["origin"]);
   return {
@@ -47,13 +47,13 @@ function bodyOf({ headers, encoding, body }: HttpRequest): EncodedRequest["body"
   if (encoding === "json") return JSON.stringify(body);
   return textOf(headers["content-type"]).startsWith("image/")
     ? new Uint8Array(Buffer.from(PNG, "base64"))
-    : plain(body);
+    : textOrJson(body);
 }
 
 /** Builds a multipart section. File uploads get dummy content. */
 function partOf([name, value]: [string, unknown]): FormPart {
   const filename = fieldsOf(value)["$file"];
-  if (typeof filename !== "string") return { name, content: plain(value) };
+  if (typeof filename !== "string") return { name, content: textOrJson(value) };
   const extension = filename.replace(/^.*\./, "");
   if (/^(?:png|jpe?g|gif|webp)$/.test(extension))
     return { name, filename: "file.png", type: "image/png", content: Buffer.from(PNG, "base64") };
