@@ -1,7 +1,7 @@
 /** Runs in which one client performs one operation, which may take minutes of virtual time. */
 import { expect } from "vitest";
 import type { Data } from "../../sim/engine/contract/history.ts";
-import type { Plan, Rule } from "../../sim/engine/contract/plan.ts";
+import type { Plan, SimulatorRule } from "../../sim/engine/contract/plan.ts";
 import { optionsFor, planOf } from "../../sim/engine/registry/registry.ts";
 import { loadServices } from "../../sim/services/machine-file/bind-services.ts";
 import { runTwice, type Twice } from "../../sim/engine/trace/determinism.ts";
@@ -14,7 +14,7 @@ export interface LongCall {
   readonly seed?: number;
   readonly faults?: readonly object[];
   /** A simulation rule to remove from the plan, to imitate a plan that was saved before the rule existed. */
-  readonly without?: Rule;
+  readonly without?: SimulatorRule;
 }
 
 /** Runs a plan with one operation twice. The operation begins at 100 ms. */

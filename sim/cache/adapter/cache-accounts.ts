@@ -4,7 +4,11 @@ import type { ServerCounts } from "../../../src/server/host.ts";
 import { createConfiguredPlacement } from "../../../src/replication/membership/placement.ts";
 import { namedKeyOf } from "../../../src/base/key-names.ts";
 import type { Gauge, Tally } from "../../engine/contract/counter-log.ts";
-import { type Operation, readsInsteadOfComparing, REFUSED } from "../../engine/contract/history.ts";
+import {
+  type Operation,
+  readsInsteadOfComparing,
+  NOT_SUPPORTED_ERROR,
+} from "../../engine/contract/history.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { MachineTimers } from "../../engine/world/clocks/machine-clock.ts";
 import type { Holdings } from "../monitors/holdings.ts";
@@ -72,7 +76,7 @@ function hasWritten(write: Operation): boolean {
 }
 
 function failedToWrite(write: Operation): boolean {
-  return !isRead(write) && isFailure(write) && write.error !== REFUSED;
+  return !isRead(write) && isFailure(write) && write.error !== NOT_SUPPORTED_ERROR;
 }
 
 export function talliesOf(cache: Cache): Tally[] {

@@ -8,7 +8,7 @@ import { createSystemClock } from "@phyxius/clock";
 import { main } from "../../../src/command/main.ts";
 import { type FurtherOptions, startNode } from "../../../src/command/start-node.ts";
 import type { Cache } from "../../../src/index.ts";
-import { REFUSED } from "../../engine/contract/history.ts";
+import { NOT_SUPPORTED_ERROR } from "../../engine/contract/history.ts";
 import { mistakeNote, stateName } from "../../engine/contract/system-note.ts";
 import type { OperationAnswer } from "../../engine/contract/workload.ts";
 import {
@@ -104,7 +104,7 @@ async function answerTo(
 ): Promise<OperationAnswer> {
   const isApiOperation = request.kind === "call";
   if (cache === null || isRedisOperation(request.f) || (isApiOperation && refusesApiOperations === null))
-    return { result: "fail", error: REFUSED };
+    return { result: "fail", error: NOT_SUPPORTED_ERROR };
   const clock = createSystemClock();
   const { loader } = request;
   // The loader's callbacks cannot cross the process boundary, so replace them with stubs.

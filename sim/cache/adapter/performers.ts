@@ -7,7 +7,7 @@ import { ms } from "@phyxius/clock";
 import type { Cache, Policy } from "../../../src/index.ts";
 import type { SnapshotFiles } from "../../../src/storage/wal/snapshot-file.ts";
 import { firstFaultUs } from "../../engine/run/first-fault.ts";
-import { REFUSED } from "../../engine/contract/history.ts";
+import { NOT_SUPPORTED_ERROR } from "../../engine/contract/history.ts";
 import { membersAtFirst } from "../../engine/contract/members.ts";
 import { checksAccounting, type Plan } from "../../engine/contract/plan.ts";
 import type { SystemNode } from "../../engine/contract/system-node.ts";
@@ -146,8 +146,11 @@ export function createPerformers(
       const asked = request as CacheRequest;
       if (asked.kind !== "call") return others(asked);
       if (isRedisOperation(asked.f))
-        return canSend(asked.f) ? others(asked) : Promise.resolve({ result: "fail", error: REFUSED });
-      if (readsMovedKey(plan, asked.f)) return Promise.resolve({ result: "fail", error: REFUSED });
+        return canSend(asked.f)
+          ? others(asked)
+          : Promise.resolve({ result: "fail", error: NOT_SUPPORTED_ERROR });
+      if (readsMovedKey(plan, asked.f))
+        return Promise.resolve({ result: "fail", error: NOT_SUPPORTED_ERROR });
       return isUndisturbed && !haveAllStarted() ? callAfterStart(asked) : apiCall(asked);
     };
   };

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { DETOURS, type Policy, PROBES } from "../../../src/index.ts";
 import { aFunction, shapeProblem, smallName } from "../../engine/contract/module-shape.ts";
-import { NEEDS } from "../../engine/contract/system.ts";
+import { PROGRESS_NEEDS } from "../../engine/contract/system.ts";
 
 /** Validates policy files at load time, because they may not have been type-checked. */
 const names = z.array(z.string().min(1).max(64)).max(100);
@@ -57,7 +57,7 @@ const policySchema = z.looseObject({
     changeMs: aFunction.optional(),
     clockBounds: aFunction.optional(),
     waitsForUndecidedChange: z.boolean().optional(),
-    needs: z.enum(NEEDS).optional(),
+    needs: z.enum(PROGRESS_NEEDS).optional(),
     failoverMs: z.number().min(0).optional(),
     lossMax: z.number().min(0).max(1).optional(),
   }),

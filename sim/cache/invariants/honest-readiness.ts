@@ -5,7 +5,7 @@
  */
 import { DEFAULT_TIMING } from "../../../src/index.ts";
 import { type Counterexample, defineInvariant } from "../../engine/check/counterexample.ts";
-import { type Operation, REFUSED } from "../../engine/contract/history.ts";
+import { type Operation, NOT_SUPPORTED_ERROR } from "../../engine/contract/history.ts";
 import type { RunRecord } from "../../engine/contract/invariant.ts";
 import { lastingMembers, membersAtLast } from "../../engine/contract/members.ts";
 import type { StatusSample } from "../../engine/contract/node-status.ts";
@@ -89,7 +89,7 @@ function boundUsOf({ plan }: RunRecord): number {
 function periodsIn(run: RunRecord, belongs: (operation: Operation) => boolean): Period[] {
   const boundUs = boundUsOf(run);
   const streaks = findStreaks(run.history, boundUs, (operation) =>
-    operation.error === REFUSED ? "ignored" : belongs(operation) ? "continues" : "ends",
+    operation.error === NOT_SUPPORTED_ERROR ? "ignored" : belongs(operation) ? "continues" : "ends",
   );
   return streaks.map((streak) => {
     const { first, last } = streak;

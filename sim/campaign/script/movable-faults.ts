@@ -2,7 +2,7 @@
  * Decides which of a scenario's faults may move to a script's calls, and whether the fault budget allows one
  * at its new time.
  */
-import { clusterOf, type Plan } from "../../engine/contract/plan.ts";
+import { faultyClusterOf, type Plan } from "../../engine/contract/plan.ts";
 import { withinLimits } from "../../engine/plan/draw/draw-plan-faults.ts";
 import type { FaultSpec } from "../../engine/plan/scenario/scenario-faults.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
@@ -21,7 +21,7 @@ const RECENT_MS = 60_000;
 
 const downBy = (fault: Fault, plan: Plan): string[] =>
   kindOfFault(fault)
-    .outages(fault, clusterOf(plan))
+    .outages(fault, faultyClusterOf(plan))
     .map(({ machine }) => machine);
 
 /**

@@ -1,5 +1,5 @@
 import { hasSucceeded } from "../../engine/check/untested.ts";
-import { REFUSED } from "../../engine/contract/history.ts";
+import { NOT_SUPPORTED_ERROR } from "../../engine/contract/history.ts";
 import type { Behaviour } from "../../engine/run/behaviour/behaviour.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { assertionFeature } from "./assertion-tally.ts";
@@ -44,8 +44,9 @@ export function withAnswers({ behaviour, record }: Pick<Outcome, "behaviour" | "
     const { f, kind, error } = operation;
     // Record that the policy does not support this operation. One rejection is enough, since others may fail
     // earlier, as on a crashed node.
-    if (f !== undefined && kind !== "call" && error === REFUSED) answers.add(`unsupported/${f}`);
-    if (f === undefined || error === REFUSED || record.plan.trials?.refusals?.[f] !== undefined) continue;
+    if (f !== undefined && kind !== "call" && error === NOT_SUPPORTED_ERROR) answers.add(`unsupported/${f}`);
+    if (f === undefined || error === NOT_SUPPORTED_ERROR || record.plan.trials?.refusals?.[f] !== undefined)
+      continue;
     answers.add(`asked/${f}`);
     if (hasSucceeded(operation)) answers.add(`answered/${f}`);
   }

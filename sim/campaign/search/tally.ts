@@ -1,4 +1,4 @@
-import { REFUSED } from "../../engine/contract/history.ts";
+import { NOT_SUPPORTED_ERROR } from "../../engine/contract/history.ts";
 import type { FaultCounts, RaceCounts } from "../trials/count-schemas.ts";
 import {
   mergeEvidence,
@@ -10,7 +10,7 @@ import type { Expectation } from "../../engine/check/measures/expectations.ts";
 import { untestedIn } from "../../engine/check/untested.ts";
 import { type Violation, warningsOf } from "../../engine/contract/invariant.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
-import { isQuiet } from "../../engine/contract/plan.ts";
+import { hasOnlyFinalReads } from "../../engine/contract/plan.ts";
 import {
   type BehaviourTally,
   mergeBehaviours,
@@ -219,7 +219,8 @@ export function tallyOutcome(
   const hasOutage =
     owed.some((each) => each.invariant === "operations-end" && shapeOf(each) === undefined) &&
     record.history.some(
-      ({ id, result, error }) => result !== "ok" && error !== REFUSED && record.progress?.demanded.has(id),
+      ({ id, result, error }) =>
+        result !== "ok" && error !== NOT_SUPPORTED_ERROR && record.progress?.demanded.has(id),
     );
   const warnings = [...warningsOf(record), ...(hasOutage ? [LASTING_OUTAGE] : [])].map(
     ({ invariant: name, summary }) => ({
@@ -236,7 +237,7 @@ export function tallyOutcome(
     violatingSeedCount: violations.length > 0 ? 1 : 0,
     operations: {
       ...statistics.operations,
-      ...(isQuiet(plan) && { quietRuns: 1 }),
+      ...(hasOnlyFinalReads(plan) && { quietRuns: 1 }),
       ...(plan.sampling !== undefined && { samplingFactors: plan.sampling.factor }),
       ...(plan.keySample !== undefined && {
         sampledKeys: plan.keySample.keys.length,

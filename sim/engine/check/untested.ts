@@ -1,5 +1,5 @@
 /** Detects a run that proves nothing: invariants hold trivially if no operation did any work. */
-import { type Operation, REFUSED, isPlanned } from "../contract/history.ts";
+import { type Operation, NOT_SUPPORTED_ERROR, isFromPlannedClient } from "../contract/history.ts";
 import type { RunRecord } from "../contract/invariant.ts";
 import { hasRule } from "../contract/plan.ts";
 import type { Blocked } from "../contract/tested.ts";
@@ -8,12 +8,7 @@ import { programTroubles } from "./invariants/program-troubles.ts";
 import { counted } from "./wording.ts";
 
 export type UntestedReason =
-  | "never-listened"
-  | "only-4xx"
-  | "no-success"
-  | "skipped"
-  | "policy-unused"
-  | Blocked["reason"];
+  "never-listened" | "only-4xx" | "no-success" | "skipped" | "policy-unused" | Blocked["reason"];
 
 export interface Untested {
   readonly reason: UntestedReason;
@@ -41,7 +36,9 @@ export function untestedIn(run: RunRecord): Untested | null {
   if (unreachable.some(({ kind }) => kind === "never-listened")) {
     return { reason: "never-listened", summary: `A service never came up${troubles()}` };
   }
-  const early = history.filter((each) => each.callUs < plan.phases.settleMs * 1000 && isPlanned(each));
+  const early = history.filter(
+    (each) => each.callUs < plan.phases.settleMs * 1000 && isFromPlannedClient(each),
+  );
   if (early.length > 0 && early.every(({ f = "" }) => standalone.includes(f))) {
     return {
       reason: "policy-unused",
@@ -51,7 +48,7 @@ export function untestedIn(run: RunRecord): Untested | null {
   if (run.leadership === "unseen" && hasRule(plan, "program-leaders"))
     return { reason: "skipped", summary: "No leader was found: check `leader` in the machine file" };
   if (history.length === 0) return { reason: "skipped", summary: "No operation was called" };
-  const isSkipped = ({ error }: Operation): boolean => error === REFUSED;
+  const isSkipped = ({ error }: Operation): boolean => error === NOT_SUPPORTED_ERROR;
   if ((early.length > 0 ? early : history).every(isSkipped)) {
     return {
       reason: "skipped",

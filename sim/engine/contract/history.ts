@@ -11,7 +11,7 @@ export type OperationKind = "get" | "set" | "delete" | "compareAndSet" | "touch"
 export type Data = null | boolean | number | string | readonly Data[] | { readonly [name: string]: Data };
 
 /** The kinds of operations that a policy may reject as unsupported. */
-export const REFUSABLE_KINDS: ReadonlySet<OperationKind> = new Set([
+export const OPTIONAL_OPERATION_KINDS: ReadonlySet<OperationKind> = new Set([
   "compareAndSet",
   "touch",
   "getOrLoad",
@@ -19,7 +19,7 @@ export const REFUSABLE_KINDS: ReadonlySet<OperationKind> = new Set([
 ]);
 
 /** The error of an operation that the policy does not support. It certainly did not happen. */
-export const REFUSED = "not-supported";
+export const NOT_SUPPORTED_ERROR = "not-supported";
 
 /** The name prefix of the extra clients that probe whether a quorum makes progress. Plans cannot use it. */
 export const PROGRESS_CLIENT = "progress:";
@@ -28,7 +28,7 @@ export const PROGRESS_CLIENT = "progress:";
  * Whether an operation was called by one of the plan's clients, rather than by a client of the progress
  * check.
  */
-export function isPlanned({ client }: { readonly client: string }): boolean {
+export function isFromPlannedClient({ client }: { readonly client: string }): boolean {
   return !client.startsWith(PROGRESS_CLIENT);
 }
 

@@ -32,7 +32,7 @@ export const PLAN_VERSION = 2;
 const millis = z.number().min(0).max(2_592_000_000);
 /** The largest value of a threshold. It is this high because some thresholds are byte counts. */
 export const THRESHOLD_MAX = 1_000_000_000;
-const thresholdCount = z.number().int().min(1).max(THRESHOLD_MAX);
+const thresholdSchema = z.number().int().min(1).max(THRESHOLD_MAX);
 const name = z
   .string()
   .regex(/^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/, "a name of letters, digits, '.', '_' or '-'");
@@ -122,7 +122,7 @@ const clientSchema = z.strictObject({
 });
 
 /** The protocol name for clients that call the system directly, as an embedding program does. */
-export const CALLS = "calls";
+export const DIRECT_CALLS = "calls";
 
 /**
  * Opt-in behaviours of the simulator, called rules. An older saved plan does not list newer rules, so it
@@ -182,9 +182,9 @@ const ruleSchema = z.enum([
   "waiting-clients",
 ]);
 
-export type Rule = z.infer<typeof ruleSchema>;
+export type SimulatorRule = z.infer<typeof ruleSchema>;
 
-export function hasRule({ rules }: Pick<Plan, "rules">, rule: Rule): boolean {
+export function hasRule({ rules }: Pick<Plan, "rules">, rule: SimulatorRule): boolean {
   return rules?.includes(rule) === true;
 }
 
@@ -394,7 +394,7 @@ export const planSchema = z.strictObject({
   /** Intervals and durations of the system, by its own names for them. Default: those of the system. */
   timing: z.record(z.string().min(1).max(64), millis).optional(),
   /** Thresholds of the system, by its own names for them. Default: those of the system. */
-  thresholds: z.record(z.string().min(1).max(64), thresholdCount).optional(),
+  thresholds: z.record(z.string().min(1).max(64), thresholdSchema).optional(),
   /** The drawn parameters of the policy. Those that `policy` itself sets take precedence. */
   parameters: z.record(z.string().min(1).max(64), z.int().min(0)).optional(),
   /**
@@ -459,7 +459,7 @@ export const planSchema = z.strictObject({
 });
 
 /** Returns the cluster settings that decide which data a fault destroys. */
-export function clusterOf({ cluster }: Pick<Plan, "cluster">): FaultyCluster {
+export function faultyClusterOf({ cluster }: Pick<Plan, "cluster">): FaultyCluster {
   return { machines: cluster.machines, durability: cluster.durability ?? "memory" };
 }
 
@@ -477,7 +477,7 @@ export function certainFaults({
 /**
  * Whether the plan has no client activity before `settleMs`, when the reads that check the final state begin.
  */
-export function isQuiet({
+export function hasOnlyFinalReads({
   operations,
   traffic,
   phases,
@@ -499,4 +499,4 @@ export type SavedFailure = z.infer<typeof failureSchema>;
 export type FailureOrigin = z.infer<typeof originOfFailureSchema>;
 export type FailureKind = NonNullable<SavedFailure["kind"]>;
 export type PlanOperation = z.infer<typeof planOperationSchema>;
-export { callName as callNameSchema, name as nameSchema, thresholdCount };
+export { callName as callNameSchema, name as nameSchema, thresholdSchema };

@@ -259,8 +259,8 @@ export type SubjectParameters = Readonly<Record<string, number>>;
  * What a policy or variant needs to make progress: one machine, a majority, the first replica of the key with
  * a majority, or all machines.
  */
-export const NEEDS = ["one", "majority", "primary", "all"] as const;
-export type Needs = (typeof NEEDS)[number];
+export const PROGRESS_NEEDS = ["one", "majority", "primary", "all"] as const;
+export type Needs = (typeof PROGRESS_NEEDS)[number];
 
 /**
  * The description and the guarantees of a subject, which is a replication policy or a variant of a system.

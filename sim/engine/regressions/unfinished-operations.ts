@@ -1,6 +1,6 @@
 /** Finds the operations of a saved counterexample that a later run has not completed. */
 import { hasSucceeded, usualEnds } from "../check/untested.ts";
-import { type Operation, REFUSED } from "../contract/history.ts";
+import { type Operation, NOT_SUPPORTED_ERROR } from "../contract/history.ts";
 import type { RunRecord } from "../contract/invariant.ts";
 import type { Plan, PlanOperation } from "../contract/plan.ts";
 import { groupBy } from "../kernel/collections.ts";
@@ -55,7 +55,7 @@ export function unfinishedOperations(plan: Plan, record: RunRecord): string[] {
     if (last === undefined) return isKnown || isSmall ? `${name} was never sent` : [];
     if (last.returnUs === Infinity) return `${name} had not returned when the plan ended`;
     if (last.result === "ok" || !isDecisive) return [];
-    if (saved === undefined && last.error === REFUSED) return [];
+    if (saved === undefined && last.error === NOT_SUPPORTED_ERROR) return [];
     // A failure during a fault is excused, because a fixed system may reject what the buggy one served. An
     // operation that a crash interrupted is not excused, because the system never got to decide.
     const isInterrupted = last.error === "crashed" || last.machine === "none";

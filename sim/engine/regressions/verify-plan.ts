@@ -4,7 +4,7 @@
  */
 import { untestedIn, usualEnds, workedIn } from "../check/untested.ts";
 import { counted } from "../check/wording.ts";
-import { type Operation, REFUSED } from "../contract/history.ts";
+import { type Operation, NOT_SUPPORTED_ERROR } from "../contract/history.ts";
 import { checksAccounting, type Plan } from "../contract/plan.ts";
 import { runsPrograms, type StepKind } from "../contract/program-steps.ts";
 import { without } from "../kernel/collections.ts";
@@ -205,7 +205,8 @@ class NearbySearch {
     const { record } = outcome;
     for (const kind of workedIn(record)) this.worked.add(kind);
     for (const each of record.history)
-      if (each.result === "ok" || each.error === REFUSED) this.succeededIds.add(plannedIdOf(each));
+      if (each.result === "ok" || each.error === NOT_SUPPORTED_ERROR)
+        this.succeededIds.add(plannedIdOf(each));
     if (hasFaults && !gapsIn(outcome).isUntested) this.hitting ??= plan;
     const failure = failures.find((each) => !this.runs.isOfOtherFinding(each));
     if (failure !== undefined)

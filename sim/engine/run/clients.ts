@@ -1,6 +1,6 @@
 import { operationCause } from "../kernel/cause.ts";
 import { type Kernel, type Scheduled, WORLD_LANE } from "../kernel/kernel.ts";
-import { REFUSED } from "../contract/history.ts";
+import { NOT_SUPPORTED_ERROR } from "../contract/history.ts";
 import { hasRule, type Plan, type PlanOperation } from "../contract/plan.ts";
 import type { Application, OperationAnswer, Workload } from "../contract/workload.ts";
 import type { SentOperation } from "../contract/host.ts";
@@ -205,7 +205,7 @@ export class Clients extends Calls {
     // may succeed only because the failed attempt still occupies the broken connection in a connection pool.
     const needsConfirming = followsFailure && hasRule(this.plan, "confirmed-recovery");
     const onResponse = ({ result, error }: OperationAnswer): void => {
-      const hasSucceeded = result === "ok" || error === REFUSED;
+      const hasSucceeded = result === "ok" || error === NOT_SUPPORTED_ERROR;
       const atUs = Math.max(kernel.nowUs, nextUs);
       if (hasSucceeded ? !needsConfirming : atUs >= untilUs) {
         this.demandedIds.add(planned.id);

@@ -5,7 +5,7 @@ import type { MachineEnd, RunRecord } from "../contract/invariant.ts";
 import { latestMembers, withMembers } from "../contract/members.ts";
 import { parseSubject } from "../contract/subject-text.ts";
 import { memoized } from "../kernel/collections.ts";
-import { type History, REFUSED } from "../contract/history.ts";
+import { type History, NOT_SUPPORTED_ERROR } from "../contract/history.ts";
 import type { Plan } from "../contract/plan.ts";
 import { wholeMicros } from "../world/quantities/quantity-text.ts";
 import type { Behaviour } from "./behaviour/behaviour.ts";
@@ -248,7 +248,7 @@ export function recoveryUs(history: History, { faults }: Plan): number | null {
   let lastGoodUs = -1;
   for (const { result, error, callUs, returnUs } of history) {
     // An operation that the policy does not support says nothing about recovery.
-    if (error === REFUSED) continue;
+    if (error === NOT_SUPPORTED_ERROR) continue;
     if (result === "ok") lastGoodUs = Math.max(lastGoodUs, callUs);
     else lastBadUs = Math.max(lastBadUs, returnUs);
   }

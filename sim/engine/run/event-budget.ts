@@ -11,7 +11,7 @@ import type { System } from "../contract/system.ts";
 import { type Kernel, RunawayError } from "../kernel/kernel.ts";
 import { planOperationCount } from "../plan/arrivals.ts";
 import { machinesByLane } from "../world/machines/lanes.ts";
-import { ARRIVALS } from "../world/network/transit.ts";
+import { ARRIVAL_LANE_OFFSET } from "../world/network/transit.ts";
 import type { BuiltWorld } from "../world/world.ts";
 import type { Clients } from "./clients.ts";
 import { countEach } from "../kernel/collections.ts";
@@ -87,7 +87,9 @@ class BusySample {
   noteEvent(): void {
     const { lane } = this.kernel;
     const machine = this.machineAt(lane) ?? "the clients";
-    this.events.push(lane >= ARRIVALS ? `arrivals at ${machine}` : `timers and callbacks of ${machine}`);
+    this.events.push(
+      lane >= ARRIVAL_LANE_OFFSET ? `arrivals at ${machine}` : `timers and callbacks of ${machine}`,
+    );
   }
 
   error(): RunawayError {

@@ -6,7 +6,7 @@
  * script, are counted as they happen, and the time at which they first exceed the budget is recorded.
  */
 import { hasOutsiders, type KnownMembers, latestMembers, movesMachines } from "../contract/members.ts";
-import { clusterOf, type Plan } from "../contract/plan.ts";
+import { faultyClusterOf, type Plan } from "../contract/plan.ts";
 import type { SubjectGuarantees } from "../contract/system.ts";
 import type { SystemNode } from "../contract/system-node.ts";
 import { minorityOf } from "../plan/scenario/scenario.ts";
@@ -56,7 +56,7 @@ export class FaultBudget {
   }
 
   victimsOf(fault: Fault): readonly string[] {
-    return kindOfFault(fault).forgets(fault, clusterOf(this.run.plan));
+    return kindOfFault(fault).forgets(fault, faultyClusterOf(this.run.plan));
   }
 
   /** Counts the machines as lacking their data, at least until `untilMs`. */

@@ -1,5 +1,5 @@
 import { membersAtFirst, movesMachines } from "../contract/members.ts";
-import { clusterOf } from "../contract/plan.ts";
+import { faultyClusterOf } from "../contract/plan.ts";
 import type { System } from "../contract/system.ts";
 import { type Fault, kindOfFault } from "../world/faults/index.ts";
 import type { BuiltWorld } from "../world/world.ts";
@@ -113,7 +113,7 @@ function createCrashGate(
   budget: FaultBudget,
 ): Pick<FaultGate, "take"> {
   const { forgettingMax } = plan;
-  const cluster = clusterOf(plan);
+  const cluster = faultyClusterOf(plan);
   if (forgettingMax === undefined) {
     // Without `forgettingMax`, the plan's faults were already spaced far enough apart when it was generated.
     // So check only what was unknown then: machines that have since discarded their own data.

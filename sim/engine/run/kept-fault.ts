@@ -2,7 +2,7 @@
  * Chooses one fault to leave active during the phase that checks whether the remaining quorum makes progress,
  * and the machines that this fault affects.
  */
-import { clusterOf, type Plan } from "../contract/plan.ts";
+import { faultyClusterOf, type Plan } from "../contract/plan.ts";
 import { parseSubject } from "../contract/subject-text.ts";
 import type { SubjectGuarantees, SubjectParameters } from "../contract/system.ts";
 import { createDraw } from "../kernel/draw.ts";
@@ -55,7 +55,7 @@ export function keptFaultOf(
 ): KeptFault | null {
   if (spareCount <= 0 || members.length === 0) return null;
   const shuffled = createDraw(plan.seed).shuffle("outsiders", members);
-  const cluster = clusterOf(plan);
+  const cluster = faultyClusterOf(plan);
 
   /** Picks up to `count` members from the named machines, or from all members if none is named. */
   function outsidersOf(named: readonly (string | undefined)[], count = 1): string[] {

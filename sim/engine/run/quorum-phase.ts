@@ -3,7 +3,7 @@
  * clients must make progress.
  */
 import { latestMembers, membersAtLast, movesMachines, withMembers } from "../contract/members.ts";
-import { clusterOf } from "../contract/plan.ts";
+import { faultyClusterOf } from "../contract/plan.ts";
 import { backgroundCause } from "../kernel/cause.ts";
 import { WORLD_LANE } from "../kernel/kernel.ts";
 import { type Fault, kindOfFault } from "../world/faults/index.ts";
@@ -40,7 +40,7 @@ export async function runQuorumPhase(
    */
   async function waitForAllMembers(): Promise<boolean> {
     if (system.tellsRecovery !== true) {
-      const cluster = clusterOf(plan);
+      const cluster = faultyClusterOf(plan);
       const hasOutages = plan.faults.some((each) => kindOfFault(each).outages(each, cluster).length > 0);
       return !hasOutages || serve(membersNow(), []);
     }

@@ -1,5 +1,5 @@
 import { clocksBeyondSkew } from "../plan/clock-band.ts";
-import { certainFaults, clusterOf, type Plan } from "../contract/plan.ts";
+import { certainFaults, faultyClusterOf, type Plan } from "../contract/plan.ts";
 import { minorityOf } from "../plan/scenario/scenario.ts";
 import { kindOfFault } from "../world/faults/index.ts";
 import type { FaultWindow, Outage } from "../world/faults/fault-kind.ts";
@@ -52,7 +52,7 @@ function isKept(atMs: number, { changes = [] }: Plan): boolean {
 }
 
 function forgetfulMachines(plan: Plan): ReadonlySet<string> {
-  const cluster = clusterOf(plan);
+  const cluster = faultyClusterOf(plan);
   return new Set(certainFaults(plan).flatMap((fault) => kindOfFault(fault).forgets(fault, cluster)));
 }
 
@@ -61,7 +61,7 @@ function forgetfulMachines(plan: Plan): ReadonlySet<string> {
  * delay catching up.
  */
 function outages(plan: Plan): Outage[] {
-  const cluster = clusterOf(plan);
+  const cluster = faultyClusterOf(plan);
   return certainFaults(plan).flatMap((fault) => {
     const kind = kindOfFault(fault);
     const { startMs, endMs } = fault;

@@ -12,7 +12,7 @@ import {
   receivedUsOf,
   workloadOperations,
 } from "../../engine/check/measures/workload-operations.ts";
-import { isPlanned } from "../../engine/contract/history.ts";
+import { isFromPlannedClient } from "../../engine/contract/history.ts";
 import { groupBy, sumOf } from "../../engine/kernel/collections.ts";
 import { realKeyCountOf, samplingFactorOf } from "../../engine/plan/sampling-factor.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
@@ -95,7 +95,7 @@ export function endingOf(outcome: Outcome, scenario: Scenario): RunTail {
 function cutOffUsOf({ record }: Outcome, { workload }: Scenario): number {
   if (workload.rate === undefined) return Infinity;
   const requests = (record.origin?.requests ?? record.history).filter(
-    (each) => isPlanned(each) && dueUsOf(each) < 1000 * record.plan.phases.settleMs,
+    (each) => isFromPlannedClient(each) && dueUsOf(each) < 1000 * record.plan.phases.settleMs,
   );
   // The history lists the overlapping operations of client c1 under c1+1, c1+2 and so on.
   const byClient = groupBy(requests, ({ client }) => client.replace(/\+\d+$/, ""));

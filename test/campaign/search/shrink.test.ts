@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { Invariant } from "../../../sim/engine/contract/invariant.ts";
-import { clusterOf, type Plan, type PlanOperation } from "../../../sim/engine/contract/plan.ts";
+import { faultyClusterOf, type Plan, type PlanOperation } from "../../../sim/engine/contract/plan.ts";
 import type { Operation } from "../../../sim/engine/contract/history.ts";
 import type { System } from "../../../sim/engine/contract/system.ts";
 import { fingerprintOf, fingerprintText } from "../../../sim/engine/shrink/signature.ts";
@@ -63,7 +63,7 @@ describe("the check that shrinking a failing test adds no new data loss", () => 
   test("rejects removing the disks that a crash relied on", () => {
     const journal: Plan = { ...one, cluster: { ...one.cluster, durability: "journal" } };
     const kept = withFaults(journal, [{ ...crash("n1", 100, 300), keepsDisk: true }]);
-    expect(clusterOf(kept).durability).toBe("journal");
+    expect(faultyClusterOf(kept).durability).toBe("journal");
     expect(isFair(kept, { ...kept, cluster: one.cluster })).toBe(false);
   });
 });

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { describe, expect } from "vitest";
 import { drawPlan } from "../../../sim/engine/plan/draw/draw-plan.ts";
 import { checkPlan } from "../../../sim/engine/plan/load/load-plan-check.ts";
-import { clusterOf, type Plan, planSchema } from "../../../sim/engine/contract/plan.ts";
+import { faultyClusterOf, type Plan, planSchema } from "../../../sim/engine/contract/plan.ts";
 import { checkScenario } from "../../../sim/engine/plan/scenario/scenario-check.ts";
 import { type Scenario, scenarioSchema } from "../../../sim/engine/plan/scenario/scenario.ts";
 import { type AnyFaultKind, faultKind } from "../../../sim/engine/world/faults/index.ts";
@@ -66,12 +66,12 @@ function draw(scenario: Scenario, seed: number): Plan {
 type Fault = Plan["faults"][number];
 
 function forgottenBy(plan: Plan, fault: Fault): readonly string[] {
-  return faultKind(fault.kind)?.forgets(fault, clusterOf(plan)) ?? [];
+  return faultKind(fault.kind)?.forgets(fault, faultyClusterOf(plan)) ?? [];
 }
 
 function stoppedBy(plan: Plan, fault: Fault): readonly string[] {
   return (faultKind(fault.kind) as AnyFaultKind)
-    .outages(fault, clusterOf(plan))
+    .outages(fault, faultyClusterOf(plan))
     .map(({ machine }) => machine);
 }
 

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { cacheSystem } from "../../../sim/cache/cache.ts";
 import { testedLines } from "../../../sim/campaign/report/campaign/tested-lines.ts";
 import type { DocumentRow } from "../../../sim/campaign/search/document/document.ts";
-import { isQuiet } from "../../../sim/engine/contract/plan.ts";
+import { hasOnlyFinalReads } from "../../../sim/engine/contract/plan.ts";
 import type { SubjectGuarantees } from "../../../sim/engine/contract/system.ts";
 import { createDraw } from "../../../sim/engine/kernel/draw.ts";
 import { drawActions, drawSteps, stepsFor } from "../../../sim/engine/plan/draw/draw-sequence.ts";
@@ -77,7 +77,7 @@ test("after the last term one node stays cut off, except in a plan that was save
 
 test("a plan whose sequence sends all its operations does not count as a run without requests", () => {
   const plan = { ...planOf("protocol-pairs", 1), operations: [] };
-  expect([isQuiet(plan), isQuiet({ ...plan, faults: [] })]).toEqual([false, true]);
+  expect([hasOnlyFinalReads(plan), hasOnlyFinalReads({ ...plan, faults: [] })]).toEqual([false, true]);
 });
 
 test("the report counts the pairs against their list, and gives the reason for each that is left", () => {

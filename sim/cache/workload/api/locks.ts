@@ -1,6 +1,6 @@
 /** API operations that test the cache's distributed locks. */
 import { ms } from "@phyxius/clock";
-import { type Data, REFUSED } from "../../../engine/contract/history.ts";
+import { type Data, NOT_SUPPORTED_ERROR } from "../../../engine/contract/history.ts";
 import { IndeterminateError, type Lock, UnavailableError } from "../../../../src/index.ts";
 import {
   ANSWER_MS,
@@ -66,7 +66,7 @@ export async function lock(apiCall: ApiCall): Promise<Data> {
   const { value: lock, error } = await endOf(take(apiCall, shift.ttlMs, askMs));
   // A caller with a finite `askMs` ignores a failure to get the lock, unless locks are unsupported. Ignoring
   // that error would make the run appear to have tested locks.
-  const isUnsupported = isFailure(error) && error.code === REFUSED;
+  const isUnsupported = isFailure(error) && error.code === NOT_SUPPORTED_ERROR;
   if (error !== null && (askMs === Infinity || isUnsupported)) throw error;
   if (error !== null) failKnown(error);
   if (lock === undefined) return null;

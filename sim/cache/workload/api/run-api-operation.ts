@@ -5,7 +5,7 @@
  */
 import type { Clock } from "@phyxius/clock";
 import { type Cache, IndeterminateError, LoadError } from "../../../../src/index.ts";
-import { type Data, REFUSED } from "../../../engine/contract/history.ts";
+import { type Data, NOT_SUPPORTED_ERROR } from "../../../engine/contract/history.ts";
 import type { OperationAnswer } from "../../../engine/contract/workload.ts";
 import { MODEL_DEADLINE_MS } from "../../../engine/plan/scenario/scenario-workload.ts";
 import type { EdgeInput, CacheRequest } from "../cache-input.ts";
@@ -95,8 +95,8 @@ export async function runApiOperation(
     await fuzzEntry().edge(id, check);
     return { result: "ok", output: null, error: null };
   }
-  if (!facts.isRegular && !WITHOUT_PROMISES.has(f)) return { result: "fail", error: REFUSED };
-  if (f === "model" && !suitsModel(facts, deadlineMs)) return { result: "fail", error: REFUSED };
+  if (!facts.isRegular && !WITHOUT_PROMISES.has(f)) return { result: "fail", error: NOT_SUPPORTED_ERROR };
+  if (f === "model" && !suitsModel(facts, deadlineMs)) return { result: "fail", error: NOT_SUPPORTED_ERROR };
   const untilMs = clock.now().monoMs + deadlineMs;
   const left = () => {
     const leftMs = Math.floor(untilMs - clock.now().monoMs);
@@ -113,7 +113,7 @@ export async function runApiOperation(
   } catch (error) {
     // In a fault-free run, an unexpected `LoadError` is a bug.
     if (!isFailure(error) || (facts.isUndisturbed && error instanceof LoadError)) throw error;
-    const isRefused = error.code === REFUSED;
+    const isRefused = error.code === NOT_SUPPORTED_ERROR;
     // Do not treat a failure in the second half of the deadline as a bug, since it may only mean that the run
     // is slow. A scenario's `expect` field can check for slowness.
     const hasTimeLeft = 2 * (untilMs - clock.now().monoMs) > deadlineMs;

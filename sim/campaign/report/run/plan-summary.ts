@@ -3,7 +3,7 @@ import { clocksBeyondSkew } from "../../../engine/plan/clock-band.ts";
 import { scenarioOfTrials, TRIAL_SCENARIOS } from "../../trials/trials.ts";
 import type { RunRecord } from "../../../engine/contract/invariant.ts";
 import { changeOf, nameOf, membersAtFirst } from "../../../engine/contract/members.ts";
-import { CALLS, isQuiet, type Plan } from "../../../engine/contract/plan.ts";
+import { DIRECT_CALLS, hasOnlyFinalReads, type Plan } from "../../../engine/contract/plan.ts";
 import { runsPrograms } from "../../../engine/contract/program-steps.ts";
 import { parseSubject } from "../../../engine/contract/subject-text.ts";
 import { runName } from "../../../engine/contract/subject.ts";
@@ -46,7 +46,7 @@ type Facts = readonly (readonly [name: string, phrases: readonly string[]])[];
  * @param ran a run of the plan, which shows when the phases actually ended and which fault stayed active
  */
 export function renderPlan(plan: Plan, page: Page, ran?: PlanAndProgress): string[] {
-  const { clients, network, protocol = CALLS } = plan;
+  const { clients, network, protocol = DIRECT_CALLS } = plan;
   const choiceCount = Object.keys(plan.choices ?? {}).length;
   const facts: Facts = [
     ...(runsPrograms(plan) ? programFacts(plan) : clusterFacts(plan)),
@@ -65,8 +65,10 @@ export function renderPlan(plan: Plan, page: Page, ran?: PlanAndProgress): strin
         ...(plan.keySample === undefined
           ? []
           : [`${count(plan.keySample.keys.length)} of ${count(plan.keySample.of)} keys are checked;`]),
-        ...(protocol === CALLS ? [] : [`clients speak ${visible(protocol)} to a server on their machine;`]),
-        ...(isQuiet(plan)
+        ...(protocol === DIRECT_CALLS
+          ? []
+          : [`clients speak ${visible(protocol)} to a server on their machine;`]),
+        ...(hasOnlyFinalReads(plan)
           ? [
               `no client sends requests before ${plan.progress?.keepMs === undefined ? "the final reads" : "the faults end"};`,
             ]

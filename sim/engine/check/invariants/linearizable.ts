@@ -6,7 +6,7 @@ import { breakTies } from "../register/break-ties.ts";
 import { findRegisterConflict, type MissMode } from "../register/register-check.ts";
 import type { RegisterOperation } from "../register/register-operation.ts";
 import type { MissConflict } from "../register/register-misses.ts";
-import { isForward } from "../register/register-zones.ts";
+import { hasForwardZone } from "../register/register-zones.ts";
 import type { Cluster, RegisterConflict } from "../register/cluster.ts";
 import { touchesOfNothing } from "../register/touches-of-nothing.ts";
 import { time } from "../../text/time-text.ts";
@@ -156,7 +156,7 @@ function describeRemoval(source: Operation): string {
  */
 function describeZone(cluster: Cluster): string {
   const { write, earliestEnd, earliestEndUs, latestCall, latestCallUs } = cluster;
-  if (isForward(cluster)) {
+  if (hasForwardZone(cluster)) {
     return (
       `The key would have to hold ${span(cluster)}: from the end of ${named(earliestEnd)} ` +
       `to the call of ${named(latestCall)}.`

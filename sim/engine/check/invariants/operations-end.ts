@@ -1,6 +1,11 @@
 import { countOperations } from "../decisive-reads.ts";
 import { CLIENT_PATIENCE_MS } from "../../run/calls.ts";
-import { isPlanned, type Operation, REFUSABLE_KINDS, REFUSED } from "../../contract/history.ts";
+import {
+  isFromPlannedClient,
+  type Operation,
+  OPTIONAL_OPERATION_KINDS,
+  NOT_SUPPORTED_ERROR,
+} from "../../contract/history.ts";
 import type { Invariant, RunRecord } from "../../contract/invariant.ts";
 import { latestMembers } from "../../contract/members.ts";
 import { isGivenUp } from "../answered.ts";
@@ -116,12 +121,14 @@ function failureOf(operation: Operation, ownTimeUs: (untilUs: number) => number)
 function shortfallOf(operation: Operation, run: RunRecord): string | null {
   const { kind, result, error } = operation;
   // A policy may reject an operation that it does not support.
-  const isRefused = error === REFUSED && REFUSABLE_KINDS.has(kind);
+  const isRefused = error === NOT_SUPPORTED_ERROR && OPTIONAL_OPERATION_KINDS.has(kind);
   if (result === "ok" || isRefused || !isDemanded(operation, run)) return null;
   // A standby machine is not ready and rejects requests, so a failure there is not a violation.
   if (result === "fail" && latestMembers(run.machines)?.standbys?.includes(operation.machine) === true)
     return null;
-  const since = isPlanned(operation) ? "after the system should have recovered" : "in a healed quorum";
+  const since = isFromPlannedClient(operation)
+    ? "after the system should have recovered"
+    : "in a healed quorum";
   const reason = error === null || error === result ? "" : ` (${error})`;
   return `${result === "fail" ? "failed" : "indeterminate"}${reason} ${since}`;
 }
@@ -181,7 +188,7 @@ function describe(kind: string, operations: readonly Operation[], run: RunRecord
     ...certificate,
     // Set a distinct `cause`, so that shrinking cannot replace this failure by an unrelated operation that
     // got no response.
-    ...(!isPlanned(first) &&
+    ...(!isFromPlannedClient(first) &&
       isDemanded(first, run) && { cause: `no ${first.f ?? first.kind} succeeds in a healed quorum` }),
     notes: [...attemptNotes(first, run), ...certificate.notes],
   };
@@ -203,7 +210,7 @@ function attemptNotes(last: Operation, { history, progress }: RunRecord): string
   const isFlapping = attempts.some(({ result }) => result === "ok");
   return [
     ...(attempts.length > 1 ? [`${isFlapping ? "No two in a row" : "None"} of ${tried} succeeded.`] : []),
-    ...(isPlanned(last)
+    ...(isFromPlannedClient(last)
       ? []
       : [`The system under test guarantees progress with ${listed(quorum)}${others}.`]),
   ];

@@ -1,4 +1,4 @@
-import { type History, type Operation, REFUSED } from "../../contract/history.ts";
+import { type History, type Operation, NOT_SUPPORTED_ERROR } from "../../contract/history.ts";
 import type { Outcome } from "../../run/outcome.ts";
 import { byKey } from "../by-key.ts";
 import { staleReads } from "../register/register-staleness.ts";
@@ -22,7 +22,7 @@ import { kindOfFault } from "../../world/faults/index.ts";
  */
 function attemptsOf({ record }: Outcome): History {
   return workloadOperations(record)
-    .filter(({ error }) => error !== REFUSED)
+    .filter(({ error }) => error !== NOT_SUPPORTED_ERROR)
     .sort((a, b) => dueUsOf(a) - dueUsOf(b));
 }
 

@@ -1,4 +1,4 @@
-import { type Operation, isPlanned, REFUSED } from "../../contract/history.ts";
+import { type Operation, isFromPlannedClient, NOT_SUPPORTED_ERROR } from "../../contract/history.ts";
 import type { RunRecord } from "../../contract/invariant.ts";
 
 /**
@@ -21,7 +21,9 @@ export function systemOperations({ history, plan }: RunRecord): readonly Operati
 export function inWindow<Each extends Operation>(history: readonly Each[], plan: RunRecord["plan"]): Each[] {
   const settleUs = Math.round(plan.phases.settleMs * 1000);
   const fromUs = Math.round((plan.measuredFromMs ?? 0) * 1000);
-  return history.filter((each) => dueUsOf(each) >= fromUs && dueUsOf(each) < settleUs && isPlanned(each));
+  return history.filter(
+    (each) => dueUsOf(each) >= fromUs && dueUsOf(each) < settleUs && isFromPlannedClient(each),
+  );
 }
 
 /**
@@ -70,6 +72,6 @@ export function isAnswered(operation: Operation): boolean {
 
 /** The names of the workload's operations that the policy rejected as unsupported. */
 export function unsupportedOperations(record: RunRecord): string[] {
-  const rejected = systemOperations(record).filter(({ error }) => error === REFUSED);
+  const rejected = systemOperations(record).filter(({ error }) => error === NOT_SUPPORTED_ERROR);
   return [...new Set(rejected.map(({ f, kind }) => f ?? kind))].sort();
 }

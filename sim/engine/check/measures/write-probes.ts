@@ -12,7 +12,7 @@
  * see whether it had the write. The overwrite must itself survive. If it has no probe, because it is a delete
  * or was not sampled, it gets a witness: a probe that is not counted.
  */
-import { type Operation, REFUSED } from "../../contract/history.ts";
+import { type Operation, NOT_SUPPORTED_ERROR } from "../../contract/history.ts";
 import { membersAtLast } from "../../contract/members.ts";
 import { CLIENTS_MAX, type Plan, type PlanOperation } from "../../contract/plan.ts";
 import type { System } from "../../contract/system.ts";
@@ -46,7 +46,7 @@ export function probedPlan(outcome: Outcome, system: System): Plan | null {
   const planned = new Map(plan.operations.map((each) => [each.id, each]));
   const plannedOf = (operation: Operation): PlanOperation => planned.get(operation.id) ?? asDrawn(operation);
   const attempts = systemOperations(record).filter(
-    ({ id, error }) => (given.traffic !== undefined || planned.has(id)) && error !== REFUSED,
+    ({ id, error }) => (given.traffic !== undefined || planned.has(id)) && error !== NOT_SUPPORTED_ERROR,
   );
   const writeOf = (operation: Operation): OperationChoice | null =>
     durabilityProbe.write(plannedOf(operation));

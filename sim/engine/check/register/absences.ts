@@ -1,7 +1,7 @@
 import type { Operation } from "../../contract/history.ts";
 import { expiryOf, mayExpire } from "../operation-times.ts";
 import type { RegisterOperation } from "./register-operation.ts";
-import { isForward } from "./register-zones.ts";
+import { hasForwardZone } from "./register-zones.ts";
 import type { Cluster } from "./cluster.ts";
 import { runningBest } from "./running-best.ts";
 import { countBelow } from "./sorted-search.ts";
@@ -71,8 +71,8 @@ export function createAbsences(clusters: readonly Cluster[], allowanceUs: number
   );
 
   function replacementOf(cluster: Cluster): Cluster | null {
-    const fromUs = isForward(cluster) ? cluster.earliestEndUs : zones.beginOrSame(cluster.earliestEndUs);
-    const zone = zones.firstFrom(isForward(cluster) ? cluster.latestCallUs : fromUs);
+    const fromUs = hasForwardZone(cluster) ? cluster.earliestEndUs : zones.beginOrSame(cluster.earliestEndUs);
+    const zone = zones.firstFrom(hasForwardZone(cluster) ? cluster.latestCallUs : fromUs);
     const blip = firstToEnd.below(-fromUs);
     if (zone === null || blip === null) return zone ?? blip;
     return blip.earliestEndUs < zone.earliestEndUs ? blip : zone;
@@ -125,7 +125,7 @@ interface ForwardZones {
 }
 
 function layForwardZones(clusters: readonly Cluster[]): ForwardZones {
-  const all = clusters.filter(isForward).sort((a, b) => a.earliestEndUs - b.earliestEndUs);
+  const all = clusters.filter(hasForwardZone).sort((a, b) => a.earliestEndUs - b.earliestEndUs);
   const beginnings = all.map(({ earliestEndUs }) => earliestEndUs);
 
   function around(us: number): Cluster | null {
@@ -152,7 +152,7 @@ function sortBackwardZones(clusters: readonly Cluster[], zones: ForwardZones, al
   const sources: AbsenceSource[] = [];
   const blips: Cluster[] = [];
   for (const cluster of clusters) {
-    if (isForward(cluster)) continue;
+    if (hasForwardZone(cluster)) continue;
     const { write, latestCallUs, earliestEndUs } = cluster;
     const expiry = expiryOf(lastOf(cluster), allowanceUs);
     const isDelete = write.kind === "delete";

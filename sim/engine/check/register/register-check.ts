@@ -1,5 +1,5 @@
 import { findMissConflict, type MissConflict } from "./register-misses.ts";
-import { findZoneConflict, gatherClusters, loneCluster } from "./register-zones.ts";
+import { findZoneConflict, gatherClusters, clusterOfWrite } from "./register-zones.ts";
 import type { RegisterConflict } from "./cluster.ts";
 import type { RegisterOperation } from "./register-operation.ts";
 
@@ -29,7 +29,7 @@ export function findRegisterConflict(
   if ("condition" in register) return register;
 
   // Model each miss as its own write of "absent", which represents the eviction.
-  const evictions = mode === "evictable" ? register.misses.map(loneCluster) : [];
+  const evictions = mode === "evictable" ? register.misses.map(clusterOfWrite) : [];
   const clusters = [...register.clusters, ...evictions];
   const zones = findZoneConflict(clusters);
   if (zones !== null || mode !== "strict") return zones;

@@ -1,7 +1,7 @@
 import type { Operation } from "../../contract/history.ts";
 import { type AbsenceSource, createAbsences, type MissWindow } from "./absences.ts";
 import { inTimeOrder } from "../certificate.ts";
-import { witnesses } from "./register-zones.ts";
+import { zoneWitnesses } from "./register-zones.ts";
 import type { Cluster } from "./cluster.ts";
 import { findShortage, type Shortage } from "./window-cover.ts";
 
@@ -91,7 +91,7 @@ export function findMissConflict(
     misses: wrong,
     sources: sources.map(({ write }) => write),
     removed,
-    operations: inTimeOrder([...wrong, ...shown.flatMap(witnesses)]),
+    operations: inTimeOrder([...wrong, ...shown.flatMap(zoneWitnesses)]),
   };
 }
 

@@ -33,13 +33,13 @@ import type { Mutable } from "../../kernel/collections.ts";
  * come back after b replaced it.
  */
 
-export interface Register {
+export interface ClusteredOperations {
   readonly clusters: readonly Cluster[];
   /** The gets that found nothing, which the caller checks separately. */
   readonly misses: readonly RegisterOperation[];
 }
 
-export function isForward(cluster: Cluster): boolean {
+export function hasForwardZone(cluster: Cluster): boolean {
   return cluster.earliestEndUs < cluster.latestCallUs;
 }
 
@@ -47,11 +47,11 @@ export function isForward(cluster: Cluster): boolean {
  * Returns the operations that determine the time interval (zone) of a value: its write, the operation that
  * ends first, the one that is called last, and those in `cluster.links`.
  */
-export function witnesses(cluster: Cluster): readonly RegisterOperation[] {
+export function zoneWitnesses(cluster: Cluster): readonly RegisterOperation[] {
   return [cluster.write, cluster.earliestEnd, cluster.latestCall, ...(cluster.links ?? [])];
 }
 
-export function loneCluster(write: RegisterOperation): Cluster {
+export function clusterOfWrite(write: RegisterOperation): Cluster {
   return {
     write,
     earliestEnd: write,
@@ -68,13 +68,15 @@ export function loneCluster(write: RegisterOperation): Cluster {
  *
  * @throws when two writes have the same value, because the algorithm requires unique values
  */
-export function gatherClusters(operations: readonly RegisterOperation[]): Register | RegisterConflict {
+export function gatherClusters(
+  operations: readonly RegisterOperation[],
+): ClusteredOperations | RegisterConflict {
   const clusters: Mutable<Cluster>[] = [];
   const byValue = new Map<string, Mutable<Cluster>>();
   let isChained = false;
   for (const operation of operations) {
     if (operation.kind === "get" || operation.result === "fail") continue;
-    const cluster: Mutable<Cluster> = loneCluster(operation);
+    const cluster: Mutable<Cluster> = clusterOfWrite(operation);
     clusters.push(cluster);
     if (operation.kind === "delete") continue;
     if (operation.replaces !== undefined) isChained = true;
@@ -124,10 +126,10 @@ export function gatherClusters(operations: readonly RegisterOperation[]): Regist
 
 /**
  * Checks that no two forward zones overlap, and then that no backward zone lies inside a forward zone
- * (conditions 3 and 4 at `Register`). Returns the earliest conflict.
+ * (conditions 3 and 4 at `ClusteredOperations`). Returns the earliest conflict.
  */
 export function findZoneConflict(clusters: readonly Cluster[]): RegisterConflict | null {
-  const forward = clusters.filter(isForward).sort((a, b) => a.earliestEndUs - b.earliestEndUs);
+  const forward = clusters.filter(hasForwardZone).sort((a, b) => a.earliestEndUs - b.earliestEndUs);
   for (let index = 1; index < forward.length; index++) {
     const before = forward[index - 1] as Cluster;
     const after = forward[index] as Cluster;
@@ -139,7 +141,7 @@ export function findZoneConflict(clusters: readonly Cluster[]): RegisterConflict
   const beginnings = forward.map((cluster) => cluster.earliestEndUs);
   let first: { around: Cluster; inside: Cluster } | null = null;
   for (const inside of clusters) {
-    if (isForward(inside)) continue;
+    if (hasForwardZone(inside)) continue;
     const around = forward[countBelow(beginnings, inside.latestCallUs) - 1];
     if (around === undefined || inside.earliestEndUs >= around.latestCallUs) continue;
     if (first === null || endsBefore(inside, first.inside)) first = { around, inside };
@@ -148,7 +150,7 @@ export function findZoneConflict(clusters: readonly Cluster[]): RegisterConflict
 }
 
 /**
- * Checks the four linearizability conditions listed at `Register`, for a register that starts empty. Ignores
+ * Checks the four linearizability conditions listed at `ClusteredOperations`, for a register that starts empty. Ignores
  * reads that found no value.
  */
 export function checkRegister(operations: readonly RegisterOperation[]): RegisterConflict | null {
@@ -183,5 +185,5 @@ function endsBefore(a: Cluster, b: Cluster): boolean {
 }
 
 function zoneConflict(condition: BrokenCondition, a: Cluster, b: Cluster): RegisterConflict {
-  return conflict(condition, [a, b], [...witnesses(a), ...witnesses(b)]);
+  return conflict(condition, [a, b], [...zoneWitnesses(a), ...zoneWitnesses(b)]);
 }

@@ -1,4 +1,4 @@
-import { CALLS } from "../../contract/plan.ts";
+import { DIRECT_CALLS } from "../../contract/plan.ts";
 import { checkKey, checkName, type KnownNames } from "./load-names.ts";
 import type { ContentProblem, Path } from "./load-problem.ts";
 
@@ -25,10 +25,10 @@ export function checkThresholds(
 
 export function checkProtocol(
   path: Path,
-  protocol: string = CALLS,
+  protocol: string = DIRECT_CALLS,
   { protocols }: Pick<KnownNames, "protocols">,
 ): ContentProblem[] {
-  return protocols === undefined ? [] : checkName(path, "protocols", protocol, [CALLS, ...protocols]);
+  return protocols === undefined ? [] : checkName(path, "protocols", protocol, [DIRECT_CALLS, ...protocols]);
 }
 
 /** The longest delay that a JavaScript timer supports. */

@@ -1,6 +1,6 @@
 import { clientPlaces, fittingClientCount, sharesOf } from "./client-places.ts";
 import { z } from "zod";
-import { CALLS } from "../../contract/plan.ts";
+import { DIRECT_CALLS } from "../../contract/plan.ts";
 import {
   countBetween,
   countRangeBetween,
@@ -182,7 +182,7 @@ export const scenarioWorkload = z
         "The regions, zones or machines where the clients are: one, a list with equal shares for its entries, or shares such as { eu: 70%, us: 30% }. Default: all machines.",
       ),
     protocol: textUpTo(64)
-      .default(CALLS)
+      .default(DIRECT_CALLS)
       .describe(
         "How clients reach the system: by direct calls, as programs that embed it, or in one of its protocols, such as redis, over a " +
           "connection to the server on their machine.",
@@ -303,7 +303,7 @@ export function workloadFrom(input: z.infer<typeof scenarioWorkload>, isMeasurem
     waitForOthersMs: input.waitForOthers,
     deadlineMs: input.deadline,
     impatient: input.impatient,
-    ...(input.protocol !== CALLS && { protocol: input.protocol }),
+    ...(input.protocol !== DIRECT_CALLS && { protocol: input.protocol }),
   };
 }
 

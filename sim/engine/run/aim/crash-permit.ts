@@ -2,7 +2,7 @@
  * Keeps crashes within the limit that the system is meant to tolerate. It covers crashes that a protocol step
  * or a leader change triggers, whose times are not known when the plan is generated.
  */
-import { clusterOf } from "../../contract/plan.ts";
+import { faultyClusterOf } from "../../contract/plan.ts";
 import { minorityOf } from "../../plan/scenario/scenario.ts";
 import { kindOfFault } from "../../world/faults/index.ts";
 import type { Simulation } from "../simulation.ts";
@@ -17,7 +17,7 @@ export function mayCrash(simulation: Simulation, victims: readonly string[], unt
   const { plan, kernel, world, budget, observed } = simulation;
   const { forgettingMax = minorityOf(plan.cluster.replication) } = plan;
   const outages = (observed.outages ??= plan.faults.flatMap((fault) =>
-    kindOfFault(fault).outages(fault, clusterOf(plan)),
+    kindOfFault(fault).outages(fault, faultyClusterOf(plan)),
   ));
   const [startMs, endMs] = [kernel.nowUs / 1000, untilUs / 1000];
   const isFree = (machine: string): boolean =>

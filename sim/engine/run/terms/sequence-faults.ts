@@ -101,8 +101,8 @@ export class SequenceFaults {
 
   /**
    * Returns those of the machines that may crash now, and counts them as having lost their data if they will.
-   * The simulator cannot see when a policy has restored
-   * lost data, so only a minority of the nodes may ever lose theirs.
+   * The simulator cannot see when a policy has restored lost data, so only a minority of the nodes may ever
+   * lose theirs.
    */
   reserveRestarts(machines: readonly string[], losesDisk = false): readonly string[] {
     const { forgetful, run } = this;

@@ -1,6 +1,6 @@
 import type { Kernel, Scheduled } from "../../kernel/kernel.ts";
 import type { Link } from "./link.ts";
-import { ARRIVALS } from "./transit.ts";
+import { ARRIVAL_LANE_OFFSET } from "./transit.ts";
 
 /**
  * Keeps chosen messages from arriving. As on a clogged link, they wait in the network, and so survive a crash
@@ -17,7 +17,9 @@ export class MessageHold {
 
   keep(link: Link, arrive: () => void): void {
     const { kernel } = this;
-    this.arrivals.push(kernel.schedule(Infinity, -1, link.to.lane + ARRIVALS, kernel.cause, arrive));
+    this.arrivals.push(
+      kernel.schedule(Infinity, -1, link.to.lane + ARRIVAL_LANE_OFFSET, kernel.cause, arrive),
+    );
   }
 
   release(): void {

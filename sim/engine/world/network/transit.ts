@@ -12,11 +12,11 @@ import { OrderedDelays } from "./ordered-delays.ts";
  * Added to a machine's lane (the tag of its events) for arriving messages. A crash cancels the machine's
  * lane, but must not cancel messages in flight.
  */
-export const ARRIVALS = 0x40000000;
+export const ARRIVAL_LANE_OFFSET = 0x40000000;
 
-/** Maps the lane of an event, which may include the `ARRIVALS` offset, to the lane of its machine. */
+/** Maps the lane of an event, which may include `ARRIVAL_LANE_OFFSET`, to the lane of its machine. */
 export function machineLane(lane: number): number {
-  return lane & (ARRIVALS - 1);
+  return lane & (ARRIVAL_LANE_OFFSET - 1);
 }
 
 export interface Departure {
@@ -107,7 +107,7 @@ export class Transit {
       link.lastDueUs = dueUs;
     }
     const reach = cards === null ? arrive : this.throughCard(cards, link, bytes, arrive);
-    const event = kernel.schedule(dueUs, tie, link.to.lane + ARRIVALS, cause, reach);
+    const event = kernel.schedule(dueUs, tie, link.to.lane + ARRIVAL_LANE_OFFSET, cause, reach);
     this.noteJourney(nowUs, event);
     if (delayFactor > 1 || isWaiting) {
       this.watch(link, { event, isOrdered, factor: delayFactor, leavesUs, delayUs, first });
@@ -121,7 +121,10 @@ export class Transit {
     const sentUs = kernel.nowUs;
     return () => {
       const dueUs = cards.receive(link, bytes);
-      this.noteJourney(sentUs, kernel.schedule(dueUs, 0, link.to.lane + ARRIVALS, kernel.cause, arrive));
+      this.noteJourney(
+        sentUs,
+        kernel.schedule(dueUs, 0, link.to.lane + ARRIVAL_LANE_OFFSET, kernel.cause, arrive),
+      );
     };
   }
 
@@ -153,7 +156,7 @@ export class Transit {
     // A negative tie-breaker delivers held messages before all other events that are due at the same moment,
     // one link after another.
     const tie = -1 - link.place;
-    addHeld(link, kernel.schedule(Infinity, tie, link.to.lane + ARRIVALS, kernel.cause, arrive));
+    addHeld(link, kernel.schedule(Infinity, tie, link.to.lane + ARRIVAL_LANE_OFFSET, kernel.cause, arrive));
     this.clogged.add(link);
   }
 

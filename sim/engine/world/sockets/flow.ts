@@ -4,7 +4,7 @@ import type { Scheduled } from "../../kernel/kernel.ts";
 import { mixInt } from "../../kernel/mix.ts";
 import { type Link, linkLabel } from "../network/link.ts";
 import { isHolding, type MessageHold } from "../network/message-hold.ts";
-import { ARRIVALS } from "../network/transit.ts";
+import { ARRIVAL_LANE_OFFSET } from "../network/transit.ts";
 import { countOf, isCounted } from "./counted-bytes.ts";
 import { InOrder, type Numbered, type Piece } from "./in-order.ts";
 import type { Passage } from "./passage.ts";
@@ -77,7 +77,7 @@ export class Flow {
     this.from = from;
     this.to = to;
     this.passage = passage;
-    this.arrivals = new InOrder(wire.kernel, there.to.lane + ARRIVALS, to);
+    this.arrivals = new InOrder(wire.kernel, there.to.lane + ARRIVAL_LANE_OFFSET, to);
     const label = linkLabel(there.from, there.to);
     this.cutSite = site(`${label}/cut`);
     this.breakSite = site(`${label}/break`);
@@ -127,7 +127,7 @@ export class Flow {
     const { kernel } = this.wire;
     const { cause } = kernel;
     const arriveLater = (): void =>
-      void kernel.schedule(kernel.nowUs + 1, 0, this.there.to.lane + ARRIVALS, cause, arrive);
+      void kernel.schedule(kernel.nowUs + 1, 0, this.there.to.lane + ARRIVAL_LANE_OFFSET, cause, arrive);
     const arrive = (): void => {
       if (this.passage.isForgotten) return;
       // The TCP reset must not overtake data that was sent before it, so delay it until that data has
@@ -166,7 +166,7 @@ export class Flow {
     if (left > 0) this.dispatch(bytes.subarray(0, left), cause, ordinal);
     this.breakOff();
     const { kernel } = this.wire;
-    kernel.schedule(kernel.nowUs, 0, this.there.from.lane + ARRIVALS, cause, () =>
+    kernel.schedule(kernel.nowUs, 0, this.there.from.lane + ARRIVAL_LANE_OFFSET, cause, () =>
       this.from.lose("ECONNRESET"),
     );
     return true;
@@ -266,7 +266,7 @@ export class Flow {
 
   private resendLater(): void {
     const { kernel } = this.wire;
-    const lane = this.there.from.lane + ARRIVALS;
+    const lane = this.there.from.lane + ARRIVAL_LANE_OFFSET;
     const dueUs = Math.min(kernel.nowUs + this.resendUs, this.silentSinceUs + GIVE_UP_US);
     this.resending = kernel.schedule(dueUs, mixInt(lane, dueUs), lane, kernel.cause, () => this.resend());
   }

@@ -5,7 +5,7 @@ import type { Journeys } from "../network/journeys.ts";
 import { jitterUsOf, type Link, otherSitesOf } from "../network/link.ts";
 import { isHolding, type MessageHold } from "../network/message-hold.ts";
 import type { Routes } from "../network/routes.ts";
-import { ARRIVALS } from "../network/transit.ts";
+import { ARRIVAL_LANE_OFFSET } from "../network/transit.ts";
 import { Corruption } from "../network/corruption.ts";
 import { SocketImpairments } from "./impairments.ts";
 
@@ -98,7 +98,7 @@ export class Wire {
     if (this.isLost(link, packet, choices)) {
       const dueUs = nowUs + RESEND_US * (1 << choices.losses++);
       const repeat = packet.repeat ?? (() => void this.send(link, packet));
-      this.kernel.schedule(dueUs, tie, link.from.lane + ARRIVALS, cause, repeat);
+      this.kernel.schedule(dueUs, tie, link.from.lane + ARRIVAL_LANE_OFFSET, cause, repeat);
       return null;
     }
     const awayUs = this.journeys?.extraUs(link.from.id, link.to.id, chooser, cause) ?? 0;
