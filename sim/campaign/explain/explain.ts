@@ -12,6 +12,7 @@ import type { StoryStep } from "./causal-past.ts";
 import { createStateRecording, type States } from "../../engine/trace/state-recording.ts";
 import { type ChoiceEffect, choiceEffect } from "./choice-effect.ts";
 import { incarnationNames } from "./incarnation-names.ts";
+import { type ValueNames, valueNames } from "./value-names.ts";
 import { KnownReruns } from "./known-reruns.ts";
 import type { ReplicaChange } from "./replica-changes.ts";
 import { type Experiment, type ExperimentRunner, runExperiment } from "./experiment.ts";
@@ -62,6 +63,8 @@ export interface FailureExplanation {
   readonly followedKey?: string | null;
   /** Maps incarnation numbers to short display names, such as `n4@2`. */
   readonly incarnations?: Readonly<Record<string, string>>;
+  /** Maps the run's generated values to their display names. `withValueNames` applies it to a text. */
+  readonly valueNames?: ValueNames;
   /** For Node.js programs: the calls that explain the violation. Reports show these instead of `story`. */
   readonly callStory?: CallStory;
   readonly noReturn: NoReturn;
@@ -304,6 +307,7 @@ async function stepsOf(
     fingerprint,
     ...storyOf({ ...traced, source }, needed),
     incarnations: incarnationNames(events),
+    valueNames: valueNames(violation, traced.outcome?.record.history),
     jumpEvent,
   };
   const { calls, lostWrites = [], uncaught = [], hideSecrets } = traced.recordedCalls;
