@@ -11,7 +11,7 @@ import { titledLines } from "../../campaign/report/text/columns.ts";
 import type { Page } from "../../campaign/report/text/page.ts";
 import { visibleAtMost } from "../../campaign/report/text/visible.ts";
 import { wrap } from "../../campaign/report/text/wrap.ts";
-import { cell } from "../../campaign/report/campaign/markdown.ts";
+import { escapeMarkdown, markdownLines } from "../../campaign/report/text/markdown-text.ts";
 
 export interface FaultTable {
   readonly subject: string;
@@ -78,11 +78,12 @@ export function renderFaultTables(rows: readonly CampaignRow[], page: Page): str
 
 export function markdownFaultTables(all: readonly CampaignRow[], listedMax: number): string[] {
   return faultTablesOf(all).flatMap(({ subject, faults, rows }) => [
-    `| ${[cell(subject), ...faults].join(" | ")} |`,
-    `| --- |${" --- |".repeat(faults.length)}`,
-    ...rows
-      .slice(0, listedMax)
-      .map(({ request, cells }) => `| ${[cell(request), ...cells.map(faultCellText)].join(" | ")} |`),
+    ...markdownLines(
+      [escapeMarkdown(subject), ...faults],
+      rows
+        .slice(0, listedMax)
+        .map(({ request, cells }) => [escapeMarkdown(request), ...cells.map(faultCellText)]),
+    ),
     "",
     `${FAULT_LEGEND}.`,
     "",

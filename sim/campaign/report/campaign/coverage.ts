@@ -3,12 +3,12 @@ import { mergeBehaviours, noBehaviour } from "../../search/behaviour-tally.ts";
 import type { SeedRange } from "../../../engine/registry/job.ts";
 import { type Novelty, noveltyOf } from "../../search/novelty.ts";
 import type { DocumentRow } from "../../search/document/document.ts";
-import { alignedLines, titledLines } from "../text/columns.ts";
-import type { Page } from "../text/page.ts";
+import { type Page, plainPage } from "../text/page.ts";
 import { count } from "../text/units.ts";
-import { subjectName, subjectTitle } from "../../../engine/contract/subject.ts";
+import { subjectName } from "../../../engine/contract/subject.ts";
 import { visible } from "../text/visible.ts";
 import { INDENT, indented, wrap } from "../text/wrap.ts";
+import { subjectColumn, type TableColumn, terminalTable } from "./table-formats.ts";
 
 /** The kinds of coverage points, each with its column title, in display order. */
 const KINDS = [
@@ -20,10 +20,8 @@ const KINDS = [
   ["state", "states"],
 ] as const;
 
-export const COVERAGE_TITLES: readonly string[] = KINDS.map(([, title]) => title);
-
 /** A campaign's coverage of one kind of point, such as faults or messages, under one policy. */
-export interface KindCoverage {
+interface KindCoverage {
   readonly title: string;
   /** The points that were reached, each with the number of runs that reached it. */
   readonly met: readonly (readonly [name: string, runs: number])[];
@@ -74,7 +72,7 @@ function sumOf(novelties: readonly Novelty[]): Novelty {
 }
 
 /** Formats coverage as "12 of 14", or "-" if there are no points of this kind. */
-export function kindText({ met, missed }: KindCoverage): string {
+function kindText({ met, missed }: KindCoverage): string {
   const all = met.length + missed.length;
   return all === 0 ? "-" : `${met.length} of ${all}`;
 }
@@ -83,9 +81,22 @@ export function kindText({ met, missed }: KindCoverage): string {
  * Formats "37 of 1,204": the state transitions that only the last tenth of the seeds reached, out of all that
  * were reached.
  */
-export function noveltyText({ newInLastTenth, total, isSample }: Novelty): string {
+function noveltyText({ newInLastTenth, total, isSample }: Novelty): string {
   return `${count(newInLastTenth)} of ${count(total)}${isSample ? " (sample)" : ""}`;
 }
+
+export const coverageColumns = (
+  coverage: readonly SubjectCoverage[],
+  noveltyTitle: string,
+): TableColumn<SubjectCoverage>[] => [
+  subjectColumn(coverage),
+  ...KINDS.map(([, title], index): TableColumn<SubjectCoverage> => ({
+    title,
+    kind: "number",
+    text: ({ kinds }) => kindText(kinds[index] as KindCoverage),
+  })),
+  { title: noveltyTitle, kind: "number", text: ({ novelty }) => noveltyText(novelty) },
+];
 
 /**
  * Renders one line of coverage per policy, followed by the points never reached. Returns no lines if nothing
@@ -95,10 +106,6 @@ export function renderCoverage(rows: readonly DocumentRow[], seeds: SeedRange, p
   if (rows.length === 0) return [];
   const { width } = page;
   const coverage = coverageOf(rows, seeds);
-  // Omit the column for a kind of point that no policy can reach.
-  const shown = KINDS.map(([, title]) => title).filter((title) => {
-    return coverage.some(({ kinds }) => kinds.some((kind) => kind.title === title && kindText(kind) !== "-"));
-  });
   const title = "Coverage (new: state transitions that only the last tenth of the seeds reached):";
   const missed = coverage.flatMap(({ policy, kinds }) => {
     const names = kinds.flatMap((kind) =>
@@ -108,25 +115,24 @@ export function renderCoverage(rows: readonly DocumentRow[], seeds: SeedRange, p
       ? []
       : wrap(`Never under ${visible(subjectName(policy))}: ${names.join("; ")}`, width);
   });
-  return ["", ...wrap(title, width), ...table(coverage, shown, page), ...missed];
+  return ["", ...wrap(title, width), ...table(coverage, page), ...missed];
 }
 
 /**
  * Renders one table row per policy, or one sentence per policy if the terminal is too narrow for the table.
  */
-function table(coverage: readonly SubjectCoverage[], shown: readonly string[], page: Page): string[] {
-  const rows = coverage.map(({ policy, kinds, novelty }) => [
-    visible(subjectName(policy)),
-    ...kinds.filter(({ title }) => shown.includes(title)).map(kindText),
-    noveltyText(novelty),
-  ]);
-  const titles = [subjectTitle(coverage.map(({ policy }) => policy)), ...shown, "new in the last tenth"];
-  const aligns = titles.map((_, column) => (column === 0 ? "left" : "right"));
+function table(coverage: readonly SubjectCoverage[], page: Page): string[] {
+  // Omit the column for a kind of point that no policy can reach.
+  const columns = coverageColumns(coverage, "new in the last tenth").filter(({ text }) =>
+    coverage.some((row) => text(row) !== "-"),
+  );
   const usableWidth = page.width - INDENT.length;
-  const fits = alignedLines([titles, ...rows], aligns).every((line) => line.length <= usableWidth);
-  if (fits) return indented(titledLines(titles, rows, page, aligns), INDENT);
-  return rows.flatMap(([subject = "", ...texts]) => {
-    const parts = texts.flatMap((text, index) => (text === "-" ? [] : [`${titles[index + 1]} ${text}`]));
-    return indented(wrap(`${subject}: ${parts.join(", ")}`, usableWidth), INDENT);
+  if (terminalTable(columns, coverage, plainPage).every((line) => line.length <= usableWidth))
+    return indented(terminalTable(columns, coverage, page), INDENT);
+  return coverage.flatMap((row) => {
+    const parts = columns
+      .slice(1)
+      .flatMap(({ title, text }) => (text(row) === "-" ? [] : `${title} ${text(row)}`));
+    return indented(wrap(`${visible(subjectName(row.policy))}: ${parts.join(", ")}`, usableWidth), INDENT);
   });
 }

@@ -3,12 +3,10 @@ import { figureText } from "../../../engine/check/measures/expectations.ts";
 import type { ExpectationTally } from "../../search/expectations/expectation-tally.ts";
 import { type JudgedExpectation, judgeExpectation } from "../../search/expectations/judge-expectation.ts";
 import type { CampaignRow } from "../../search/ledger.ts";
-import { titledLines } from "../text/columns.ts";
 import type { Page } from "../text/page.ts";
 import { count } from "../text/units.ts";
-import { subjectName, subjectTitle } from "../../../engine/contract/subject.ts";
-import { visible } from "../text/visible.ts";
 import { INDENT, indented } from "../text/wrap.ts";
+import { jobColumns, type TableColumn, terminalTable } from "./table-formats.ts";
 
 /** One expected bound of a scenario under one policy, formatted for display. */
 export interface ExpectationRow {
@@ -62,33 +60,36 @@ function worstText({ bound, worst }: ExpectationTally, unit: Unit): string {
 }
 
 const WORDS = { met: "met", crossed: "CROSSED", unmeasured: "NO EVIDENCE", open: "open" } as const;
+const TONES = { met: "ok", crossed: "bad", unmeasured: "bad", open: "notable" } as const;
 
-export function verdictWord({ verdict }: ExpectationRow): string {
-  return WORDS[verdict];
-}
+export const expectationColumns = (
+  rows: readonly CampaignRow[],
+  titles: { bound?: string; verdict?: string } = {},
+): TableColumn<ExpectationRow>[] => [
+  ...jobColumns(rows),
+  { title: titles.bound ?? "bound", kind: "fact", text: ({ bound }) => bound },
+  {
+    title: titles.verdict ?? "verdict",
+    kind: "fact",
+    text: ({ verdict }) => WORDS[verdict],
+    tone: ({ verdict }) => TONES[verdict],
+    markdown: ({ verdict }) => (verdict === "crossed" ? "**CROSSED**" : undefined),
+  },
+  { title: "measured", kind: "fact", text: ({ measured }) => measured },
+  { title: "worst run", kind: "fact", text: ({ worst }) => worst },
+];
 
 /**
  * Renders the scenarios' expected bounds next to the measured values. Returns no lines if there are no
  * bounds.
  */
 export function renderExpectations(rows: readonly CampaignRow[], isWhole: boolean, page: Page): string[] {
-  const { style } = page;
   const expectations = expectationRows(rows, isWhole);
   if (expectations.length === 0) return [];
-  const subject = subjectTitle(rows.map(({ policy }) => policy));
-  const titles = ["scenario", subject, "bound", "", "measured", "worst run"];
-  const colours = { met: style.good, crossed: style.bad, unmeasured: style.bad, open: style.notable };
-  const lines = expectations.map((expectation) => [
-    ...[expectation.scenario, subjectName(expectation.policy), expectation.bound].map(visible),
-    { text: verdictWord(expectation), set: colours[expectation.verdict] },
-    expectation.measured,
-    expectation.worst,
-  ]);
-  const tableOf = (columnCount: number): string[] => {
-    const cut = <Cell>(cells: readonly Cell[]): Cell[] => cells.slice(0, columnCount);
-    return indented(titledLines(cut(titles), lines.map(cut), page), INDENT);
-  };
-  const whole = tableOf(titles.length);
+  const columns = expectationColumns(rows, { verdict: "" });
+  const tableOf = (shown: typeof columns): string[] =>
+    indented(terminalTable(shown, expectations, page), INDENT);
+  const whole = tableOf(columns);
   const isTooWide = page.isBrief === true && whole.some(({ length }) => length > page.width);
-  return ["", "What the scenarios expect:", ...(isTooWide ? tableOf(titles.length - 1) : whole)];
+  return ["", "What the scenarios expect:", ...(isTooWide ? tableOf(columns.slice(0, -1)) : whole)];
 }

@@ -57,7 +57,7 @@ ${listed.map((group) => article(group, document, options)).join("\n")}</details>
       list("New problems", news, true),
       list("Known problems", known, true),
       list("Gone since the baseline", vanished, true),
-      `<section class="card"><h2>Scenarios and policies</h2>${rowsTable(document, findings)}${tested.join("")}</section>`,
+      `<section class="card"><h2>Scenarios and policies</h2>${rowsTable(document)}${tested.join("")}</section>`,
       gatesSection(document),
       coverageSection(document),
       recoveriesSection(document),

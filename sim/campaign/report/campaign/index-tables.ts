@@ -1,19 +1,18 @@
 import type { BaselineComparison } from "../../search/document/baseline.ts";
 import { pageFileName } from "../../search/plan-files.ts";
 import type { CampaignDocument } from "../../search/document/document.ts";
-import { subjectName, subjectTitle } from "../../../engine/contract/subject.ts";
-import { seedsByName } from "../../search/finding-groups.ts";
-import { type Finding, rowVerdict } from "../../search/findings.ts";
+import { subjectName } from "../../../engine/contract/subject.ts";
+import type { Finding } from "../../search/findings.ts";
 import { recoveryQuantileUs } from "../../search/recovery-tally.ts";
-import { type HtmlCell, type HtmlColumn, htmlTable, nameHtml, textHtml } from "../html/table.ts";
+import { textHtml } from "../html/table.ts";
 import { count, span } from "../text/units.ts";
-import { visible } from "../text/visible.ts";
-import { findingsIn } from "./cases.ts";
-import { COVERAGE_TITLES, coverageOf, kindText, noveltyText, type SubjectCoverage } from "./coverage.ts";
-import { expectationRows, verdictWord } from "./expectations.ts";
+import { coverageColumns, coverageOf, type SubjectCoverage } from "./coverage.ts";
+import { expectationColumns, expectationRows } from "./expectations.ts";
 import { keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
 import type { PageLinks } from "./run-link.ts";
 import { casesLeftText, hiddenKindsText, isFailure, isOutOfTime, verdictText } from "./verdict.ts";
+import { RESULT_COLUMNS, resultRows } from "./result-columns.ts";
+import { jobColumns, pageTable, type TableColumn } from "./table-formats.ts";
 
 export function verdictHtml(document: CampaignDocument, comparison: BaselineComparison): string {
   const { rows, stoppedBy } = document;
@@ -40,44 +39,11 @@ export function keptPlansSection({ keptPlans: plans }: CampaignDocument): string
 ${items.join("\n")}</section>`;
 }
 
-const jobColumns = (rows: CampaignDocument["rows"]) =>
-  ["scenario", subjectTitle(rows.map((row) => row.policy))].map((title) => ({
-    title,
-    kind: "text" as const,
-  }));
-
 /** The results table, with one row per scenario and policy: the verdict, then how much was run. */
-export function rowsTable({ rows }: CampaignDocument, findings: readonly Finding[]): string {
-  return htmlTable({
-    label: "Scenarios and policies",
-    columns: [
-      ...jobColumns(rows),
-      { title: "verdict", kind: "fact" },
-      { title: "broken (seeds)", kind: "text" },
-      { title: "seeds", kind: "number" },
-      { title: "virtual time", kind: "number" },
-      { title: "operations", kind: "number" },
-    ],
-    rows: rows.map((row) => {
-      const { scenario, policy, tally } = row;
-      const own = findingsIn(row, findings);
-      const broken = seedsByName(own).map(({ name, seedCount }) => `${textHtml(name)} ${count(seedCount)}`);
-      return [
-        textHtml(scenario),
-        nameHtml(visible(subjectName(policy))),
-        verdictCell(rowVerdict(row, own)),
-        broken.join(", "),
-        count(tally.seedCount),
-        span(tally.virtualUs / 1000),
-        count(tally.operations.total),
-      ];
-    }),
-  });
-}
-
-function verdictCell(verdict: ReturnType<typeof rowVerdict>): HtmlCell {
-  if (verdict === "failed") return { html: "FAILED", means: "bad" };
-  return { html: verdict, means: verdict === "clean" ? "ok" : "notable" };
+export function rowsTable(document: CampaignDocument): string {
+  const { verdict, broken, seeds, virtualTime, operations } = RESULT_COLUMNS;
+  const columns = [...jobColumns(document.rows), verdict, broken, seeds, virtualTime, operations];
+  return pageTable("Scenarios and policies", columns, resultRows(document));
 }
 
 /**
@@ -88,25 +54,7 @@ export function gatesSection({ rows, campaign }: CampaignDocument): string {
   const expectations = expectationRows(rows, campaign.shard === null);
   if (expectations.length === 0) return "";
   const title = "What the scenarios expect";
-  const meaning = { met: "ok", crossed: "bad", unmeasured: "bad", open: "notable" } as const;
-  const table = htmlTable({
-    label: title,
-    columns: [
-      ...jobColumns(rows),
-      { title: "bound", kind: "fact" },
-      { title: "verdict", kind: "fact" },
-      { title: "measured", kind: "fact" },
-      { title: "worst run", kind: "fact" },
-    ],
-    rows: expectations.map((expectation) => [
-      textHtml(expectation.scenario),
-      nameHtml(visible(subjectName(expectation.policy))),
-      textHtml(expectation.bound),
-      { html: verdictWord(expectation), means: meaning[expectation.verdict] },
-      textHtml(expectation.measured),
-      textHtml(expectation.worst),
-    ]),
-  });
+  const table = pageTable(title, expectationColumns(rows), expectations);
   return `<section class="card"><h2>${title}</h2>${table}</section>`;
 }
 
@@ -116,30 +64,23 @@ export function recoveriesSection({ rows }: CampaignDocument): string {
     tally.recoveries.map((recovery) => ({ scenario, policy, recovery })),
   );
   if (recovered.length === 0) return "";
-  const table = htmlTable({
-    label: "Recovery",
-    columns: [
-      ...jobColumns(rows),
-      { title: "fault", kind: "fact" },
-      { title: "runs", kind: "number" },
-      { title: "p50", kind: "number" },
-      { title: "p99", kind: "number" },
-    ],
-    rows: recovered.map(({ scenario, policy, recovery }) => {
-      const time = (share: number): string => {
-        const us = recoveryQuantileUs(recovery, share);
-        return us === null ? "never" : span(us / 1000);
-      };
-      return [
-        textHtml(scenario),
-        nameHtml(visible(subjectName(policy))),
-        textHtml(recovery.kind),
-        count(recovery.count),
-        time(0.5),
-        time(0.99),
-      ];
-    }),
+  type Column = TableColumn<(typeof recovered)[number]>;
+  const quantile = (title: string, share: number): Column => ({
+    title,
+    kind: "number",
+    text({ recovery }) {
+      const us = recoveryQuantileUs(recovery, share);
+      return us === null ? "never" : span(us / 1000);
+    },
   });
+  const columns: Column[] = [
+    ...jobColumns(rows),
+    { title: "fault", kind: "fact", text: ({ recovery }) => recovery.kind },
+    { title: "runs", kind: "number", text: ({ recovery }) => count(recovery.count) },
+    quantile("p50", 0.5),
+    quantile("p99", 0.99),
+  ];
+  const table = pageTable("Recovery", columns, recovered);
   return `<section class="card"><details><summary><h2>Recovery after the last fault</h2></summary>${table}</details></section>`;
 }
 
@@ -147,22 +88,8 @@ export function recoveriesSection({ rows }: CampaignDocument): string {
 export function coverageSection({ rows, campaign }: CampaignDocument): string {
   const coverage = coverageOf(rows, campaign.seeds);
   if (coverage.length === 0) return "";
-  const number = (title: string): HtmlColumn => ({ title, kind: "number" });
-  const table = htmlTable({
-    label: "Coverage",
-    columns: [
-      { title: subjectTitle(coverage.map(({ policy }) => policy)), kind: "text" },
-      ...COVERAGE_TITLES.map(number),
-      number("new"),
-      { title: "growth", kind: "fact" },
-    ],
-    rows: coverage.map(({ policy, kinds, novelty }) => [
-      nameHtml(visible(subjectName(policy))),
-      ...kinds.map(kindText),
-      noveltyText(novelty),
-      curve(policy, novelty.curve),
-    ]),
-  });
+  const growth = { title: "growth", kind: "fact", text: () => "", html: curve } as const;
+  const table = pageTable("Coverage", [...coverageColumns(coverage, "new"), growth], coverage);
   return `<section class="card"><h2>Coverage</h2>
 <p class="quiet">Coverage is relative to what these scenarios can reach. New: state transitions that only the last tenth of the seeds reached. Growth: transitions covered after each tenth of the seeds.</p>
 ${table}
@@ -183,11 +110,11 @@ function names({ policy, kinds }: SubjectCoverage): string {
 const WIDTH = 120;
 const HEIGHT = 28;
 
-function curve(subject: string, points: readonly number[]): string {
+function curve({ policy, novelty: { curve: points } }: SubjectCoverage): string {
   const most = Math.max(1, ...points);
   const at = (value: number, index: number): string =>
     `${((index * WIDTH) / points.length).toFixed(1)},${(HEIGHT - 1 - (value / most) * (HEIGHT - 2)).toFixed(1)}`;
   const line = [0, ...points].map(at).join(" ");
-  const label = `${subjectName(subject)}: ${points.map(count).join(", ")}`;
+  const label = `${subjectName(policy)}: ${points.map(count).join(", ")}`;
   return `<svg width="${WIDTH}" height="${HEIGHT}" viewBox="0 0 ${WIDTH} ${HEIGHT}" role="img" aria-label="${textHtml(label)}"><polyline fill="none" stroke="currentColor" stroke-width="1.5" points="${line}"/></svg>`;
 }

@@ -1,17 +1,16 @@
 import { testedLines } from "./tested-lines.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
-import { subjectName, subjectTitle } from "../../../engine/contract/subject.ts";
-import { type CampaignDocument, documentFindings, type DocumentRow } from "../../search/document/document.ts";
+import { subjectName } from "../../../engine/contract/subject.ts";
+import type { CampaignDocument } from "../../search/document/document.ts";
 import type { FindingGroup } from "../../search/finding-groups.ts";
-import { type Finding, rowVerdict } from "../../search/findings.ts";
-import { count, counted, span } from "../text/units.ts";
+import { count } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
-import { findingCommand, findingsIn, scenarioFileOf, shrunkText, type CaseStory, storyOf } from "./cases.ts";
+import { findingCommand, scenarioFileOf, shrunkText, type CaseStory, storyOf } from "./cases.ts";
 import { causeSentences } from "./cause-text.ts";
 import { changeSections, testNote } from "./comparison.ts";
-import { COVERAGE_TITLES, coverageOf, kindText, noveltyText } from "./coverage.ts";
-import { expectationRows, verdictWord } from "./expectations.ts";
+import { coverageColumns, coverageOf } from "./coverage.ts";
+import { expectationColumns, expectationRows } from "./expectations.ts";
 import { groupOthers, groupNotes, groupSeeds, groupTitle } from "./group-text.ts";
 import { keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
 import { verdictText } from "./verdict.ts";
@@ -20,6 +19,9 @@ import { droppedFaultTexts } from "./dropped-faults.ts";
 import { campaignWarnings } from "./warnings.ts";
 import { listedWarnings, warningTitle } from "./check-warnings.ts";
 import type { ReportDetails } from "./report-details.ts";
+import { escapeMarkdown } from "../text/markdown-text.ts";
+import { RESULT_COLUMNS, resultRows } from "./result-columns.ts";
+import { jobColumns, markdownTable } from "./table-formats.ts";
 
 /**
  * GitHub drops a step's whole summary if it exceeds 1 MiB, including what the step's other commands wrote.
@@ -62,15 +64,13 @@ function summaryOf(
   const listedMax = Math.ceil(LISTED_MAX / divisor);
   const rowsMax = Math.ceil(ROWS_MAX / divisor);
   const textMax = Math.ceil(TEXT_MAX / divisor);
-  const findings = documentFindings(document);
-  const title = subjectTitle(document.rows.map(({ policy }) => policy));
   const { news, known, vanished } = groupCompared(comparison);
   const list = <Each>(heading: string, all: readonly Each[], itemOf: (each: Each) => string[]): string[] =>
     all.length === 0
       ? []
       : [`### ${heading}`, "", ...all.slice(0, listedMax).flatMap(itemOf), ...andMore(all.length, listedMax)];
   const paragraphs = (texts: readonly string[]): string[] =>
-    texts.flatMap((text) => [`  ${cell(shortened(text, textMax))}`, ""]);
+    texts.flatMap((text) => [`  ${escapeMarkdown(shortened(text, textMax))}`, ""]);
   const storyLines = (story: CaseStory): string[] => {
     const steps = shortened(story.steps.map(visible).join("\n"), textMax);
     return [
@@ -85,9 +85,9 @@ function summaryOf(
     command: string,
     { seeds = "", others, notes = [], story }: ItemDetails = {},
   ) => [
-    `- **${cell(name)}**${seeds}  `,
-    `  ${cell(shortened(summary, textMax))}${others ? "  " : ""}`,
-    ...(others ? [`  ${cell(others)}`] : []),
+    `- **${escapeMarkdown(name)}**${seeds}  `,
+    `  ${escapeMarkdown(shortened(summary, textMax))}${others ? "  " : ""}`,
+    ...(others ? [`  ${escapeMarkdown(others)}`] : []),
     "",
     ...paragraphs(notes),
     ...(story ? storyLines(story) : []),
@@ -98,7 +98,7 @@ function summaryOf(
     const { finding } = group;
     const command = findingCommand(finding, scenarioFileOf(document, finding));
     return item(groupTitle(group), finding.summary, command, {
-      seeds: ` (${cell(groupSeeds(group))})`,
+      seeds: ` (${escapeMarkdown(groupSeeds(group))})`,
       others: groupOthers(group),
       notes: groupNotes(group),
       story: storyOf(finding),
@@ -112,11 +112,11 @@ function summaryOf(
     ),
     ...list(comparison.decidingBudgetMs === undefined ? "New" : "Undecided", news, groupItem),
     ...changeSections(comparison).flatMap((section) =>
-      list(section.title, section.items, (text) => [`- ${cell(shortened(text, textMax))}`, ""]),
+      list(section.title, section.items, (text) => [`- ${escapeMarkdown(shortened(text, textMax))}`, ""]),
     ),
     ...list("Known", known, groupItem),
     ...testNote(comparison).flatMap((note) => [note, ""]),
-    ...list("No longer found", vanished, (group) => [`- ${cell(groupTitle(group))}`, ""]),
+    ...list("No longer found", vanished, (group) => [`- ${escapeMarkdown(groupTitle(group))}`, ""]),
     ...list("Warnings", listedWarnings(document), (warning) =>
       item(warningTitle(warning), warning.summary, warning.replay, { story: warning.diagnosis ?? null }),
     ),
@@ -126,43 +126,40 @@ function summaryOf(
       ...evidenceTexts(document.rows),
     ]
       .slice(0, listedMax)
-      .flatMap((text) => [`> ${cell(text)}`, ""]),
+      .flatMap((text) => [`> ${escapeMarkdown(text)}`, ""]),
     ...(details?.markdownTables(document.rows, listedMax) ?? []),
-    `| scenario | ${title} | seeds | virtual time | operations | verdict | violated, but not guaranteed |`,
-    "| --- | --- | ---: | ---: | ---: | --- | --- |",
-    ...document.rows.slice(0, rowsMax).map((row) => tableRow(row, findings)),
+    ...resultsTable(document, rowsMax),
     ...andMore(document.rows.length, rowsMax),
     "",
     ...gateTable(document, rowsMax),
     ...coverageTable(document, listedMax),
     ...testedLines(document.rows, details)
       .slice(0, listedMax)
-      .flatMap((line) => [cell(line), ""]),
+      .flatMap((line) => [escapeMarkdown(line), ""]),
   ].join("\n");
+}
+
+function resultsTable(document: CampaignDocument, rowsMax: number): string[] {
+  const { seeds, virtualTime, operations, verdict, unguaranteed } = RESULT_COLUMNS;
+  const columns = [...jobColumns(document.rows), seeds, virtualTime, operations, verdict, unguaranteed];
+  return markdownTable(columns, resultRows(document).slice(0, rowsMax));
 }
 
 function coverageTable({ rows, campaign }: CampaignDocument, listedMax: number): string[] {
   const coverage = coverageOf(rows, campaign.seeds).slice(0, listedMax);
   if (coverage.length === 0) return [];
-  const titles = [
-    subjectTitle(coverage.map(({ policy }) => policy)),
-    ...COVERAGE_TITLES,
-    "new in the last tenth of the seeds",
-  ];
   return [
     "<details><summary>Coverage</summary>",
     "",
-    `| ${titles.join(" | ")} |`,
-    `| --- |${" ---: |".repeat(titles.length - 1)}`,
-    ...coverage.map(({ policy, kinds, novelty }) => {
-      return `| ${[cell(subjectName(policy)), ...kinds.map(kindText), noveltyText(novelty)].join(" | ")} |`;
-    }),
+    ...markdownTable(coverageColumns(coverage, "new in the last tenth of the seeds"), coverage),
     "",
     ...coverage.flatMap(({ policy, kinds }) =>
       kinds.flatMap(({ title, missed }) =>
         missed.length === 0
           ? []
-          : [`- never under ${cell(subjectName(policy))}, ${title}: ${missed.map(cell).join(", ")}`],
+          : [
+              `- never under ${escapeMarkdown(subjectName(policy))}, ${title}: ${missed.map(escapeMarkdown).join(", ")}`,
+            ],
       ),
     ),
     "",
@@ -174,15 +171,8 @@ function coverageTable({ rows, campaign }: CampaignDocument, listedMax: number):
 function gateTable({ rows, campaign }: CampaignDocument, rowsMax: number): string[] {
   const expectations = expectationRows(rows, campaign.shard === null);
   if (expectations.length === 0) return [];
-  const lines = expectations.slice(0, rowsMax).map((expectation) => {
-    const word = expectation.verdict === "crossed" ? "**CROSSED**" : verdictWord(expectation);
-    const texts = [expectation.scenario, subjectName(expectation.policy), expectation.bound].map(cell);
-    return `| ${[...texts, word, cell(expectation.measured), cell(expectation.worst)].join(" | ")} |`;
-  });
   return [
-    `| scenario | ${subjectTitle(rows.map(({ policy }) => policy))} | expected | verdict | measured | worst run |`,
-    "| --- | --- | --- | --- | --- | --- |",
-    ...lines,
+    ...markdownTable(expectationColumns(rows, { bound: "expected" }), expectations.slice(0, rowsMax)),
     ...andMore(expectations.length, rowsMax),
     "",
   ];
@@ -190,29 +180,6 @@ function gateTable({ rows, campaign }: CampaignDocument, rowsMax: number): strin
 
 function andMore(count: number, shown: number): string[] {
   return count > shown ? ["", `and ${count - shown} more; see the JSON or HTML report`, ""] : [];
-}
-
-function tableRow(row: DocumentRow, findings: readonly Finding[]): string {
-  const own = findingsIn(row, findings);
-  const measured = own.filter(({ isExpected }) => isExpected);
-  const verdict = rowVerdict(row, own);
-  const cells = [
-    cell(row.scenario),
-    cell(subjectName(row.policy)),
-    count(row.tally.seedCount),
-    span(row.tally.virtualUs / 1000),
-    count(row.tally.operations.total),
-    verdict === "failed" ? "**FAILED**" : verdict === "expected" ? "as expected" : verdict,
-    measured.map(({ name, seedCount }) => `${cell(name)} ${counted(seedCount, "seed")}`).join(", "),
-  ];
-  return `| ${cells.join(" | ")} |`;
-}
-
-/** Escapes text for Markdown, because names may come from untrusted files. */
-export function cell(text: string): string {
-  return visible(text).replaceAll(/[\\`*_[\]<>|#~&!]/g, (sign) =>
-    sign === "<" ? "&lt;" : sign === ">" ? "&gt;" : sign === "&" ? "&amp;" : `\\${sign}`,
-  );
 }
 
 /** Wraps code in a fence that is longer than any run of backticks inside it. */

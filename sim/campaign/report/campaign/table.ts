@@ -1,15 +1,17 @@
 import { samplingRateText } from "../../../engine/contract/sampling.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import { seedsByName } from "../../search/finding-groups.ts";
-import { type Finding, rowVerdict, untestedReasons } from "../../search/findings.ts";
+import { type Finding, untestedReasons } from "../../search/findings.ts";
 import type { CampaignRow, RowTiming } from "../../search/ledger.ts";
 import { trialCountsOf } from "../../trials/trial-tally.ts";
 import { type Cell, type Column, tableLine, tableWidth } from "../text/columns.ts";
 import type { Page } from "../text/page.ts";
-import { count, counted, rate, span } from "../text/units.ts";
+import { count, counted, rate } from "../text/units.ts";
 import { subjectName, subjectTitle } from "../../../engine/contract/subject.ts";
 import { visible } from "../text/visible.ts";
 import { hanging, indented, wrap, wrapList } from "../text/wrap.ts";
+import { RESULT_COLUMNS, type ResultRow } from "./result-columns.ts";
+import { type TableColumn, terminalCell } from "./table-formats.ts";
 
 export interface CampaignTable {
   header(): string[];
@@ -65,12 +67,12 @@ export function createCampaignTable(shape: TableShape, page: Page): CampaignTabl
   return {
     header: () => [page.style.strong(tableLine(titles, columns))],
     row(row, timing, findings) {
-      const figures = figureCells(row, timing).filter(isShown);
-      const cells = [
-        ...nameCells(row, page),
-        ...(hasFigures ? figures : []),
-        verdictCell(row, findings, page),
-      ];
+      const { virtualTime, operations, verdict } = RESULT_COLUMNS;
+      const cellOf = (column: TableColumn<ResultRow>): Cell =>
+        terminalCell(column, { ...row, findings }, page);
+      const speed = { text: rate(row.tally.eventCount / (timing.busyMs / 1000)) };
+      const figures = [cellOf(virtualTime), cellOf(operations), speed].filter(isShown);
+      const cells = [...nameCells(row, page), ...(hasFigures ? figures : []), cellOf(verdict)];
       const named = hasFigures
         ? []
         : figures.map(({ text }, index) => `${text} ${shownFigures[index]?.title}`);
@@ -104,20 +106,6 @@ function nameCells({ scenario, policy, tally }: CampaignRow, { style }: Page): C
     { text: shortened(visible(subjectName(policy)), NAME_WIDTH_MAX) },
     { text: count(tally.seedCount) },
   ];
-}
-
-function figureCells({ tally }: CampaignRow, { busyMs }: RowTiming): Cell[] {
-  return [
-    { text: span(tally.virtualUs / 1000) },
-    { text: count(tally.operations.total) },
-    { text: rate(tally.eventCount / (busyMs / 1000)) },
-  ];
-}
-
-function verdictCell(row: CampaignRow, findings: readonly Finding[], { style }: Page): Cell {
-  const verdict = rowVerdict(row, findings);
-  if (verdict === "failed") return { text: "FAILED", set: style.bad };
-  return { text: verdict, set: verdict === "clean" ? style.good : style.notable };
 }
 
 /** Notes below a row about what its runs did not exercise or check. */

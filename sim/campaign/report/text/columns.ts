@@ -31,7 +31,7 @@ export function tableWidth(columns: readonly Column[]): number {
 }
 
 type Row = readonly (Cell | string)[];
-type Aligns = readonly Column["align"][];
+export type Aligns = readonly Column["align"][];
 
 /**
  * Renders rows as a table, with each column as wide as its widest cell. Columns are left-aligned by default.

@@ -1,4 +1,4 @@
-import { cell as escaped } from "../../../campaign/report/campaign/markdown.ts";
+import { escapeMarkdown } from "../../../campaign/report/text/markdown-text.ts";
 import { conductsOf } from "../../study/conduct.ts";
 import type { StudyReport } from "../../study/explore.ts";
 import { conditionTable, legend } from "./condition-table.ts";
@@ -36,7 +36,7 @@ export function studyMarkdown(report: StudyReport, studyFile: string): string {
     ...list([], review.others),
     ...list(
       ["## Assumptions", ""],
-      [`Question: ${escaped(report.story.replaceAll(/\s+/g, " "))}`, ...review.assumptions],
+      [`Question: ${escapeMarkdown(report.story.replaceAll(/\s+/g, " "))}`, ...review.assumptions],
     ),
     ...list(["## Limits", ""], review.limits),
     ...(review.listings.length === 0 ? [] : ["## Configuration", ""]),

@@ -78,7 +78,7 @@ export function servicesPage(
         ({ id, title, html }) => `<section class="card" id="${id}"><h2>${title}</h2>${html}</section>`,
       ),
       gatesSection(document),
-      `<section class="card"><h2>What was tested</h2>${tested.join("")}${rowsTable(document, findings)}</section>`,
+      `<section class="card"><h2>What was tested</h2>${tested.join("")}${rowsTable(document)}</section>`,
     ].join("\n"),
   });
 }

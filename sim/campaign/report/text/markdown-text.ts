@@ -1,0 +1,19 @@
+import type { Aligns } from "./columns.ts";
+import { visible } from "./visible.ts";
+
+/** Escapes text for Markdown, because names may come from untrusted files. */
+export function escapeMarkdown(text: string): string {
+  return visible(text).replaceAll(/[\\`*_[\]<>|#~&!]/g, (sign) =>
+    sign === "<" ? "&lt;" : sign === ">" ? "&gt;" : sign === "&" ? "&amp;" : `\\${sign}`,
+  );
+}
+
+/** Renders a table whose cells are already escaped. Columns are left-aligned by default. */
+export function markdownLines(
+  titles: readonly string[],
+  rows: readonly (readonly string[])[],
+  aligns: Aligns = [],
+): string[] {
+  const rule = titles.map((_, index) => (aligns[index] === "right" ? "---:" : "---"));
+  return [titles, rule, ...rows].map((cells) => `| ${cells.join(" | ")} |`);
+}
