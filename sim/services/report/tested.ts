@@ -1,6 +1,6 @@
 /** Summarizes which operations of a service worked, and which kinds of bugs a campaign looked for. */
 import type { ListedTested } from "../../campaign/trials/count-schemas.ts";
-import { READ } from "../../campaign/report/campaign/accounts.ts";
+import { READ } from "../../campaign/report/campaign/request-accounts.ts";
 import { listLine } from "../../campaign/report/campaign/tested-lines.ts";
 import { shortList } from "../../engine/check/wording.ts";
 import { mergeRoutes, mergeTested } from "../../engine/contract/tested.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { testedLines } from "../../../sim/campaign/report/campaign/tested-lines.ts";
 import { cacheSystem } from "../../../sim/cache/cache.ts";
-import { listedCases } from "../../../sim/campaign/report/campaign/accounts.ts";
+import { listedCases } from "../../../sim/campaign/report/campaign/fault-accounts.ts";
 import { casesLeftText } from "../../../sim/campaign/report/campaign/verdict.ts";
 import type { Batch } from "../../../sim/campaign/search/batches.ts";
 import type { DocumentRow } from "../../../sim/campaign/search/document/document.ts";

@@ -19,7 +19,8 @@ import { tapText } from "./tap.ts";
 import { listedWarnings } from "./check-warnings.ts";
 import { lcovText } from "./code-coverage.ts";
 import type { ReportDetails } from "./report-details.ts";
-import { listedAccounts, listedCases } from "./accounts.ts";
+import { listedAccounts } from "./accounts.ts";
+import { listedCases } from "./fault-accounts.ts";
 
 export function renderOutput(
   format: OutputFormat,

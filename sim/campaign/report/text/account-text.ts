@@ -3,6 +3,11 @@ import { type CaseAccount, type Case, countCases } from "../../../engine/contrac
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { count } from "./units.ts";
 
+export interface SearchAccount extends CaseAccount {
+  /** Puts a phrase such as "3 of 137 simple cases" into a sentence. */
+  readonly headline: (share: string) => string;
+}
+
 /** A phrase such as "3 of 137 simple cases". By default it counts the tested cases. */
 export const shareText = ({ noun, cases }: CaseAccount, part = countCases(cases, "tested")): string =>
   `${count(part)} of ${count(countCases(cases))} ${noun}`;

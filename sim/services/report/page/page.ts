@@ -2,7 +2,7 @@
  * The HTML report of a service campaign: findings, most severe first, and then what was and was not tested.
  */
 import { countCases } from "../../../engine/contract/account.ts";
-import { writeRoutes } from "../../../campaign/report/campaign/accounts.ts";
+import { writeRoutes } from "../../../campaign/report/campaign/request-accounts.ts";
 import { testedLines } from "../../../campaign/report/campaign/tested-lines.ts";
 import { packageVersion } from "../../../engine/files/package-files.ts";
 import { subjectName } from "../../../engine/contract/subject.ts";
