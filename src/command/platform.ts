@@ -3,6 +3,7 @@ import type { Duplex } from "node:stream";
 import { type Clock, createSystemClock } from "@phyxius/clock";
 import type { ClusterOptions } from "../cluster/cluster-options.ts";
 import { COMPUTER, type Computer } from "../storage/wal/file-system.ts";
+import { foreignFolder, withFolderOwner } from "./folder-owner.ts";
 
 export interface Platform {
   readonly computer: Computer;
@@ -13,6 +14,9 @@ export interface Platform {
   readonly connect?: (endpoint: { readonly host: string; readonly port: number }) => Promise<Duplex>;
 }
 
-export function systemPlatform(): Platform {
-  return { computer: COMPUTER, clock: createSystemClock({ standsStill: true }) };
+/** @param folder the node's folder, whose owner gets the files that are written into it */
+export function systemPlatform(folder?: string): Platform {
+  const foreign = foreignFolder(folder);
+  const computer = foreign === null ? COMPUTER : withFolderOwner(COMPUTER, foreign);
+  return { computer, clock: createSystemClock({ standsStill: true }) };
 }

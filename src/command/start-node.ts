@@ -65,7 +65,7 @@ export async function startNode(
   log: Log,
   onProblem: (problem: Problem) => void,
   further: FurtherOptions = {},
-  platform: Platform = systemPlatform(),
+  platform: Platform = systemPlatform(settings.journal),
 ): Promise<RunningNode> {
   const { journal } = settings;
   const { computer } = platform;

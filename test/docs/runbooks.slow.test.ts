@@ -1,17 +1,30 @@
 /**
  * Causes each incident on three server processes, and runs the commands of its runbook as the page shows
- * them.
+ * them. As under systemd, the operator is root and the nodes have a user of their own, if the test may do
+ * that.
  */
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  chownSync,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { afterAll, beforeEach, expect, test } from "vitest";
+import { afterAll, afterEach, beforeEach, expect, test } from "vitest";
 import { root } from "../support/cli.ts";
 import { defined } from "../support/defined.ts";
 import { freePorts } from "../support/free-ports.ts";
+import { otherUser } from "../support/other-user.ts";
 import { connectRaw } from "../support/raw-client.ts";
 
 const PROGRAM = join(root, "bin/phyxius-cache.js");
@@ -27,6 +40,8 @@ const NODES_OF: Record<string, number[]> = {
 };
 
 const cwd = mkdtempSync(join(tmpdir(), "runbooks-"));
+chmodSync(cwd, 0o755);
+const nodeUser = otherUser(PROGRAM);
 const ports = await freePorts(9);
 const running = new Map<number, ChildProcess>();
 const folderOf = (node: number) => join(cwd, `n${node}`);
@@ -48,10 +63,17 @@ const environmentOf = (node: number) => ({
 });
 
 function start(node: number) {
+  // Like `StateDirectory`, this gives away a new folder, but not what root has written into an existing one.
+  if (nodeUser !== null && mkdirSync(folderOf(node), { recursive: true, mode: 0o700 }) !== undefined)
+    chownSync(folderOf(node), nodeUser.uid, nodeUser.gid);
   const args = ["--require", join(root, "test/support/small-quota.cjs"), PROGRAM];
   running.set(
     node,
-    spawn(process.execPath, args, { env: environmentOf(node), stdio: ["ignore", "ignore", "inherit"] }),
+    spawn(process.execPath, args, {
+      ...nodeUser,
+      env: environmentOf(node),
+      stdio: ["ignore", "ignore", "inherit"],
+    }),
   );
 }
 
@@ -116,6 +138,14 @@ beforeEach(async () => {
   await write("MSET", "price", "outdated", "session", "valid");
   await write("SET", "price", "latest");
   await write("DEL", "session");
+});
+
+afterEach(() => {
+  for (const folder of ALL.map(folderOf)) {
+    const { uid } = lstatSync(folder);
+    const ownerOf = (name: string) => lstatSync(join(folder, name), { throwIfNoEntry: false })?.uid ?? uid;
+    expect(readdirSync(folder).filter((name) => ownerOf(name) !== uid)).toEqual([]);
+  }
 });
 
 afterAll(async () => {

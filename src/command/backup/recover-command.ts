@@ -43,7 +43,7 @@ const NEXT_STEP =
 export async function runRecover(
   settings: Settings,
   { isConfirmed, print }: RecoverOptions,
-  { computer, clock }: Platform = systemPlatform(),
+  { computer, clock }: Platform = systemPlatform(settings.journal),
 ): Promise<void> {
   const { journal: folder } = settings;
   if (folder === undefined)
@@ -80,7 +80,9 @@ export async function runRecover(
     await syncFolder(computer, folder);
   } catch (error) {
     if (!(error instanceof UnopenedError)) throw error;
-    throw new UsageError(`${error.message}. Stop the node first, and run this command as the node's user`);
+    throw new UsageError(
+      `${error.message}. Stop the node first, and run this command as root or as the node's user`,
+    );
   } finally {
     await disk.close();
   }

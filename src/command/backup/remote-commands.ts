@@ -25,7 +25,7 @@ const SHRINK_FACTOR_MAX = 10;
 export async function runBackup(
   settings: Settings,
   file: string,
-  platform = systemPlatform(),
+  platform = systemPlatform(settings.journal),
 ): Promise<string> {
   const node = await connectToNode(settings, platform);
   try {
