@@ -1,5 +1,7 @@
 // A visit counter whose three PM2 workers form one cluster. Each worker has its own peer port and folder.
+import { once } from "node:events";
 import { createServer } from "node:http";
+import { setTimeout as sleep } from "node:timers/promises";
 import { joinCluster } from "phyxius-cache";
 
 const worker = Number(process.env.NODE_APP_INSTANCE);
@@ -19,12 +21,17 @@ const cache = await joinCluster({
   process.exit(1);
 });
 
+let isStopping = false;
+
 // The workers share the application's port, as usual.
-const server = createServer((_request, response) => {
-  cache.increment("visits").then(
-    (visits) => response.end(`${visits}\n`),
-    (error) => response.writeHead(503).end(`${error.message}\n`),
+const server = createServer(async (_request, response) => {
+  const [status, text] = await cache.increment("visits").then(
+    (visits) => [200, visits],
+    (error) => [503, error.message],
   );
+  // A closed server still serves its open connections, which a proxy would keep busy for ever.
+  if (isStopping) response.setHeader("Connection", "close");
+  response.writeHead(status).end(`${text}\n`);
 }).listen(3000, "127.0.0.1");
 
 createServer(async (request, response) => {
@@ -34,4 +41,10 @@ createServer(async (request, response) => {
 }).listen(7500 + worker, "127.0.0.1");
 
 // PM2 stops a worker with SIGINT.
-process.once("SIGINT", () => server.close(() => void cache.leave().then(() => process.exit(0))));
+process.once("SIGINT", async () => {
+  isStopping = true;
+  // A slow client must not use up the time that the node needs to leave.
+  await Promise.race([once(server.close(), "close"), sleep(5000)]);
+  await cache.leave();
+  process.exit(0);
+});
