@@ -38,6 +38,13 @@ interface Leaver {
   readonly giveUp: () => void;
 }
 
+interface Departed {
+  /** Identifies the process to the links between nodes. */
+  readonly life: number;
+  /** Identifies it in the messages of the cache, whose numbers are separate. */
+  readonly incarnation: number | undefined;
+}
+
 /** @param onTaken called when a peer's data has been copied completely, so that this can be announced */
 export function createHandingOver(
   self: NodeIncarnation,
@@ -46,6 +53,30 @@ export function createHandingOver(
   onTaken: () => void,
 ): HandingOver {
   const leavers = new Map<string, Leaver>();
+  /** The incarnations whose data this node has copied, by name, until their successors are ready. */
+  const departed = new Map<string, Departed>();
+  const incarnationOf = (name: string): number | undefined => node.state.deref().incarnations.get(name);
+
+  // The stage is derived at each call, because it must change before a new incarnation's first message.
+  node.followDepartures((name) => {
+    if (leavers.size === 0 && departed.size === 0) return null;
+    const life = neighbours.lifeOf(name);
+    if (life === undefined) return null;
+    if (departed.get(name)?.life === life) return "left";
+    if (leavers.get(name)?.life === life) return "leaving";
+    return departed.has(name) ? "returning" : null;
+  });
+
+  /** Whether the node has restarted and is ready or has stopped again, or has left the cluster for good. */
+  function isDepartureOver(name: string, before: Departed): boolean {
+    const life = neighbours.lifeOf(name);
+    if (life === undefined) return true;
+    if (life === before.life) return false;
+    // A write that is addressed to the cache's earlier incarnation would end as indeterminate.
+    const isReady =
+      neighbours.lastOf(name)?.hasCaughtUp === true && incarnationOf(name) !== before.incarnation;
+    return isReady || neighbours.isOver({ name, life });
+  }
 
   function take(name: string, life: number): void {
     const leaver: Leaver = {
@@ -53,6 +84,7 @@ export function createHandingOver(
       isTaken: false,
       giveUp: node.takeFrom(name, () => {
         leaver.isTaken = true;
+        departed.set(name, { life, incarnation: incarnationOf(name) });
         onTaken();
       }),
     };
@@ -66,6 +98,7 @@ export function createHandingOver(
         if (!isTaken) giveUp();
         leavers.delete(name);
       }
+      for (const [name, before] of departed) if (isDepartureOver(name, before)) departed.delete(name);
       for (const [name, { life, notice }] of neighbours.linked()) {
         if (notice?.stage === "leaving" && !leavers.has(name)) take(name, life);
       }

@@ -418,7 +418,9 @@ export class Maintenance {
    */
   private async handOver(): Promise<boolean> {
     const { clock, self, cache, node } = this.options;
-    node.retire();
+    const finishing = node.retire();
+    if (finishing !== undefined) await finishing;
+    if (this.isStopped) return true;
     this.stage = "leaving";
     this.step();
     const others = (): readonly string[] =>

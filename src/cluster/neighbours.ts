@@ -125,6 +125,11 @@ export class Neighbours {
     return this.heard.get(node)?.notice ?? null;
   }
 
+  /** The incarnation to which this node is linked, or was linked last. */
+  lifeOf(node: string): number | undefined {
+    return this.heard.get(node)?.life;
+  }
+
   /**
    * Redials the addresses that linked peers report, because an address learned from peers is given up after a
    * while.

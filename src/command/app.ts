@@ -108,6 +108,7 @@ export function createApp(
 const SAFE_TO_STOP = `Asks a running node whether its cluster keeps serving without it. Every other
 member must be ready, have caught up, and be able to write to its disk.
 Run it before each step of a rolling restart, for one node at a time.
+The result assumes a graceful stop, by SIGTERM or leave(), and not a kill.
 
 The command also reads the node's PHYXIUS_ environment variables.
 Exit codes: 0 safe, 1 not safe or not known, 2 bad usage.`;

@@ -9,6 +9,8 @@ import type { Settings } from "./settings.ts";
 
 const RETRY_MS = 1000;
 const RESPONSE_MS_MAX = 30_000;
+const GRACEFUL_ONLY =
+  "This assumes a graceful stop, by SIGTERM or leave(). After a kill, requests can fail until the other members notice it.";
 
 /** @throws Error with the reasons, if stopping the node is still not safe after `waitMs` */
 export async function requireSafeToStop(
@@ -20,7 +22,7 @@ export async function requireSafeToStop(
   let printed: string | null = null;
   for (;;) {
     const reason = await askNode(LOOPBACK_FOR[host] ?? host, httpPort);
-    if (reason === null) return print("safe to stop: all other members are ready");
+    if (reason === null) return print(`safe to stop: all other members are ready\n${GRACEFUL_ONLY}`);
     if (performance.now() >= endMs) throw new Error(`not safe to stop: ${reason}`);
     if (reason !== printed) print(`waiting: ${(printed = reason)}`);
     await sleep(RETRY_MS);

@@ -1,3 +1,4 @@
+import type { Departures } from "../replication/membership/departures.ts";
 import type { Fence } from "../replication/membership/fence.ts";
 import type { Journal } from "@phyxius/journal";
 import type { Background } from "../replication/repair/start.ts";
@@ -35,9 +36,11 @@ export interface CacheNode extends OperationHost {
   readonly fetched: () => number;
   /**
    * Prepares for shutdown. The node still serves its records to peers, but stops voting, so it acknowledges
-   * no write that they could miss.
+   * no write that they could miss. If it returns a promise, that holds only once the promise has resolved.
    */
-  readonly retire: () => void;
+  readonly retire: () => Promise<unknown> | undefined;
+  /** Sets the source of what the policy knows about peers that stop gracefully. */
+  readonly followDepartures: (stageOf: Departures["stageOf"]) => void;
   /**
    * Copies all newer records from a peer, and calls back when they are stored. Returns a function that
    * cancels the transfer.

@@ -181,7 +181,8 @@ export interface Cache extends KeyedOperations {
   whyNotReady(): string | null;
   /**
    * Asks all other members whether the cluster can do without this node. Resolves to null if it can, and
-   * otherwise to the reasons. It reserves nothing, so check and stop one node at a time.
+   * otherwise to the reasons. It reserves nothing, so check and stop one node at a time. The result
+   * assumes a graceful stop with `leave()`, and not a crash or `stop()`.
    */
   whyNotSafeToStop(): Promise<string | null>;
   /** Ends all operations and background work. Resolves when nothing is left, not even a timer. */

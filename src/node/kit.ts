@@ -80,6 +80,7 @@ export function createKit(
     placement: membership,
     membership,
     handover,
+    departures: { stageOf: () => null },
     hasFixedOwners: policy.hasFixedOwners,
     endsWithOperations: policy.endsWithOperations === true,
     statistics: () => reportStatistics(counters.deref(), near?.report().hits ?? 0),

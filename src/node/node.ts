@@ -321,6 +321,7 @@ function toCacheNode(
     dropAll: createDropAll(context, knowledge, messaging, listeners, operations, kit),
     takeFrom: (peer, onTaken) => takeAll(kit, pulls, peer, onTaken),
     retire: dispatcher.retire,
+    followDepartures: (stageOf) => void (kit.departures.stageOf = stageOf),
     stop,
     ...context.audit,
     ...protocols,

@@ -103,10 +103,11 @@ export function createDispatcher(
     isRetired: () => isRetired,
   });
 
-  function retire(): void {
-    policyNode.retire?.();
+  function retire(): Promise<unknown> | undefined {
+    const finishing = policyNode.retire?.();
     policyNode.alone?.retire?.();
     isRetired = true;
+    return finishing instanceof Promise ? finishing : undefined;
   }
   return { dispatch, retire, isRetired: () => isRetired };
 }

@@ -15,6 +15,9 @@
  * held the only copy of a write. Replicas always converge, because versions compare by epoch and sequence,
  * and a newer record is never overwritten.
  *
+ * A node that stops gracefully needs no failure detector. It redirects requests to the next replica, which
+ * takes each key over from it, or from the copy of its records once it has left (see `Retirement`).
+ *
  * On a membership change, a key's new first replica takes it over, on the first request or in bulk before the
  * change completes (see `Rights`). The change does not wait for suspected members, so writes that only they
  * hold may be lost.
@@ -141,6 +144,7 @@ function createAsyncPrimary(kit: PolicyKit): PolicyNode {
   const backup = new Backup(kit, leadership, stream);
   const get = forwarder.get.bind(forwarder);
   const fill = forwarder.fill.bind(forwarder);
+  let isRetiring = false;
 
   return {
     get,
@@ -151,6 +155,10 @@ function createAsyncPrimary(kit: PolicyKit): PolicyNode {
       await forwarder.write(operation, "delete", null, operation.startedMs);
     },
     fill,
+    retire() {
+      isRetiring = true;
+      return primary.retire();
+    },
     termLed: (key) => leadership.leadOf(key)?.first ?? null,
     bury: buryByFill(get, fill),
     async touch(operation, ttlMs) {
@@ -168,7 +176,8 @@ function createAsyncPrimary(kit: PolicyKit): PolicyNode {
     answer(from, request) {
       if (request.type !== "policy") return null;
       const { kind, key, record } = request;
-      if (kind === "append") return record?.key === key ? backup.append(from, request, record) : null;
+      if (kind === "append")
+        return record?.key === key && !isRetiring ? backup.append(from, request, record) : null;
       if (kind === "lead") {
         const epoch = readEpoch(request);
         return epoch === null ? null : backup.follow(from, request, epoch);

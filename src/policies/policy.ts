@@ -387,9 +387,10 @@ export interface PolicyNode {
   /**
    * Called when the node is about to stop. From then on the node must not vote or acknowledge writes, and a
    * leader can hand over. If the policy has this function, it still receives policy messages afterwards.
-   * Otherwise `answer` is no longer called.
+   * Otherwise `answer` is no longer called. To finish writes first, return a promise: the peers begin to copy
+   * the node's records when it has resolved.
    */
-  readonly retire?: () => void;
+  readonly retire?: () => unknown;
   /** How many groups of replicas this node leads, as far as it knows. The server's `INFO` shows it. */
   readonly groupsLed?: () => number;
   /**

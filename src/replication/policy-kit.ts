@@ -1,3 +1,4 @@
+import type { Departures } from "./membership/departures.ts";
 import type { Fence } from "./membership/fence.ts";
 import type { DurableLog } from "../storage/wal/durable-log.ts";
 import type { DurableState } from "../storage/wal/durable-state.ts";
@@ -94,6 +95,7 @@ export interface PolicyKit {
    */
   readonly membership: Membership;
   readonly handover: HandoverWatch;
+  readonly departures: Departures;
   readonly rpc: Rpc;
   readonly incarnations: Incarnations;
   readonly catchUp: CatchUpWatch;

@@ -1,6 +1,6 @@
 /**
- * Decides whether the cluster keeps serving if this node stops. A node's own readiness cannot tell: it stays
- * ready while a peer is down or has a hung disk, although the cluster then depends on it.
+ * Decides whether the cluster keeps serving if this node stops gracefully. A node's own readiness cannot
+ * tell: it stays ready while a peer is down or has a hung disk, although the cluster then depends on it.
  */
 import { messageOf } from "../../base/errors.ts";
 import type { CacheNode } from "../cache-node.ts";

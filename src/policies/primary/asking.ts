@@ -10,7 +10,7 @@ import type { CacheRecord } from "../../base/record.ts";
 import type { Operation } from "../../replication/operation.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
 import { type PrimaryReply, type AskKind, readAnswer } from "./messages.ts";
-import { leadersAmong } from "./rights.ts";
+import { isAvailable, leadersAmong } from "./rights.ts";
 import { keyText } from "../../base/key-names.ts";
 import { policyRequest } from "../../replication/policy-bodies.ts";
 
@@ -36,7 +36,7 @@ export type AskPrimary = (
 ) => Promise<Answered>;
 
 export function createAsking(kit: PolicyKit): AskPrimary {
-  const { self, incarnation, incarnations, membership, state, hooks } = kit;
+  const { self, incarnation, incarnations, membership, hooks } = kit;
   /**
    * The numbers of this node's unfinished requests, oldest first. A number is assigned on the first send
    * rather than when the operation starts, so that a late request, such as a fill, is not mistaken for a
@@ -47,9 +47,8 @@ export function createAsking(kit: PolicyKit): AskPrimary {
   let lastNumber = 0;
 
   function firstChoice(key: string): string {
-    const { nodes } = state.deref();
     const leaders = leadersAmong(membership.quorumsOf(key));
-    return leaders.find((replica) => nodes.get(replica)?.isSuspected !== true) ?? leaders[0] ?? self;
+    return leaders.find((replica) => isAvailable(kit, replica)) ?? leaders[0] ?? self;
   }
 
   return async (operation, kind, record, expected = null) => {

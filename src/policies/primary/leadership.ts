@@ -186,6 +186,10 @@ export class Leadership {
     this.lastMove = this.lastMove.next;
   }
 
+  isTakingOver(): boolean {
+    return this.takeovers.size > 0;
+  }
+
   epochHeard(key: string): number {
     const held = this.kit.store.get(key)?.version.counter ?? 0;
     return Math.max(this.keys.get(key)?.heard ?? 0, epochOf(held));
@@ -290,7 +294,7 @@ export class Leadership {
   private ended(
     takeover: Takeover,
     floor: number,
-    { isLeading, refusedIn, newest, isHandedOver }: TakeoverEnd,
+    { isLeading, refusedIn, newest, isHandedOver, hasSkippedLeaver }: TakeoverEnd,
   ): void {
     const { key } = takeover;
     this.takeovers.delete(takeover);
@@ -299,6 +303,8 @@ export class Leadership {
       state.takeover = null;
       for (const then of takeover.waiting) then();
     };
+    // The skipped replica may restart while `newest` is being stored, and must not get a lower epoch then.
+    if (hasSkippedLeaver && isLeading && refusedIn === null) this.hear(key, takeover.epoch);
     if (refusedIn !== null) {
       this.hear(key, refusedIn);
       over();

@@ -33,6 +33,11 @@ export function leadersAmong({ nodes, groups }: Owners): readonly string[] {
     : present.map((place) => nodes[place] as string);
 }
 
+/** Whether requests should go to this replica: it is not suspected, and has not announced that it stops. */
+export function isAvailable({ state, departures }: PolicyKit, replica: string): boolean {
+  return state.deref().nodes.get(replica)?.isSuspected !== true && departures.stageOf(replica) === null;
+}
+
 export function createRights({ self, catchUp, membership, handover, hooks }: PolicyKit): Rights {
   const { configuration } = membership;
   let isWhole = configuration.epoch === 1 && includes(configuration.members, self);

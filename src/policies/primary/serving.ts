@@ -17,7 +17,8 @@ import { tombstoneForMiss } from "../bury.ts";
 import type { Lead, Leadership } from "./leadership.ts";
 import { type PrimaryReply, type Ask, type AskKind } from "./messages.ts";
 import { createRequestLedger } from "./request-ledger.ts";
-import { leadersAmong } from "./rights.ts";
+import { Retirement } from "./retirement.ts";
+import { isAvailable, leadersAmong } from "./rights.ts";
 import { keyText } from "../../base/key-names.ts";
 import type { WriteStream } from "./stream.ts";
 
@@ -26,6 +27,9 @@ type WriteKind = Exclude<AskKind, "get">;
 type Differs = Extract<PrimaryReply, { readonly outcome: "done" | "differs" }>;
 
 interface Writing {
+  /** The sender of the request, and its number there. */
+  readonly from: string;
+  readonly number: number;
   /** Whether the write was conditional on an existing value. */
   readonly needsValue: boolean;
   readonly waiting: (() => void)[];
@@ -46,23 +50,30 @@ export class Primary {
   private readonly ledger = createRequestLedger<Outcome>();
   private readonly writing = new Map<string, Writing>();
   private readonly waitingMax: number;
+  private readonly retirement: Retirement;
 
   constructor(kit: PolicyKit, leadership: Leadership, stream: WriteStream) {
     const { self, hooks } = kit;
     this.kit = kit;
     this.leadership = leadership;
     this.stream = stream;
+    this.retirement = new Retirement(kit);
     this.revisions = createRevisions(self, kit.incarnation);
     this.waitingMax = sizeOf(hooks, "requestsWaiting");
     hooks.holds?.("outcomes of requests that are over", this.ledger.countOver);
     hooks.holds?.("keys that are being written", () => this.writing.size);
   }
 
+  /** Stops serving, so that the next replica of each key takes it over. */
+  retire(): Promise<void> {
+    return this.retirement.begin(() => this.writing.size > 0 || this.leadership.isTakingOver());
+  }
+
   /**
    * Serves or redirects a request. Returns the response, or null if there is none or it will be sent later.
    */
   serve(from: string, request: PolicyRequest, kind: AskKind, asked: Ask): PolicyReply | null {
-    const { rpc, self, hooks, store, ttl } = this.kit;
+    const { rpc, self, hooks, store } = this.kit;
     const { key } = request;
     const isWrite = kind !== "get";
     if (isWrite) {
@@ -79,13 +90,13 @@ export class Primary {
       }
     }
     const ahead = this.writing.get(key);
+    // A duplicate of the write ahead must wait for its outcome. Another replica would execute it again.
+    const isDuplicate = isWrite && ahead?.from === from && ahead.number === asked.number;
+    if (this.retirement.stage !== "serving" && !isDuplicate) return this.passOn(from, request, kind, asked);
     // A read must wait too if the value has expired while a write extends it. Otherwise the value would
     // reappear after a miss.
     if (ahead !== undefined && (isWrite || (ahead.needsValue && !this.isReadable(store.get(key))))) {
-      const backMs = ttl.setBackMs();
-      this.wait(ahead, () =>
-        this.serveLate(from, endingEarlier(request, ttl.setBackMs() - backMs), kind, asked),
-      );
+      this.wait(ahead, this.postponed(from, request, kind, asked));
       return null;
     }
     const lead = this.leadership.leadOf(key);
@@ -119,6 +130,18 @@ export class Primary {
     return reply;
   }
 
+  /** Redirects a request to the successor of this node, which is about to stop. */
+  private passOn(from: string, request: PolicyRequest, kind: AskKind, asked: Ask): PolicyReply | null {
+    if (this.retirement.stage === "finishing") {
+      this.wait(this.retirement, this.postponed(from, request, kind, asked));
+      return null;
+    }
+    const leader = this.preferredReplica(request.key);
+    if (leader === undefined) return null;
+    if (kind !== "get") this.ledger.refuse(from, asked);
+    return this.answerWith(request, { outcome: "elsewhere", leader });
+  }
+
   private answerWith(
     request: PolicyRequest,
     answer: PrimaryReply,
@@ -127,14 +150,19 @@ export class Primary {
     return replyTo(this.kit, request, { ...answer }, record);
   }
 
-  /** Returns the replica to redirect to: an unsuspected one that ranks before this node, if any. */
+  /**
+   * Returns the replica to redirect to, if any: an available one that ranks before this node. A retired node
+   * ranks last.
+   */
   private preferredReplica(key: string): string | undefined {
-    const { state, membership, self } = this.kit;
-    const { nodes } = state.deref();
+    const { kit } = this;
+    const { membership, self } = kit;
     const leaders = leadersAmong(membership.quorumsOf(key));
     const place = leaders.indexOf(self);
     if (place < 0) return leaders[0];
-    return leaders.slice(0, place).find((replica) => nodes.get(replica)?.isSuspected !== true);
+    const preferred =
+      this.retirement.stage === "retired" ? leaders.toSpliced(place, 1) : leaders.slice(0, place);
+    return preferred.find((replica) => isAvailable(kit, replica));
   }
 
   /**
@@ -169,6 +197,13 @@ export class Primary {
     return reply;
   }
 
+  /** Returns a function that serves the request later, allowing for a step of the clock in between. */
+  private postponed(from: string, request: PolicyRequest, kind: AskKind, asked: Ask): () => void {
+    const { ttl } = this.kit;
+    const backMs = ttl.setBackMs();
+    return () => this.serveLate(from, endingEarlier(request, ttl.setBackMs() - backMs), kind, asked);
+  }
+
   private serveLate(from: string, request: PolicyRequest, kind: AskKind, asked: Ask): void {
     const reply = this.serve(from, request, kind, asked);
     if (reply !== null) this.kit.reply(from, reply);
@@ -179,7 +214,7 @@ export class Primary {
     return held !== undefined && isValue(held.value) && this.kit.ttl.isServable(held, this.kit.ttl.nowMs());
   }
 
-  private wait({ waiting }: Writing, then: () => void): void {
+  private wait({ waiting }: Pick<Writing, "waiting">, then: () => void): void {
     const { epoch } = this.kit.membership;
     // A request is dropped if the queue is full or the configuration changes. Its sender will retry.
     if (waiting.length < this.waitingMax) {
@@ -226,17 +261,17 @@ export class Primary {
     const ordered: CacheRecord = { ...contentOf(record, kind, held), version, operation };
     const needsValue = kind === "touch" || (kind === "swap" && asked.expected !== null);
     const waiting: Writing["waiting"] = [];
-    this.writing.set(key, { needsValue, waiting });
+    this.writing.set(key, { from, number: asked.number, needsValue, waiting });
     const { epoch } = membership;
     kit.keep(ordered, (end) => {
       this.writing.delete(key);
       lead.isWriting = false;
       if (end === "kept") {
         hooks.crashpoint("after-own-store");
-        // If this node lost the leadership or the key was flushed during the sync, the outcome is unknown: a
-        // new leader may have read this node's store before the record was in it.
-        if (leadership.leadOf(key) !== lead || membership.isFlushed(key, epoch))
-          notify({ outcome: "unknown" });
+        // If this node retired or lost the leadership, or the key was flushed during the sync, the outcome is
+        // unknown: a new leader may have read this node's store before the record was in it.
+        const hasStopped = this.retirement.stage === "retired" || leadership.leadOf(key) !== lead;
+        if (hasStopped || membership.isFlushed(key, epoch)) notify({ outcome: "unknown" });
         else {
           const others = membership.ownersOf(key).filter((replica) => replica !== self);
           stream.push(others, ordered, lead.base, operationId(from, request.incarnation, record.operation));

@@ -15,9 +15,12 @@ export interface TakeoverEnd {
   readonly refusedIn: number | null;
   readonly newest: CacheRecord | null;
   /**
-   * True if every replica responded, including the previous leader, so that no acknowledged write is missing.
+   * True if every replica, including the previous leader, has responded or has left its records with this
+   * node, so that no acknowledged write is missing.
    */
   readonly isHandedOver: boolean;
+  /** True if a replica that has left did not respond, and so has not learned of this epoch. */
+  readonly hasSkippedLeaver: boolean;
 }
 
 export interface TakeoverOptions {
@@ -32,6 +35,9 @@ export interface TakeoverOptions {
  * It waits for every unsuspected replica, and for at least one, but for no more than `TAKEOVER_RETRIES`
  * retries. Then it leads with the records received. A node that has not caught up since its start gives up if
  * no replica responds, because it has no data.
+ *
+ * A replica that has left is not awaited, since this node has copied its records. One that is still leaving
+ * is awaited beyond the retries: an earlier release does not respond then, and its copy is about to arrive.
  */
 export class Takeover implements PendingCall {
   readonly key: string;
@@ -106,12 +112,15 @@ export class Takeover implements PendingCall {
   private settle(): void {
     const isLate = this.ticks >= TAKEOVER_RETRIES;
     const answered = this.others.length - this.silent.size;
-    const isAwaited = [...this.silent].some((other) => !this.isSuspected(other));
-    const isAlone = this.others.length === 0;
-    if (!isLate && !isAlone && (isAwaited || answered === 0)) return;
+    const { departures } = this.kit;
+    const missing = [...this.silent].filter((other) => departures.stageOf(other) !== "left");
+    const awaited = missing.filter((other) => !this.isSuspected(other));
+    const isHandedOver = missing.length === 0;
+    if (!isLate && !isHandedOver && (awaited.length > 0 || answered === 0)) return;
+    if (awaited.some((other) => departures.stageOf(other) === "leaving")) return;
     this.kit.rpc.forget(this.request.request);
-    const isLeading = isAlone || answered > 0 || this.kit.catchUp.isDone();
-    const isHandedOver = this.silent.size === 0;
-    this.onEnd({ isLeading, refusedIn: this.refusedIn, newest: this.newest, isHandedOver });
+    const isLeading = isHandedOver || answered > 0 || this.kit.catchUp.isDone();
+    const hasSkippedLeaver = missing.length < this.silent.size;
+    this.onEnd({ isLeading, refusedIn: this.refusedIn, newest: this.newest, isHandedOver, hasSkippedLeaver });
   }
 }

@@ -154,6 +154,7 @@ export class FakeNode {
       timing: TIMING as PolicyKit["timing"],
       rpc: this.calls.rpc,
       handover: createHandover(self, parts.state, parts.membership, parts.catchUp, numbers),
+      departures: { stageOf: () => null },
       underWay: createInFlight(clock),
       failStop: createFailStop((problem) => this.must(false, `it stopped: ${problem}`)),
       keep: (record, done) =>
