@@ -1,7 +1,5 @@
-import { parseAst } from "rolldown/parseAst";
-import { childrenOf } from "./instrument.ts";
-import { type SyntaxNode, part } from "./operators.ts";
 import { OUTCOMES_MAX } from "./outcomes.ts";
+import { part, positionOf, rewrite, rewriteChildren, type SyntaxNode } from "./syntax-tree.ts";
 
 /** A place where the code goes one way or another. */
 export interface Condition {
@@ -64,23 +62,13 @@ export function findConditions(
 
   function add(node: SyntaxNode, outcomes: Condition["outcomes"]): number {
     const number = firstNumber + conditions.length * OUTCOMES_MAX;
-    const line = source.slice(0, node.start).split("\n").length;
+    const [line] = positionOf(source, node);
     const code = source.slice(node.start, node.end).replace(/\s+/g, " ");
     conditions.push({ number, file, line, code, outcomes });
     return number;
   }
 
-  /** The text of a node in which each part tells its own outcomes. */
-  function inside(node: SyntaxNode): string {
-    let text = "";
-    let at = node.start;
-    for (const child of childrenOf(node)) {
-      text += source.slice(at, child.start) + render(child, node);
-      at = child.end;
-    }
-    return text + source.slice(at, node.end);
-  }
-
+  const inside = (node: SyntaxNode): string => rewriteChildren(source, node, render);
   const pair = (one: SyntaxNode, other: SyntaxNode, parent: SyntaxNode): string =>
     `${render(one, parent)}, ${render(other, parent)}`;
 
@@ -106,10 +94,7 @@ export function findConditions(
     return isCondition(node, parent) ? `truth$(${add(node, TRUTH)}, ${inside(node)})` : inside(node);
   }
 
-  const program = parseAst(source, { lang: "ts" }, file) as unknown as SyntaxNode;
-  // A program begins at its first statement, and comments stand before that.
-  const code = source.slice(0, program.start) + inside(program) + source.slice(program.end);
-  return { code, conditions };
+  return { code: rewrite(source, file, render), conditions };
 }
 
 function orderOutcomes(node: SyntaxNode, parent: SyntaxNode): Condition["outcomes"] {

@@ -1,6 +1,5 @@
-import { parseAst } from "rolldown/parseAst";
-import { isTypeSyntax } from "../../sim/engine/files/syntax.ts";
-import { type Change, canBeLeftOut, changesOf, part, type SyntaxNode, TESTED } from "./operators.ts";
+import { type Change, canBeLeftOut, changesOf, TESTED } from "./operators.ts";
+import { part, positionOf, rewrite, rewriteChildren, type SyntaxNode } from "./syntax-tree.ts";
 
 /** One small change of the code, as a slip could make it. */
 export interface Mutant {
@@ -30,23 +29,13 @@ export function instrument(source: string, file: string, firstNumber: number): I
   const plain = (node: SyntaxNode): string => source.slice(node.start, node.end);
 
   function add(node: SyntaxNode, to: string): string {
-    const before = source.slice(0, node.start).split("\n");
+    const [line, column] = positionOf(source, node);
     const number = firstNumber + mutants.length;
-    const column = (before.at(-1)?.length ?? 0) + 1;
-    mutants.push({ number, file, line: before.length, column, from: plain(node), to });
+    mutants.push({ number, file, line, column, from: plain(node), to });
     return `${SWITCH}(${number})`;
   }
 
-  /** The text of a node in which each part has its own mutants. */
-  function inside(node: SyntaxNode): string {
-    let text = "";
-    let at = node.start;
-    for (const child of childrenOf(node)) {
-      text += source.slice(at, child.start) + render(child, node);
-      at = child.end;
-    }
-    return text + source.slice(at, node.end);
-  }
+  const inside = (node: SyntaxNode): string => rewriteChildren(source, node, render);
 
   function render(node: SyntaxNode, parent: SyntaxNode): string {
     if (canBeLeftOut(node, plain)) {
@@ -62,10 +51,7 @@ export function instrument(source: string, file: string, firstNumber: number): I
     return all.length === 0 ? inside(node) : `(${all.join("")}(${inside(node)}))`;
   }
 
-  const program = parseAst(source, { lang: "ts" }, file) as unknown as SyntaxNode;
-  // A program begins at its first statement, and comments stand before that.
-  const code = source.slice(0, program.start) + inside(program) + source.slice(program.end);
-  return { code, mutants };
+  return { code: rewrite(source, file, render), mutants };
 }
 
 /** Whether an expression can stand in parentheses here. */
@@ -80,21 +66,4 @@ function isInChain(node: SyntaxNode): boolean {
   if (node["optional"] === true) return true;
   if (node.type === "CallExpression") return isInChain(part(node, "callee"));
   return node.type === "MemberExpression" && isInChain(part(node, "object"));
-}
-
-/** Only values, not types, in the order of the text. */
-export function childrenOf(node: SyntaxNode): readonly SyntaxNode[] {
-  if (NAMES_ONLY.has(node.type)) return [];
-  return Object.entries(node)
-    .filter(([field]) => field !== "key" || node["shorthand"] !== true)
-    .flatMap(([, value]) => (Array.isArray(value) ? value : [value]) as readonly unknown[])
-    .filter(isNode)
-    .filter((child) => !isTypeSyntax(child))
-    .sort((a, b) => a.start - b.start);
-}
-
-const NAMES_ONLY = new Set(["ImportDeclaration", "ExportSpecifier", "ExportAllDeclaration"]);
-
-function isNode(value: unknown): value is SyntaxNode {
-  return typeof value === "object" && value !== null && "type" in value && "start" in value;
 }

@@ -1,10 +1,4 @@
-/** A node of a syntax tree, as rolldown's parser returns it. */
-export interface SyntaxNode {
-  readonly type: string;
-  readonly start: number;
-  readonly end: number;
-  readonly [field: string]: unknown;
-}
+import { part, type SyntaxNode } from "./syntax-tree.ts";
 
 /** What a mutant puts in place of a node. */
 export interface Change {
@@ -80,10 +74,6 @@ export const TESTED = new Set(["IfStatement", "WhileStatement"]);
 /** Whether a statement does something. Probes only tell the simulator what has happened. */
 export function canBeLeftOut(node: SyntaxNode, textOf: TextOf): boolean {
   return node.type === "ExpressionStatement" && !/^(\w+\.)*sometimes\(/.test(textOf(node));
-}
-
-export function part(node: SyntaxNode, field: string): SyntaxNode {
-  return node[field] as SyntaxNode;
 }
 
 function binary(node: SyntaxNode, textOf: TextOf): readonly Change[] {

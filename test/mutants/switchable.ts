@@ -2,9 +2,8 @@
  * Puts the changes of several patches into one file, each behind a switch, so that a process can choose among
  * them for each run.
  */
-import { parseAst } from "rolldown/parseAst";
-import { childrenOf, SWITCH } from "./instrument.ts";
-import type { SyntaxNode } from "./operators.ts";
+import { SWITCH } from "./instrument.ts";
+import { childrenOf, parseProgram, type SyntaxNode } from "./syntax-tree.ts";
 
 /** A statement or expression of the source, and what a patch makes of it. */
 export interface Replacement {
@@ -44,7 +43,7 @@ export function replacementsOf(before: string, after: string, file: string): rea
       isInside && isStatement === isStatementNode(now) && (isStatement || isValueOf(parent, old));
     return canSwitch ? [{ start: old.start, end: old.end, isStatement, text }] : null;
   }
-  const [old, now] = [parse(before, file), parse(after, file)];
+  const [old, now] = [parseProgram(before, file), parseProgram(after, file)];
   return compare(old, now, old, false);
 }
 
@@ -76,10 +75,6 @@ export function rivalsOf(all: readonly Switched[]): (readonly number[])[] {
       .filter((other) => contains(one, other) || contains(other, one))
       .map((other) => [one.number, other.number]),
   );
-}
-
-function parse(source: string, file: string): SyntaxNode {
-  return parseAst(source, { lang: "ts" }, file) as unknown as SyntaxNode;
 }
 
 function contains(outer: Replacement, inner: Replacement): boolean {

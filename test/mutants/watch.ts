@@ -1,6 +1,5 @@
-import { parseAst } from "rolldown/parseAst";
-import { childrenOf, SWITCH } from "./instrument.ts";
-import type { SyntaxNode } from "./operators.ts";
+import { SWITCH } from "./instrument.ts";
+import { childrenOf, parseProgram, type SyntaxNode } from "./syntax-tree.ts";
 
 /**
  * Makes code call the switch of `switch.ts` whenever it gets to one of these lines, so that the hunter knows.
@@ -9,7 +8,7 @@ import type { SyntaxNode } from "./operators.ts";
  * @param lines their numbers, from 1
  */
 export function watch(source: string, file: string, lines: readonly number[]): string {
-  const program = parseAst(source, { lang: "ts" }, file) as unknown as SyntaxNode;
+  const program = parseProgram(source, file);
   const starts = [0, ...Array.from(source.matchAll(/\n/g), ({ index }) => index + 1)];
   const places = lines.flatMap((line) => {
     const start = starts[line - 1] ?? source.length;
