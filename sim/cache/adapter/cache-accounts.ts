@@ -304,7 +304,7 @@ function othersIn(cache: Cache, replication: number): number {
 const WRITES_PER_OPERATION_MAX = 10;
 
 /** The frame rejection reasons that mean a frame was malformed, regardless of its sender or timing. */
-const UNREADABLE = ["truncated", "too-large", "version", "type", "checksum", "malformed"] as const;
+export const UNREADABLE = ["truncated", "too-large", "version", "type", "checksum", "malformed"] as const;
 
 /** Counts the frames that the node could not decode, unless corruption or mixed releases explain them. */
 function unreadIn({ rejectedFrames }: Stats, plan: Pick<Plan, "faults" | "network" | "releases">): number {

@@ -1,4 +1,4 @@
-import { countEach } from "../../engine/kernel/collections.ts";
+import { countEach, sumOf } from "../../engine/kernel/collections.ts";
 import type { BugReport } from "./hunt-all.ts";
 import type { Detection } from "./hunt.ts";
 
@@ -46,7 +46,7 @@ export function tallyHunts({ bug, hunts }: BugReport): BugTally {
     brokenBy: [...counts].sort(([a, timesA], [b, timesB]) => timesB - timesA || (a < b ? -1 : 1)),
     unexpected: detections.filter(({ broken }) => !broken.some((name) => bug.expected.includes(name))).length,
     falseAlarms: hunts.flatMap(({ falseAlarms }) => falseAlarms),
-    soundRuns: hunts.reduce((sum, { seedsRun }) => sum + seedsRun, 0),
+    soundRuns: sumOf(hunts, ({ seedsRun }) => seedsRun),
   };
 }
 

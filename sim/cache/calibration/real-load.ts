@@ -4,6 +4,7 @@ import { connect, type Socket } from "node:net";
 import { performance } from "node:perf_hooks";
 import process from "node:process";
 import { CalibrationError, type RealCluster } from "./real-cluster.ts";
+import { latin1Command } from "../../engine/wire/resp.ts";
 
 export const KEYS = 500;
 
@@ -158,9 +159,7 @@ class Client {
   }
 }
 
-function commandOf(...words: readonly string[]): Buffer {
-  return Buffer.from(`*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join("")}`);
-}
+const commandOf = (...words: readonly string[]): Buffer => Buffer.from(latin1Command(words));
 
 const WARM_UP: Load = { clients: 30, readShare: 0.5, valueBytes: 100 };
 /** V8 needs some thousand operations on each node to optimize the code. */

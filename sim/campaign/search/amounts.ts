@@ -1,4 +1,4 @@
-import { mergeByKey } from "../../engine/kernel/collections.ts";
+import { mergeByKey, sumOf } from "../../engine/kernel/collections.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { barOf, lowerEndOf } from "./histogram.ts";
 
@@ -16,7 +16,7 @@ export function tallyAmounts({ behaviour, record, statistics }: Outcome): readon
   const { network, operations, eventCount, disk } = statistics;
   const answered = record.history.filter(({ result }) => result === "ok");
   const totalUs = answered.reduce((sum, { callUs, returnUs }) => sum + returnUs - callUs, 0);
-  const held = record.machines.reduce((sum, { replicas }) => sum + replicas.length, 0);
+  const held = sumOf(record.machines, ({ replicas }) => replicas.length);
   const amounts: (readonly [name: string, amount: number])[] = [
     ...behaviour.counts,
     ["total/bytes on disk", disk.bytesWritten],

@@ -1,6 +1,6 @@
 import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
 import { subjectIdentity } from "../../engine/contract/subject-text.ts";
-import { groupBy } from "../../engine/kernel/collections.ts";
+import { groupBy, sumOf } from "../../engine/kernel/collections.ts";
 import { bugsAmong, principalsAmong, trialCauseOf } from "./finding-causes.ts";
 import type { Finding } from "./findings.ts";
 import { marksOf } from "./same-bug.ts";
@@ -155,7 +155,7 @@ export function seedsByName(
 }
 
 function seedsOf(findings: readonly Finding[]): number {
-  return findings.reduce((sum, { seedCount }) => sum + seedCount, 0);
+  return sumOf(findings, ({ seedCount }) => seedCount);
 }
 
 function smallestProof(findings: readonly Finding[]): Finding {

@@ -15,6 +15,7 @@ import { type Batch, pairsInBatch } from "./batches.ts";
 import { type BehaviourTally, mergeBehaviours, noBehaviour } from "./behaviour-tally.ts";
 import type { SeedResults } from "./ledger.ts";
 import { countTransitions } from "./novelty.ts";
+import { sumOf } from "../../engine/kernel/collections.ts";
 
 export interface Schedule extends Iterator<Batch, undefined> {
   add(jobIndex: number, results: SeedResults): void;
@@ -197,7 +198,7 @@ export function createSchedule(claims: readonly JobDemand[], take: TakeSeeds, is
   return {
     next() {
       while (waiting.length > 0) {
-        const seedCount = shares.reduce((sum, { takenCount }) => sum + takenCount, 0);
+        const seedCount = sumOf(shares, ({ takenCount }) => takenCount);
         const ready = waiting.filter(({ waits }) => waits?.(seedCount) !== true);
         const useful = ready.filter(({ wastedCount }) => (wastedCount ?? 0) < WASTED_RUNS_MAX);
         const candidates = useful.length > 0 ? useful : waiting;
@@ -224,9 +225,12 @@ export function createSchedule(claims: readonly JobDemand[], take: TakeSeeds, is
       const ms = Math.max(1, busyMs);
       share.clock += ms / weightOf(share);
       share.openCount -= tally.seedCount;
-      const wasted = (tally.untested ?? [])
-        .filter(({ name }) => name === "skipped" || (name === "policy-unused" && share.needsPolicy === true))
-        .reduce((sum, { seedCount }) => sum + seedCount, 0);
+      const wasted = sumOf(
+        (tally.untested ?? []).filter(
+          ({ name }) => name === "skipped" || (name === "policy-unused" && share.needsPolicy === true),
+        ),
+        ({ seedCount }) => seedCount,
+      );
       share.wastedCount =
         share.wastedCount === null || wasted < tally.seedCount ? null : share.wastedCount + wasted;
       const before = countTransitions(share.behaviour);
@@ -235,7 +239,7 @@ export function createSchedule(claims: readonly JobDemand[], take: TakeSeeds, is
         const newPerSecond = ((countTransitions(share.behaviour) - before) * 1000) / ms;
         share.newPerSecond = average(share.newPerSecond, newPerSecond);
         const rates = shares.flatMap((each) => each.newPerSecond ?? []);
-        meanNewPerSecond = rates.reduce((sum, each) => sum + each, 0) / rates.length;
+        meanNewPerSecond = sumOf(rates, Number) / rates.length;
       }
       if (share.spentMs === 0) {
         firstRunMs = average(firstRunMs, ms);

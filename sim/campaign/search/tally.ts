@@ -34,7 +34,7 @@ import { mergeSourceTallies, type SourceTally } from "../../engine/contract/sour
 import { extentOf, type FailureExtent, mergeExtents } from "./failure-extent.ts";
 import type { ReportedStory } from "./diagnosis.ts";
 import { mergeCounts } from "../trials/trial-tally.ts";
-import { compareTexts, mergeByKey } from "../../engine/kernel/collections.ts";
+import { compareTexts, mergeByKey, sumOf } from "../../engine/kernel/collections.ts";
 
 /**
  * A bounded summary of the results of one job's seeds. Merging is associative and commutative, and all
@@ -327,7 +327,7 @@ export function withDroppedFaults(
 
 /** How many runs ended in an error. They have no verdict, so they tested nothing. */
 export function countErrors({ errors }: Pick<JobTally, "errors">): number {
-  return errors.reduce((sum, { seedCount }) => sum + seedCount, 0);
+  return sumOf(errors, ({ seedCount }) => seedCount);
 }
 
 /**

@@ -1,4 +1,4 @@
-import { pushTo } from "../kernel/collections.ts";
+import { pushTo, sumOf } from "../kernel/collections.ts";
 import type { Dialect } from "./formats/dialect.ts";
 import type { Data, RecordedHistory, RecordedOperation } from "./formats/recorded-history.ts";
 import { judgeObject, type Judging } from "./judge-object.ts";
@@ -83,7 +83,7 @@ export function checkHistory(history: RecordedHistory, options: CheckHistoryOpti
   return {
     verdict: findings[0]?.verdict ?? "linearizable",
     operationCount: history.operations.length,
-    okCount: history.operations.reduce((count, { result }) => count + Number(result === "ok"), 0),
+    okCount: sumOf(history.operations, ({ result }) => Number(result === "ok")),
     keyCount: objects.size,
     zoneKeys,
     searchedKeys: objects.size - zoneKeys,

@@ -28,6 +28,7 @@ import { CACHE_VARIABLE, TEMPORARY_FOLDER } from "./disk-cache-settings.ts";
 import { packageFile } from "./package-files.ts";
 import { makeFolder } from "./write-file.ts";
 import { withoutPool } from "./without-pool.ts";
+import { shortHash } from "./short-hash.ts";
 
 const BYTES_MAX = 2 ** 30;
 /** The size limit of one entry. A larger one would evict too many others. */
@@ -60,8 +61,7 @@ export interface EntryOptions {
 
 const START_FOLDER = process.cwd();
 
-export const hashOf = (data: string | Uint8Array): string =>
-  createHash("sha256").update(data).digest("hex").slice(0, 32);
+export const hashOf = (data: string | Uint8Array): string => shortHash(data, 32);
 
 export function cacheFolder(): string | null {
   const { [CACHE_VARIABLE]: chosen = "", XDG_CACHE_HOME } = process.env;

@@ -1,9 +1,9 @@
-import { createHash } from "node:crypto";
 import type { MonitorLevel } from "../contract/monitor-level.ts";
 import type { FailureOrigin } from "../contract/plan.ts";
 import type { DroppedFault } from "../plan/draw/draw-plan-faults.ts";
 import type { Scenario } from "../plan/scenario/scenario.ts";
 import type { Opaque } from "../contract/opaque.ts";
+import { shortHash } from "../files/short-hash.ts";
 
 /** The fields of a scenario that flags replace. A command that repeats a run must repeat these flags. */
 export interface ScenarioOverrides {
@@ -66,7 +66,7 @@ export function originOf(job: Job & { readonly file: string }): FailureOrigin {
   if (job.scenario.isShipped === true || job.trials) return overridesOf(job);
   const { cluster, network, disk, workload, faults, changes, phases } = job.scenario;
   const settings = JSON.stringify([cluster, network, disk, workload, faults, changes, phases]);
-  const digest = createHash("sha256").update(settings).digest("hex").slice(0, 8);
+  const digest = shortHash(settings);
   return { file: job.file, digest, ...overridesOf(job) };
 }
 

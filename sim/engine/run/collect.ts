@@ -4,7 +4,7 @@ import { excusesOf } from "../contract/conditional-promises.ts";
 import type { MachineEnd, RunRecord } from "../contract/invariant.ts";
 import { latestMembers, withMembers } from "../contract/members.ts";
 import { parseSubject } from "../contract/subject-text.ts";
-import { memoized } from "../kernel/collections.ts";
+import { memoized, sumOf } from "../kernel/collections.ts";
 import { type History, NOT_SUPPORTED_ERROR } from "../contract/history.ts";
 import type { Plan } from "../contract/plan.ts";
 import { wholeMicros } from "../world/quantities/quantity-text.ts";
@@ -203,7 +203,7 @@ export function collectStatistics(
     probes: [...world.hooks.reached.keys()].sort(),
     disk: { ...world.diskStatistics },
     crashCount: record.crashedAtUs.size,
-    ghostCount: world.machines.reduce((sum, id) => sum + world.machine(id).ghostCount, 0),
+    ghostCount: sumOf(world.machines, (id) => world.machine(id).ghostCount),
   };
 }
 

@@ -197,7 +197,7 @@ export interface Sampler {
 
 /** Whether all samples may be below the quantile, with a probability of more than 2.5%. */
 function hasTooFew({ quantile = 0.5 }: Measure, figures: readonly Figure[]): boolean {
-  const count = figures.reduce((sum, each) => sum + sampleCount(each), 0);
+  const count = sumOf(figures, (each) => sampleCount(each));
   return count > 0 && count * Math.log(quantile) > Math.log(TAIL);
 }
 

@@ -3,12 +3,12 @@
  * implementations share.
  */
 import { isUtf8 } from "node:buffer";
-import { createHash } from "node:crypto";
 import { tryOr } from "../../engine/kernel/try-or.ts";
 import type { Data } from "../../engine/contract/history.ts";
 import type { Effect } from "./effect.ts";
 import { numberIfExact } from "./numbers.ts";
 import { type StateKind, surplus, type Tables } from "./stored-state.ts";
+import { shortHash } from "../../engine/files/short-hash.ts";
 
 export type Description = Omit<Effect, "machine" | "count">;
 
@@ -194,7 +194,7 @@ export function jsonOrText(text: string): Data {
 /** Converts bytes for display: JSON is parsed, other text is kept, and binary data becomes a hash. */
 export function contentOf(bytes: Buffer): Data {
   if (isUtf8(bytes) && !bytes.includes(0)) return jsonOrText(bytes.toString());
-  return `sha256:${createHash("sha256").update(bytes).digest("hex").slice(0, 32)}`;
+  return `sha256:${shortHash(bytes, 32)}`;
 }
 
 /**

@@ -3,6 +3,7 @@
  * in `Change.stored`.
  */
 import type { DatabaseKind } from "../backends/needs.ts";
+import { countEach } from "../../engine/kernel/collections.ts";
 
 export type StateKind = DatabaseKind | "sqlite" | "files";
 
@@ -22,8 +23,7 @@ export interface StoredState {
 
 /** Returns the multiset difference `all` minus `others`, keeping the order. */
 export function surplus<T>(all: readonly T[], others: readonly T[]): T[] {
-  const counts = new Map<T, number>();
-  for (const each of others) counts.set(each, (counts.get(each) ?? 0) + 1);
+  const counts = countEach(others);
   return all.filter((each) => {
     const count = counts.get(each) ?? 0;
     if (count > 0) counts.set(each, count - 1);

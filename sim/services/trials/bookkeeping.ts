@@ -18,7 +18,7 @@ const MONGOOSE_VERSION = ".__v";
 
 const setsTime = ({ to }: FieldUpdate): boolean => to.length === 1 && isTime(to[0]);
 const addsItem = ({ path, from, to }: FieldUpdate): boolean => path.includes("[]") && to.length > from.length;
-const fieldsIn = ({ effects }: Sample): FieldUpdate[] =>
+export const fieldsIn = ({ effects }: Pick<Sample, "effects">): FieldUpdate[] =>
   changesIn(effects).updates.flatMap(({ fields }) => fields);
 
 /**

@@ -11,7 +11,7 @@ import { changedTables, type Outcome, textOf } from "./outcome.ts";
 import type { InFlight, Requester } from "./requester.ts";
 import { QUEUE_KEY } from "./settings.ts";
 import type { Site } from "./site.ts";
-import { changesIn, type FieldUpdate } from "./updates.ts";
+import { fieldsIn } from "./bookkeeping.ts";
 
 const writesOf = (call: LiveCall): string[] => namesIn(call, "writes");
 const dataOf = (call: LiveCall): string[] => [...namesIn(call, "reads"), ...writesOf(call)];
@@ -89,8 +89,6 @@ export async function postponeJobs(
  * Whether a stored number misses an amount that a request sent. A difference of 1 may be a count of batches.
  */
 function losesAmount(postponed: Observation, usual: Observation): boolean {
-  const fieldsIn = ({ effects }: Observation): FieldUpdate[] =>
-    changesIn(effects).updates.flatMap(({ fields }) => fields);
   const totalIn = (seen: Observation, path: string): number =>
     sumOf(fieldsIn(seen), (field) => (field.path === path ? stepOf(field) : 0));
   return fieldsIn(usual).some(({ path }) => {

@@ -34,7 +34,7 @@ const READS: Readonly<Record<string, (part: KeyedOperations, key: string) => Pro
   getOrLoad: (part, key) => part.getOrLoad(key, () => undefined),
 };
 
-const partOf = (cache: Cache, isNamed: boolean): KeyedOperations =>
+export const partOf = (cache: Cache, isNamed: boolean): KeyedOperations =>
   isNamed ? cache.namespace(API_NAMESPACE) : cache;
 
 /** Lists the values stored on all nodes. Versions are omitted because a read may rewrite a record. */

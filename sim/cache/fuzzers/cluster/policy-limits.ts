@@ -4,11 +4,12 @@
  */
 import { ms } from "@phyxius/clock";
 import { type Cache, type KeyedOperations, NotSupportedError } from "../../../../src/index.ts";
-import { endOf, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
+import { endOf, must } from "../../workload/api/api-call.ts";
 import { withOwnCluster, type FuzzCall } from "../harness/machine-cluster.ts";
 import { watchTimers } from "../harness/deadlines.ts";
 import { TTL_MS, without } from "../harness/settings.ts";
 import { mustBe } from "../harness/checks.ts";
+import { partOf } from "../api/slow-replies.ts";
 
 const SHORT_MS = 20;
 const NEEDED_MS = 200;
@@ -35,9 +36,6 @@ const ABILITIES: Readonly<Record<string, Readonly<Record<string, Call>>>> = {
     lock: async (cache) => (await cache.lock("lock"))?.release(),
   },
 };
-
-const partOf = (cache: Cache, isNamed: boolean): KeyedOperations =>
-  isNamed ? cache.namespace(API_NAMESPACE) : cache;
 
 export async function tryAllCalls(fuzzCall: FuzzCall): Promise<void> {
   const { pick } = fuzzCall;

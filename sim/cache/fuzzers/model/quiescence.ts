@@ -6,6 +6,7 @@ import { type CacheRecord, createPlacement, formatVersion } from "../../../../sr
 import { namedKeyOf } from "../../../../src/base/key-names.ts";
 import { nowMs, reachable, type Session, sparesOf, valueText } from "./session.ts";
 import { TIGHT_RECORDS } from "./world.ts";
+import { UNREADABLE } from "../../adapter/cache-accounts.ts";
 
 function firstProblem(names: readonly string[], problemOf: (name: string) => string | null): string | null {
   return names.map(problemOf).find((problem) => problem !== null) ?? null;
@@ -136,9 +137,6 @@ export function leftOver(session: Session): string | null {
     return `${node} holds a record of "${namedKeyOf(record.key)?.key}", which has ended`;
   });
 }
-
-/** The frame rejection reasons that mean a node sent a malformed message. */
-const UNREADABLE = ["truncated", "too-large", "version", "type", "checksum", "malformed"] as const;
 
 /**
  * Reports a node that has rejected a malformed message. Unlike the other conditions, this one must hold at

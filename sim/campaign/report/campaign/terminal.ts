@@ -270,7 +270,7 @@ function bySubject(timed: readonly TimedRow[]): TimedRow[] {
       tally: { ...tally, operations: { ...tally.operations, quietRuns: 0 } },
       isComplete: own.every((each) => each.row.isComplete),
     };
-    return { row, busyMs: own.reduce((sum, { busyMs }) => sum + busyMs, 0) };
+    return { row, busyMs: sumOf(own, ({ busyMs }) => busyMs) };
   });
 }
 

@@ -1,4 +1,4 @@
-import { groupBy, without } from "../../../engine/kernel/collections.ts";
+import { groupBy, sumOf, without } from "../../../engine/kernel/collections.ts";
 import { mergeTallies } from "../tally.ts";
 import type { CampaignDocument, DocumentRow, KeptPlan } from "./document.ts";
 import { hasFewerMonitors, monitorLevelOf } from "./row-checks.ts";
@@ -43,7 +43,7 @@ export function mergeDocuments({ parts, missing }: Pick<Shards, "parts" | "missi
       diagnoses: documents.flatMap(({ diagnoses = [] }) => diagnoses),
     }),
     timings: {
-      workers: documents.reduce((sum, { timings }) => sum + timings.workers, 0),
+      workers: sumOf(documents, ({ timings }) => timings.workers),
       elapsedMs: Math.max(...documents.map(({ timings }) => timings.elapsedMs)),
       busyMs: rows.map(({ busyMs }) => busyMs),
     },

@@ -4,7 +4,7 @@ import type { RunRecord } from "../../contract/invariant.ts";
 import { isAnswered } from "../answered.ts";
 import { counted, listed } from "../wording.ts";
 import { defineInvariant, type Counterexample } from "../counterexample.ts";
-import { groupBy } from "../../kernel/collections.ts";
+import { groupBy, sumOf } from "../../kernel/collections.ts";
 
 /**
  * Each counter that a machine reports (see `Tally`) must match two independent sources:
@@ -27,7 +27,7 @@ export const statisticsAddUp = defineInvariant({
 function checkIncarnation({ machine, incarnation, tallies, told }: IncarnationAccount): Counterexample[] {
   return tallies.flatMap(({ name, count, entries }) => {
     if (entries === undefined) return [];
-    const journalled = entries.reduce((sum, type) => sum + (told.get(type) ?? 0), 0);
+    const journalled = sumOf(entries, (type) => told.get(type) ?? 0);
     if (count === journalled) return [];
     return {
       summary: `${machine}, in life ${incarnation}, counted ${count} ${name}, but its journal tells of ${journalled}`,

@@ -150,8 +150,8 @@ export function findZoneConflict(clusters: readonly Cluster[]): RegisterConflict
 }
 
 /**
- * Checks the four linearizability conditions listed at `ClusteredOperations`, for a register that starts empty. Ignores
- * reads that found no value.
+ * Checks the four linearizability conditions at the top of this file, for a register that starts empty.
+ * Ignores reads that found no value.
  */
 export function checkRegister(operations: readonly RegisterOperation[]): RegisterConflict | null {
   const register = gatherClusters(operations);

@@ -6,7 +6,7 @@ import type { Round, Workload } from "../../contract/workload.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import type { Popularity } from "../scenario/scenario-workload.ts";
 import type { TraceExcerpt, TraceRow } from "./draw-plan-recorded.ts";
-import { countWhile } from "../../kernel/collections.ts";
+import { countWhile, sumOf } from "../../kernel/collections.ts";
 
 /**
  * Draws the clients' operations. In each round, each client performs one operation at a random moment. With a
@@ -165,7 +165,7 @@ export function createKeyPicker(popularity: Popularity | undefined, count: numbe
 /** The probability with which `createKeyPicker` picks each key. */
 export function keyShares(popularity: Popularity | undefined, count: number): number[] {
   const weights = Array.from({ length: count }, (_, index) => keyWeight(popularity, count, index));
-  const sum = weights.reduce((total, weight) => total + weight, 0);
+  const sum = sumOf(weights, Number);
   return weights.map((weight) => weight / sum);
 }
 

@@ -165,25 +165,37 @@ export async function tryAway(
     harm = works(usual) ? harmOf(await trials.afterStart(longMs), usual) : null;
   }
   if (!works(usual)) return UNTESTED;
-  const cause = ownNameOf(pair) as string;
-  const faults = [faultCount(`(${cause})`, "away", harm === null ? null : { isFailure: true })];
-  if (harm === null) return { orderCount: 1, faults, cause, suspect: null };
+  if (harm === null) return recoveryResult(pair, "away", null);
   const summary = `When ${store} is unreachable while the service starts, it stays broken: ${longMs / 1000} s after ${store} is back, ${harm}.`;
   const calls = finishCalls(trials.failedCalls, context.secrets);
   const shown = [...new Map(calls.map((call) => [`${call.from} ${placeOf(call)}`, call])).values()];
   const { source, stack = [] } = shown.find((call) => call.source !== null) ?? {};
   const callers = stack.filter((each) => each !== source).map(({ file, line }) => `${file}:${line}`);
+  return recoveryResult(pair, "away", {
+    summary,
+    source,
+    steps: withoutMiddle(stepLines(shown, ({ from }) => from)),
+    notes: callers.length === 0 ? [] : [`Called from ${callers.join(", ")}.`],
+    repairs:
+      "exit if a startup step fails, or retry the step until it works. Do not reuse the promise of a failed connection",
+  });
+}
+
+type Outage = Pick<Parameters<typeof trialFinding>[0], "summary" | "source" | "steps" | "notes" | "repairs">;
+
+/** @param outage describes how the service stayed broken after the fault. Null if it recovered */
+export function recoveryResult(pair: TrialPair, fault: "away" | "cold", outage: Outage | null): TriedPair {
+  const cause = ownNameOf(pair) as string;
+  const faults = [faultCount(`(${cause})`, fault, outage && { isFailure: true })];
+  if (outage === null) return { orderCount: 1, faults, cause, suspect: null };
+  const { summary, ...evidence } = outage;
   const finding = trialFinding({
     invariant: ALL_OR_NONE,
     rule: AWAY_RULE,
     damage: "outage",
     summary,
     cause,
-    source,
-    steps: withoutMiddle(stepLines(shown, ({ from }) => from)),
-    notes: callers.length === 0 ? [] : [`Called from ${callers.join(", ")}.`],
-    repairs:
-      "exit if a startup step fails, or retry the step until it works. Do not reuse the promise of a failed connection",
+    ...evidence,
     accept: settingText("partialFailures", cause),
     operations: [],
   });

@@ -2,19 +2,18 @@
  * A lazy initializer runs in the first request after a start. If one of its calls fails, a later request must
  * try again.
  */
-import { ALL_OR_NONE, type TrialPair } from "../../../campaign/trials/trials.ts";
+import type { TrialPair } from "../../../campaign/trials/trials.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { canFail, finishCalls, isEdge, type LiveCall } from "../../calls/live-call.ts";
 import { type ListedPair, listedPair } from "../listed-pair.ts";
 import { sentCallsIn } from "../observation.ts";
-import { faultCount, reported, settingText, trialFinding, type TriedPair, UNTESTED } from "../results.ts";
+import { type TriedPair, UNTESTED } from "../results.ts";
 import type { Site } from "../site.ts";
 import { stepLines } from "../steps.ts";
 import type { Survey } from "../survey.ts";
 import type { TrialContext } from "../trial-context.ts";
-import { AWAY_RULE } from "./away.ts";
+import { recoveryResult } from "./away.ts";
 import { harmIn, type Probe, sendProbes } from "./probes.ts";
-import { ownNameOf } from "../settings.ts";
 
 interface Target {
   readonly backend: string;
@@ -173,23 +172,14 @@ export async function tryColdStart(
     harm = harmIn(tried.probes, control.probes, labelOf);
   }
   if (tried.hit === undefined) return UNTESTED;
-  const cause = ownNameOf(pair) as string;
-  const faults = [faultCount(`(${cause})`, "cold", harm === null ? null : { isFailure: true })];
-  if (harm === null) return { orderCount: 1, faults, cause, suspect: null };
+  if (harm === null) return recoveryResult(pair, "cold", null);
   const calls = finishCalls([tried.hit], context.secrets);
-  const finding = trialFinding({
-    invariant: ALL_OR_NONE,
-    rule: AWAY_RULE,
-    damage: "outage",
+  return recoveryResult(pair, "cold", {
     summary: `When a call to ${target.backend} fails in the first request after a start, the service stays broken: ${longMs / 1000} s later, ${harm}.`,
-    cause,
     source: calls[0]?.source,
     steps: stepLines(calls, () => "fails"),
     notes: [],
     repairs:
       "clear the cached initialization promise when it rejects, so that the next request tries again; or initialize before listening",
-    accept: settingText("partialFailures", cause),
-    operations: [],
   });
-  return { ...reported(finding, true, `The ${cause}`), faults };
 }

@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import { commandFolder, resolve } from "../../nodejs/host/paths.ts";
 import { forEachChild, type Node, parse } from "../../../engine/files/syntax.ts";
+import { isFunction } from "../../nodejs/program/transform/references.ts";
 
 interface Variable {
   readonly name: string;
@@ -51,9 +52,6 @@ export function variablesIn(file: string, text: string, ran: ReadonlySet<number>
     used.has(name) && changed.has(name) ? { name, line: lineOf(node) } : [],
   );
 }
-
-const isFunction = ({ type }: Node): boolean =>
-  type === "FunctionDeclaration" || type.endsWith("FunctionExpression");
 
 function declarationsIn(node: Node): [name: string, value: Node][] {
   if (node.type === "ExportNamedDeclaration") return node.declaration ? declarationsIn(node.declaration) : [];
