@@ -4,7 +4,7 @@
  */
 import type { Plan } from "../contract/plan.ts";
 import { runsPrograms, type StepKind } from "../contract/program-steps.ts";
-import { cut } from "../shrink/earlier-times.ts";
+import { cut, movedPhases } from "../shrink/earlier-times.ts";
 import { isFair } from "../shrink/fair.ts";
 import type { AimedFault } from "../world/faults/aimed.ts";
 import type { Fault } from "../world/faults/index.ts";
@@ -147,7 +147,7 @@ function replaced(plan: Plan, index: number, fault: Fault): Plan[] {
  * after it.
  */
 function lastingUntil(plan: Plan, untilMs: number): Plan {
-  const { healMs, settleMs, endMs } = plan.phases;
+  const { healMs, settleMs } = plan.phases;
   if (untilMs <= healMs) return plan;
   const later = (ms: number): number => wholeMicros(ms + Math.ceil(untilMs - healMs));
   return {
@@ -155,6 +155,6 @@ function lastingUntil(plan: Plan, untilMs: number): Plan {
     operations: plan.operations.map((each) =>
       each.atMs < settleMs ? each : { ...each, atMs: later(each.atMs) },
     ),
-    phases: { healMs: later(healMs), settleMs: later(settleMs), endMs: later(endMs) },
+    phases: movedPhases(plan, later),
   };
 }

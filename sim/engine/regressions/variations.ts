@@ -7,7 +7,7 @@ import type { Plan, PlanOperation } from "../contract/plan.ts";
 import { runsPrograms } from "../contract/program-steps.ts";
 import { without } from "../kernel/collections.ts";
 import { createDraw, type Draw } from "../kernel/draw.ts";
-import { momentsOf } from "../shrink/earlier-times.ts";
+import { momentsOf, movedPhases } from "../shrink/earlier-times.ts";
 import { isFair } from "../shrink/fair.ts";
 import { type Fault, kindOfFault } from "../world/faults/index.ts";
 import { MESSAGES_MAX, type TermFault } from "../world/faults/term.ts";
@@ -69,7 +69,6 @@ function withLongerFaults(plan: Plan, draw: Draw): Plan {
   if (!canMove(plan) || !plan.faults.some(isExtended)) return plan;
   const extraMs = Math.round(plan.deadlineMs * 2 ** draw.between("by", -7, 0));
   const later = (ms: number): number => wholeMicros(ms + extraMs);
-  const { healMs, settleMs, endMs } = plan.phases;
   const delayMsOf = (own: Draw): number =>
     own.uniform("is delayed") < 0.5 ? own.between("by", 0, Math.min(extraMs, PAUSE_MS)) : 0;
   const longer = {
@@ -79,7 +78,7 @@ function withLongerFaults(plan: Plan, draw: Draw): Plan {
       atMs: wholeMicros(each.atMs + delayMsOf(draw.at(each.client))),
     })),
     faults: plan.faults.map((fault) => (isExtended(fault) ? { ...fault, endMs: later(fault.endMs) } : fault)),
-    phases: { healMs: later(healMs), settleMs: later(settleMs), endMs: later(endMs) },
+    phases: movedPhases(plan, later),
   };
   if (!isFair(plan, longer)) return plan;
   return plan.choices === undefined || draw.uniform("keeps choices") < 0.3
@@ -223,6 +222,6 @@ function atOtherPace(plan: Plan, spread: number, draw: Draw): Plan {
     operations: plan.operations.map(moveOperation),
     ...(plan.changes && { changes: plan.changes.map((each) => ({ ...each, atMs: move(each.atMs) })) }),
     faults: plan.faults.map(moveFault),
-    phases: { healMs: move(healMs), settleMs: move(settleMs), endMs: move(endMs) },
+    phases: movedPhases(plan, move),
   };
 }

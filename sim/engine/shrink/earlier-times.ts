@@ -48,6 +48,12 @@ async function cutIdleTime(attempts: Attempts): Promise<void> {
   }
 }
 
+export const movedPhases = ({ phases }: Plan, move: (ms: number) => number): Plan["phases"] => ({
+  healMs: move(phases.healMs),
+  settleMs: move(phases.settleMs),
+  endMs: move(phases.endMs),
+});
+
 export function cut(plan: Plan, fromMs: number, lengthMs: number): Plan {
   return withTimes(plan, (ms) => (ms >= fromMs ? wholeMicros(ms - lengthMs) : ms));
 }
