@@ -38,7 +38,7 @@ export interface NumberedRequest {
   readonly attempt: number;
 }
 
-interface Account<Outcome> {
+interface SenderRequests<Outcome> {
   readonly incarnation: number;
   oldestOpen: number;
   readonly outcomes: Map<number, Outcome>;
@@ -47,12 +47,17 @@ interface Account<Outcome> {
 }
 
 export function createRequestLedger<Outcome extends object>(): RequestLedger<Outcome> {
-  const accounts = new Map<string, Account<Outcome>>();
+  const accounts = new Map<string, SenderRequests<Outcome>>();
 
-  function accountOf(from: string, incarnation: number): Account<Outcome> {
+  function accountOf(from: string, incarnation: number): SenderRequests<Outcome> {
     const known = accounts.get(from);
     if (known !== undefined && known.incarnation >= incarnation) return known;
-    const account: Account<Outcome> = { incarnation, oldestOpen: 0, outcomes: new Map(), refused: new Map() };
+    const account: SenderRequests<Outcome> = {
+      incarnation,
+      oldestOpen: 0,
+      outcomes: new Map(),
+      refused: new Map(),
+    };
     accounts.set(from, account);
     return account;
   }

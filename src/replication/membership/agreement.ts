@@ -12,7 +12,7 @@ import type { Configuration } from "../../base/configuration.ts";
 import { compareVersions } from "../../base/version.ts";
 import { type Ballot, NO_VOTES, type Votes } from "../../base/votes.ts";
 
-export interface Verdict {
+export interface BallotVerdict {
   readonly isGranted: boolean;
   readonly votes: Votes;
 }
@@ -21,7 +21,7 @@ export interface Verdict {
  * Applies a ballot to a voter's state. The result has the same `votes` object if nothing changes.
  * @param configuration the proposal to accept, or null to request only a promise
  */
-export function voteOn(votes: Votes, ballot: Ballot, configuration: Configuration | null): Verdict {
+export function voteOn(votes: Votes, ballot: Ballot, configuration: Configuration | null): BallotVerdict {
   const { promised, accepted } = votes;
   if (promised !== null && compareVersions(ballot, promised) < 0) return { isGranted: false, votes };
   const isBound = promised !== null && compareVersions(ballot, promised) === 0;
