@@ -12,7 +12,7 @@ import { explainEnd, isPolicyBug, type PendingOperation } from "../replication/o
 import { decodeStored, isPlain } from "../storage/store/stored-value.ts";
 import type { OperationHost } from "./host.ts";
 import { ReadRunner } from "./run-read.ts";
-import { createRunWrite, type RunWrite, type SharedSteps } from "./run-write.ts";
+import { createRunWrite, type RunWrite, type OperationHelpers } from "./run-write.ts";
 import type { GenerationNow } from "./tags.ts";
 
 export interface Read {
@@ -131,7 +131,7 @@ export function createClientOperations(
 function createSharedSteps(
   { self, state, operations, emit, clock }: OperationHost,
   latencies: Latencies,
-): SharedSteps {
+): OperationHelpers {
   /**
    * Counts the operations that completed synchronously. They are cheap, so only one in every
    * `SYNCHRONOUS_RUN_MAX` yields to the event loop.

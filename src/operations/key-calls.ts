@@ -8,7 +8,7 @@ import { requireOptions } from "../base/names.ts";
 import { recordedTtlMs } from "../storage/ttl/forever.ts";
 import { RESERVED } from "../base/key-names.ts";
 import type { ClientOperations } from "./client-operations.ts";
-import type { OnWritten, Write, Written } from "./run-write.ts";
+import type { OnWritten, Write, WriteCompletion } from "./run-write.ts";
 import type { OperationOptions } from "./operation-options.ts";
 import type { Hit } from "../base/results.ts";
 import type { Clock } from "@phyxius/clock";
@@ -48,7 +48,7 @@ export interface KeyCalls {
    * together.
    */
   readonly jittered: (ttlMs: number) => number;
-  readonly write: <A>(write: Write<A>) => Written<A>;
+  readonly write: <A>(write: Write<A>) => WriteCompletion<A>;
   /** Like `write`, for a write that only extends a TTL, and so does not invalidate running loads. */
   readonly prolong: KeyCalls["write"];
   /** Counts a write that failed while it looked up tag generations, and rethrows the error. */
@@ -57,7 +57,7 @@ export interface KeyCalls {
   readonly count: CountEnd;
 }
 
-export function resultOf<A>(written: Written<A>): Promise<A> {
+export function resultOf<A>(written: WriteCompletion<A>): Promise<A> {
   return written instanceof Promise ? written : Promise.resolve(written.result);
 }
 

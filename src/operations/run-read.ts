@@ -10,15 +10,15 @@ import { type PendingOperation, deadlineOf } from "../replication/operation.ts";
 import { decodeStored, isPlain } from "../storage/store/stored-value.ts";
 import { publicRemainingMs } from "../storage/ttl/forever.ts";
 import type { OperationHost } from "./host.ts";
-import type { SharedSteps } from "./run-write.ts";
+import type { OperationHelpers } from "./run-write.ts";
 import { type GenerationNow, isDeleted } from "./tags.ts";
 
 export class ReadRunner {
   private readonly host: OperationHost;
-  private readonly steps: SharedSteps;
+  private readonly steps: OperationHelpers;
   private readonly generationNow: GenerationNow;
 
-  constructor(host: OperationHost, steps: SharedSteps, generationNow: GenerationNow) {
+  constructor(host: OperationHost, steps: OperationHelpers, generationNow: GenerationNow) {
     this.host = host;
     this.steps = steps;
     this.generationNow = generationNow;

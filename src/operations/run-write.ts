@@ -27,11 +27,11 @@ export interface Write<A> {
 
 export type OnWritten = (key: string, hasSucceeded: boolean) => void;
 
-export type Written<A> = Promise<A> | { readonly result: A };
+export type WriteCompletion<A> = Promise<A> | { readonly result: A };
 
-export type RunWrite = <A>(write: Write<A>, onWritten?: OnWritten) => Written<A>;
+export type RunWrite = <A>(write: Write<A>, onWritten?: OnWritten) => WriteCompletion<A>;
 
-export interface SharedSteps {
+export interface OperationHelpers {
   readonly recordLatency: (operation: PendingOperation) => void;
   /** Converts a timeout, an interruption or a policy bug into the error that the caller receives. */
   readonly explain: (operation: PendingOperation, thrown: unknown) => unknown;
@@ -41,7 +41,7 @@ export interface SharedSteps {
 
 export function createRunWrite(
   { state, operations, emit, isAudited, counted, hooks, noteHit }: OperationHost,
-  { recordLatency, explain, yieldIfDue }: SharedSteps,
+  { recordLatency, explain, yieldIfDue }: OperationHelpers,
 ): RunWrite {
   function recordSuccess<A>(write: Write<A>, onWritten: OnWritten, result: A): A {
     const { operation } = write;
@@ -68,7 +68,7 @@ export function createRunWrite(
     return error;
   }
 
-  return function runWrite<A>(write: Write<A>, onWritten: OnWritten = () => {}): Written<A> {
+  return function runWrite<A>(write: Write<A>, onWritten: OnWritten = () => {}): WriteCompletion<A> {
     if (isAudited()) emit(write.started());
     let immediate: { readonly result: A } | undefined;
     try {

@@ -26,7 +26,7 @@ const NO_TAGS: readonly string[] = [];
 const DONE = { result: undefined };
 
 /** `set` returns this promise if it completed synchronously, because this node is the key's only replica. */
-export const STORED: Promise<void> = Promise.resolve();
+export const ALREADY_STORED: Promise<void> = Promise.resolve();
 
 /** An encoded value. A function is called just before the write; if it throws, the write fails. */
 type ValueText = string | (() => string);
@@ -55,7 +55,7 @@ function createSet(parts: KeyedParts, { check, write, failWrite, jittered }: Key
   ): Promise<void> {
     const operation = client.begin("set", fullKey, deadlineMs);
     const written = write(new SetWrite(policy, operation, text, ttlOf(client, operation, ttlMsMax, endMs)));
-    return written instanceof Promise ? written : STORED;
+    return written instanceof Promise ? written : ALREADY_STORED;
   }
 
   /** A tagged value includes the current generation of each tag, which must be read first. */

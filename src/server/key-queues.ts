@@ -16,7 +16,7 @@ import {
   UnavailableError,
 } from "../base/errors.ts";
 import { WITH_END } from "../operations/exact-end.ts";
-import { STORED } from "../operations/writes.ts";
+import { ALREADY_STORED } from "../operations/writes.ts";
 import { expiryIn, optionsFor } from "./commands/expiry.ts";
 import { Slot, storedFormOf } from "./commands/slot.ts";
 import type { Notifications } from "./notifications.ts";
@@ -130,7 +130,7 @@ export class KeyQueues {
     const slot = new Slot(undefined);
     const result = work(slot);
     const writing = store(keyed, key, slot);
-    if (writing === STORED) {
+    if (writing === ALREADY_STORED) {
       this.notify(key, slot);
       return result;
     }

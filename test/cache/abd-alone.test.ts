@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
 import { type Cache, type CacheSetup, createCache, type Policy } from "../../src/index.ts";
 import { lifecycleOf } from "../../src/node/lifecycle/lifecycle.ts";
-import { STORED } from "../../src/operations/writes.ts";
+import { ALREADY_STORED } from "../../src/operations/writes.ts";
 import { abd } from "../../src/policies/abd.ts";
 import { createCluster } from "./cluster.ts";
 
@@ -56,9 +56,9 @@ test.each<CacheSetup>([
 });
 
 test("a policy that wraps abd does not inherit its fast path", async () => {
-  expect(start().set("k", 1)).toBe(STORED);
+  expect(start().set("k", 1)).toBe(ALREADY_STORED);
   const writing = start({ policy: wrapped }).set("k", 1);
-  expect(writing).not.toBe(STORED);
+  expect(writing).not.toBe(ALREADY_STORED);
   await writing;
 });
 
@@ -85,6 +85,6 @@ test("a write supersedes the versions of another member after the cluster has gr
   for (const value of [1, 2, 3]) await cluster.await(second.set("k", value));
   expect(await cluster.await(first.get("k"))).toBe(3);
   await cluster.await(second.changeMembers({ add: ["n1"], drain: ["n2"] }));
-  expect(first.set("k", 4)).toBe(STORED);
+  expect(first.set("k", 4)).toBe(ALREADY_STORED);
   expect(await cluster.await(second.get("k"))).toBe(4);
 });

@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from "vitest";
 import type { Clock } from "@phyxius/clock";
 import { createCache, policyNamed } from "../../src/index.ts";
-import { STORED } from "../../src/operations/writes.ts";
+import { ALREADY_STORED } from "../../src/operations/writes.ts";
 import { type Cluster, createCluster } from "./cluster.ts";
 
 let cluster: Cluster;
@@ -39,14 +39,14 @@ test("peek and get fail after the only node of a cluster has stopped", async () 
 test("set on a cluster's only member stores synchronously, logs the write and returns STORED", async () => {
   cluster = createCluster(3, { policy: policyNamed("paxos"), members: ["n1"] });
   const cache = cluster.node("n1");
-  expect(cache.set("k", "v")).toBe(STORED);
+  expect(cache.set("k", "v")).toBe(ALREADY_STORED);
   expect(cache.peek("k")?.value).toBe("v");
   expect(cache.getAuditLog().map(({ type }) => type)).toEqual(["cache.set.started", "cache.set.completed"]);
   expect(cache.getStats()).toMatchObject({ writes: 1, latencies: { set: { count: 1 } } });
   await expect(cache.set("k", undefined)).rejects.toMatchObject({ code: "invalid-value" });
   await cluster.await(cache.changeMembers({ add: ["n2", "n3"] }));
   const writing = cache.set("k", "w");
-  expect(writing).not.toBe(STORED);
+  expect(writing).not.toBe(ALREADY_STORED);
   await cluster.await(writing);
 });
 

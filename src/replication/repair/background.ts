@@ -18,14 +18,14 @@ export interface BackgroundKit extends PolicyKit {
   readonly statistics: () => StatisticsReport;
 }
 
-export interface Reminder {
+export interface BackgroundMessage {
   readonly type: string;
 }
 
 /** Sending this message to a background process makes it throw, so that tests can check that it restarts. */
-export const FAILURE: Reminder = { type: "fail" };
+export const FAILURE_TRIGGER: BackgroundMessage = { type: "fail" };
 
-export type BackgroundProcess = ProcessSpec<Reminder, undefined, undefined>;
+export type BackgroundProcess = ProcessSpec<BackgroundMessage, undefined, undefined>;
 
 /** The restart backoff. The work is never urgent, so it waits from one second up to half a minute. */
 const BACKOFF = { initial: 1000, max: 30_000, factor: 2 };
@@ -43,8 +43,8 @@ interface PeriodicWork {
 }
 
 export function createPeriodicProcess({ emit, random }: PolicyKit, options: PeriodicWork): BackgroundProcess {
-  const { name, everyMs, firstMs = somewhereWithin(everyMs, random), work } = options;
-  const reminder: Reminder = { type: options.reminder };
+  const { name, everyMs, firstMs = randomDelayMs(everyMs, random), work } = options;
+  const reminder: BackgroundMessage = { type: options.reminder };
   let hasFailed = false;
   return {
     name,
@@ -63,7 +63,7 @@ export function createPeriodicProcess({ emit, random }: PolicyKit, options: Peri
       emit({ type: "cache.background.failure", operation: null, process: name, error: text });
     },
     handle(_state, message, tools) {
-      if (message === FAILURE) throw new Error(`the process "${name}" was made to fail`);
+      if (message === FAILURE_TRIGGER) throw new Error(`the process "${name}" was made to fail`);
       const nextMs = work() ?? everyMs;
       tools.schedule(nextMs, reminder);
     },
@@ -74,6 +74,6 @@ export function createPeriodicProcess({ emit, random }: PolicyKit, options: Peri
  * A random delay from 1 to `periodMs`. As `firstMs`, it keeps nodes that start together from working in
  * lockstep.
  */
-export function somewhereWithin(periodMs: number, random: () => number): number {
+export function randomDelayMs(periodMs: number, random: () => number): number {
   return 1 + Math.floor(random() * periodMs);
 }

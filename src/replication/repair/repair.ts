@@ -2,7 +2,7 @@ import {
   type BackgroundKit,
   type BackgroundProcess,
   createPeriodicProcess,
-  somewhereWithin,
+  randomDelayMs,
 } from "./background.ts";
 import { oldestSession, type Pulls } from "./pulls.ts";
 import { TreeSession } from "./tree-session.ts";
@@ -82,7 +82,7 @@ export function createRepairProcess(kit: BackgroundKit, host: RepairHost): Backg
     name: "repair",
     reminder: "repair",
     everyMs: timing.repairMs,
-    firstMs: catchUp.isDone() ? somewhereWithin(timing.repairMs, kit.random) : isOpen ? 1 : 0,
+    firstMs: catchUp.isDone() ? randomDelayMs(timing.repairMs, kit.random) : isOpen ? 1 : 0,
     onFailure() {
       for (const session of comparisons.values()) session.end();
     },
@@ -96,7 +96,7 @@ export function createRepairProcess(kit: BackgroundKit, host: RepairHost): Backg
       pulls.tend((peer) => incarnations.isDown(peer) || kit.fence?.excludes(peer) === true);
       if (isApart) {
         isApart = false;
-        return somewhereWithin(timing.repairMs, kit.random);
+        return randomDelayMs(timing.repairMs, kit.random);
       }
       // The simulator may skip a repair round here. It does so only once the node has caught up, because
       // policies assume that catching up takes a bounded time.

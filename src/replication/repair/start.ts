@@ -1,6 +1,11 @@
 import { inBackground } from "@phyxius/clock";
 import { createRootSupervisor } from "@phyxius/process";
-import { type BackgroundKit, type BackgroundProcess, type BackgroundWork, FAILURE } from "./background.ts";
+import {
+  type BackgroundKit,
+  type BackgroundProcess,
+  type BackgroundWork,
+  FAILURE_TRIGGER,
+} from "./background.ts";
 import { createExpiryProcess } from "./expiry.ts";
 import { createHealthProcess } from "./health.ts";
 import { createHintsProcess } from "./hints.ts";
@@ -37,7 +42,7 @@ export function startBackground(
   const running = works.map((work) => supervisor.spawn(processes[work](kit, host), undefined));
   return {
     names: works,
-    fail: (name) => void running.find((process) => process.name === name)?.send(FAILURE),
+    fail: (name) => void running.find((process) => process.name === name)?.send(FAILURE_TRIGGER),
     stop: () => supervisor.stop(),
   };
 }

@@ -34,7 +34,7 @@ export interface StoreOptions extends CapacityOptions {
  * How many expired values each write frees. More than one, so that values are freed faster than they are
  * written.
  */
-export const FREED_PER_WRITE = 2;
+export const EXPIRED_FREED_PER_WRITE = 2;
 
 interface Draft {
   records: RecordMap;
@@ -118,7 +118,7 @@ export class StoreWriter {
 
   commitWrites(draft: Draft, written: readonly CacheRecord[], nowMs: number): void {
     this.freeEntry(draft);
-    this.freeExpired(draft, nowMs, FREED_PER_WRITE * written.length);
+    this.freeExpired(draft, nowMs, EXPIRED_FREED_PER_WRITE * written.length);
     const evicted = this.evict(draft, written, nowMs);
     this.commit(draft, evicted === 0 ? this.state.deref() : countEvictions(this.state.deref(), evicted));
   }

@@ -9,7 +9,7 @@ import { type CacheState, copyOf, recordsOf, withParts } from "../../base/state.
 import { compareMaybeVersions } from "../../base/version.ts";
 import type { TtlClock } from "../ttl/ttl-clock.ts";
 import { type EntryCapacity, type Growth, Capacity } from "./capacity.ts";
-import { FREED_PER_WRITE, type StoreOptions, StoreWriter } from "./store-writer.ts";
+import { EXPIRED_FREED_PER_WRITE, type StoreOptions, StoreWriter } from "./store-writer.ts";
 
 /** The records of one replica. For each key, the store keeps the newest version that it has received. */
 export interface Store {
@@ -260,7 +260,7 @@ function capacityMethods({ state, ttl, capacity, writer }: StoreParts) {
     const records = writer.latest();
     if (!capacity.isHeapShort(records) || !capacity.isFull(records)) return records;
     const draft = writer.begin();
-    writer.freeExpired(draft, ttl.nowMs(), FREED_PER_WRITE);
+    writer.freeExpired(draft, ttl.nowMs(), EXPIRED_FREED_PER_WRITE);
     writer.commit(draft);
     return draft.records;
   }
