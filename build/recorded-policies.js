@@ -28,11 +28,11 @@ export async function bundleRecordedPolicies(bundleSources) {
   const { instrumentConditions, functionsOf, parseSource } = await loadInstrumenter(bundleSources);
   const virtual = {
     [ENTRY]: `export { policies } from ${pathText("src/policies/index.ts")}; export { files } from ${JSON.stringify(FILES)};`,
-    [FILES]: `import { Recording } from ${pathText("sim/engine/instrument/recording.ts")};
+    [FILES]: `import { FileRecording } from ${pathText("sim/engine/instrument/recording.ts")};
       export const files = [];
       export function record(json) {
         const file = JSON.parse(json);
-        return files[files.push({ ...file, recording: new Recording(file.outline) }) - 1].recording;
+        return files[files.push({ ...file, recording: new FileRecording(file.outline) }) - 1].recording;
       }`,
   };
   function instrumented(text, path) {

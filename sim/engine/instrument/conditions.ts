@@ -1,4 +1,4 @@
-/** Instruments a policy's file, so that it reports its statements and conditions to a `Recording`. */
+/** Instruments a policy's file, so that it reports its statements and conditions to a `FileRecording`. */
 import { type Condition, FAILURE, type SourceOutline } from "../contract/source-tally.ts";
 import { maskedSource } from "../files/source-secrets.ts";
 import { createLocator, type Node } from "../files/syntax.ts";
@@ -143,7 +143,7 @@ function isCondition(node: Node, tree: SourceTree): boolean {
 }
 
 /**
- * Returns the code of the last two arguments of `Recording.test`, or "" unless the condition is an operand of
+ * Returns the code of the last two arguments of `FileRecording.test`, or "" unless the condition is an operand of
  * `&&` or `||`. For `b` in `a && b && c`, these are `true` and `(b) => b && c`: `a` has passed by then.
  */
 export function restOfDecision(condition: Node, context: PureContext): string {

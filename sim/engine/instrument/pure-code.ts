@@ -15,7 +15,7 @@ const SEARCHING_METHOD = /^(?:some|every|find|findIndex|filter)$/;
 
 export interface PureContext {
   readonly tree: SourceTree;
-  /** An expression for the file's `Recording`. */
+  /** An expression for the file's `FileRecording`. */
   readonly runtime: string;
   /** The names of the getters in all files of the policy, or null if any property may be one. */
   readonly getters: ReadonlySet<string> | null;

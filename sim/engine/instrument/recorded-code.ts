@@ -1,13 +1,13 @@
 import type { SourceOutline } from "../contract/source-tally.ts";
 import type { FunctionExtent, SourcePlace } from "../contract/source-trace.ts";
-import type { Recording } from "./recording.ts";
+import type { FileRecording } from "./recording.ts";
 
 /** A source file that was loaded with instrumentation. */
 export interface RecordedFile {
   readonly file: string;
   readonly outline: SourceOutline;
   readonly functions: readonly FunctionExtent[];
-  readonly recording: Recording;
+  readonly recording: FileRecording;
   /** The text of a user's file as it is written, to learn its secrets from. */
   readonly written?: string;
 }

@@ -37,7 +37,7 @@ export interface CodeListener {
 }
 
 /** Records what one instrumented file does during a run. The file's code calls these methods. */
-export class Recording {
+export class FileRecording {
   counts: Float64Array;
   /** The counts at the end of the file's top-level code, or null if that has not run. */
   countsAtLoad: Float64Array | null = null;

@@ -7,7 +7,7 @@ import { instrumentConditions } from "../instrument/conditions.ts";
 import { functionsOf } from "../instrument/functions.ts";
 import { getterNames } from "../instrument/pure-code.ts";
 import type { RecordedCode, RecordedFile } from "../instrument/recorded-code.ts";
-import { Recording } from "../instrument/recording.ts";
+import { FileRecording } from "../instrument/recording.ts";
 import { parseSource, type SourceTree } from "../instrument/source-tree.ts";
 import { memoized } from "../kernel/collections.ts";
 import { loadSubjectModule } from "./load-module.ts";
@@ -70,7 +70,7 @@ async function recordFile(tree: SourceTree, getters: ReadonlySet<string>): Promi
     outline,
     functions: functionsOf(tree),
     written: tree.text,
-    recording: new Recording(outline),
+    recording: new FileRecording(outline),
   };
   // A global needs no import, and is defined even in an import cycle.
   Object.defineProperty(globalThis, runtime, { value: recorded.recording });

@@ -5,7 +5,7 @@ import { shortHash } from "../../../sim/engine/files/short-hash.ts";
 import { createLocator, type Node } from "../../../sim/engine/files/syntax.ts";
 import { instrument } from "../../../sim/engine/instrument/counters.ts";
 import { getterNames } from "../../../sim/engine/instrument/pure-code.ts";
-import { Recording } from "../../../sim/engine/instrument/recording.ts";
+import { FileRecording } from "../../../sim/engine/instrument/recording.ts";
 import { parseSource, type SourceTree } from "../../../sim/engine/instrument/source-tree.ts";
 import { compareTexts, groupBy } from "../../../sim/engine/kernel/collections.ts";
 import { type Mutation, mutationsOf } from "./operators.ts";
@@ -19,7 +19,7 @@ export interface Mutant extends Mutation {
 
 export interface MutatedFile {
   readonly tree: SourceTree;
-  /** The name of the global variable in which the probes expect their `Recording`. */
+  /** The name of the global variable in which the probes expect their `FileRecording`. */
   readonly runtime: string;
   readonly mutants: readonly Mutant[];
 }
@@ -89,7 +89,7 @@ export function shuffled(mutants: readonly Mutant[], seed: number): Mutant[] {
 export interface ProbedFile {
   /** Behaves like the original. */
   readonly code: string;
-  readonly recording: Recording;
+  readonly recording: FileRecording;
   /** The ids of the mutants that would have changed a decision since the recording started. */
   readonly changed: () => string[];
 }
@@ -107,7 +107,7 @@ export function withProbes({ tree, runtime, mutants }: MutatedFile): ProbedFile 
     column: 1,
     text: change,
   }));
-  const recording = new Recording({ text: tree.text, points, conditions });
+  const recording = new FileRecording({ text: tree.text, points, conditions });
   function changed(): string[] {
     const { outcomes } = recording.tally();
     return mutants.flatMap(({ id, outcome }, at) =>

@@ -5,7 +5,7 @@ import { gapsIn } from "../../../sim/campaign/report/campaign/source-gaps.ts";
 import { mergeSourceTallies, OUTCOME, OUTCOME_COUNT } from "../../../sim/engine/contract/source-tally.ts";
 import { instrumentConditions } from "../../../sim/engine/instrument/conditions.ts";
 import { getterNames } from "../../../sim/engine/instrument/pure-code.ts";
-import { Recording } from "../../../sim/engine/instrument/recording.ts";
+import { FileRecording } from "../../../sim/engine/instrument/recording.ts";
 import { parseSource } from "../../../sim/engine/instrument/source-tree.ts";
 import { defined } from "../../support/defined.ts";
 
@@ -21,7 +21,7 @@ function record(body: string, runs: readonly (readonly unknown[])[]) {
     getters: new Set(getterNames(tree)),
   });
   expect(code.split("\n")).toHaveLength(body.split("\n").length);
-  const recording = new Recording(outline);
+  const recording = new FileRecording(outline);
   const tallies = runs.map((values) => {
     recording.start(null);
     expect(compile(code)(recording, ...values)).toEqual(compile(body)(null, ...values));
