@@ -36,7 +36,7 @@ test("peek and get fail after the only node of a cluster has stopped", async () 
   await expect(cache.get("k")).rejects.toThrow("stopped");
 });
 
-test("set on a cluster's only member stores synchronously, logs the write and returns STORED", async () => {
+test("set on a cluster's only member stores synchronously, logs the write and returns ALREADY_STORED", async () => {
   cluster = createCluster(3, { policy: policyNamed("paxos"), members: ["n1"] });
   const cache = cluster.node("n1");
   expect(cache.set("k", "v")).toBe(ALREADY_STORED);
