@@ -72,7 +72,7 @@ test("a node that is shutting down acknowledges no write", async () => {
   const cluster = createCluster(1, { policy: abd });
   onTestFinished(() => cluster.stop());
   const cache = cluster.node("n1");
-  lifecycleOf(cache)["node"].retire();
+  void lifecycleOf(cache)["node"].retire();
   await expect(cluster.await(cache.set("k", 1))).rejects.toMatchObject({ code: "unavailable" });
 });
 

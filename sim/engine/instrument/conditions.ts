@@ -143,8 +143,9 @@ function isCondition(node: Node, tree: SourceTree): boolean {
 }
 
 /**
- * Returns the code of the last two arguments of `FileRecording.test`, or "" unless the condition is an operand of
- * `&&` or `||`. For `b` in `a && b && c`, these are `true` and `(b) => b && c`: `a` has passed by then.
+ * Returns the code of the last two arguments of `FileRecording.test`, or "" unless the condition is an
+ * operand of `&&` or `||`. For `b` in `a && b && c`, these are `true` and `(b) => b && c`: `a` has passed by
+ * then.
  */
 export function restOfDecision(condition: Node, context: PureContext): string {
   const { tree, runtime } = context;

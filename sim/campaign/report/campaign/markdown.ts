@@ -4,7 +4,6 @@ import { type BaselineComparison, groupCompared } from "../../search/document/ba
 import { subjectName } from "../../../engine/contract/subject.ts";
 import type { CampaignDocument } from "../../search/document/document.ts";
 import type { FindingGroup } from "../../search/finding-groups.ts";
-import { count } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
 import { findingCommand, scenarioFileOf, shrunkText, type CaseStory, storyOf } from "./cases.ts";
 import { causeSentences } from "./cause-text.ts";

@@ -1,4 +1,6 @@
-/** The columns of the results table, which has one row per scenario and policy. Each format shows a selection. */
+/**
+ * The columns of the results table, which has one row per scenario and policy. Each format shows a selection.
+ */
 import { type CampaignDocument, documentFindings } from "../../search/document/document.ts";
 import { seedsByName } from "../../search/finding-groups.ts";
 import { type Finding, rowVerdict } from "../../search/findings.ts";
