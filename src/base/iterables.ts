@@ -11,10 +11,6 @@ export function* tapped<Item>(items: Iterable<Item>, visit: (item: Item) => void
   }
 }
 
-export function* chained<Item>(...parts: readonly Iterable<Item>[]): Generator<Item> {
-  for (const part of parts) yield* part;
-}
-
 /**
  * Appends an item and returns the list. Saves memory for one-item lists, since `push` on an empty array
  * allocates 17 slots.

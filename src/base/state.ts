@@ -106,9 +106,19 @@ export function withParts(state: CacheState, parts: Partial<CacheState>): CacheS
  */
 export function recordsOf(state: Atom<CacheState>): RecordMap {
   const current = state.deref();
-  const records = RecordMap.from(current.records);
-  if (records !== current.records) state.reset(withParts(current, { records }));
+  if (RecordMap.is(current.records)) return current.records;
+  const records = RecordMap.of(current.records.values(), setBackTotalsMs.get(state));
+  state.reset(withParts(current, { records }));
   return records;
+}
+
+/** The last total of `noteSetBack`, for a map that a policy puts into the state later. */
+const setBackTotalsMs = new WeakMap<Atom<CacheState>, number>();
+
+/** Makes the records that are stored from now on note that the wall clock was set back by this total. */
+export function noteSetBack(state: Atom<CacheState>, totalMs: number): void {
+  recordsOf(state).noteSetBack(totalMs);
+  setBackTotalsMs.set(state, totalMs);
 }
 
 export interface InitialStateOptions {
@@ -162,7 +172,7 @@ export function createInitialState(
   const nodes = peers.map((id): [string, NodeInfo] => [id, newNode(id)]);
   const others = Map(known.map((entry) => [entry.node, entry.incarnation]));
   return {
-    records: RecordMap.from(records),
+    records: RecordMap.is(records) ? records : RecordMap.of(records.values()),
     forgotten,
     promisedUpTo,
     nodes: OrderedMap(nodes),

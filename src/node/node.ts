@@ -9,11 +9,8 @@
 import { createAtom } from "@phyxius/atom";
 import { NO_HOOKS } from "../base/hooks.ts";
 import { IN_FLIGHT } from "../base/in-flight.ts";
-import { chained } from "../base/iterables.ts";
 import { FrequentCounts } from "../base/observe/counting.ts";
-import type { CacheRecord } from "../base/record.ts";
-import { VALUES } from "../base/records/record-map.ts";
-import { createInitialState, recordsOf, type Recovered } from "../base/state.ts";
+import { createInitialState, noteSetBack, recordsOf, type Recovered } from "../base/state.ts";
 import type { Operations } from "../operations/operations.ts";
 import { abd } from "../policies/abd.ts";
 import type { PolicyNode } from "../policies/policy.ts";
@@ -23,8 +20,7 @@ import type { RepairHost } from "../replication/repair/repair.ts";
 import { type Background, startBackground } from "../replication/repair/start.ts";
 import { takeAll } from "../replication/repair/take-all.ts";
 import { createValues } from "../storage/store/serializer.ts";
-import { FOREVER_MS } from "../storage/ttl/forever.ts";
-import { createAbsoluteTtlClock, createRelativeTtlClock } from "../storage/ttl/ttl-clock.ts";
+import { createRelativeTtlClock, createWallTtlClock } from "../storage/ttl/ttl-clock.ts";
 import { PolicyLog } from "../storage/wal/durable-log.ts";
 import { LoggedState } from "../storage/wal/durable-state.ts";
 import type { ClusterStamp } from "../storage/wal/log-format.ts";
@@ -142,15 +138,13 @@ function createContext(
   const state = createAtom(initialState, clock);
   const counters = new FrequentCounts(state);
   const audit = createAudit(options, resolved.limits, state, parts);
-  const expiringRecords = (): Iterable<CacheRecord> =>
-    chained(
-      recordsOf(state).values({ ...VALUES, valueEndMs: FOREVER_MS / 2 }),
-      cycles.writeAhead.get()?.pending() ?? [],
-    );
   const ttl =
     resolved.ttlMode === "relative"
       ? createRelativeTtlClock(clock, resolved.clockDriftPpm)
-      : createAbsoluteTtlClock(clock, resolved.clockSkewMs, expiringRecords);
+      : createWallTtlClock(clock, resolved.clockSkewMs, {
+          held: () => cycles.writeAhead.get()?.pending() ?? [],
+          onSetBack: (totalMs) => noteSetBack(state, totalMs),
+        });
   const changes = new ChangeLog(clock, resolved.incarnation, resolved.limits.valueBytesMax, hooks);
   const log = recovered?.log ?? null;
   return {

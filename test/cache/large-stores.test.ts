@@ -3,7 +3,7 @@ import { createControlledClock } from "@phyxius/clock";
 import { afterEach, expect, test } from "vitest";
 import { firstConfiguration } from "../../src/base/configuration.ts";
 import { NO_HOOKS } from "../../src/base/hooks.ts";
-import { RecordMap } from "../../src/base/records/record-map.ts";
+import type { RecordMap } from "../../src/base/records/record-map.ts";
 import { createInitialState, recordsOf } from "../../src/base/state.ts";
 import { type Cache, createAbsoluteTtlClock, openCache } from "../../src/index.ts";
 import { dropAllOf } from "../../src/node/drop-all.ts";
@@ -19,7 +19,7 @@ import { createHints } from "../../src/replication/quorum/hints.ts";
 const sizes = { recordsPerStep: 16 };
 const KEYS = Array.from({ length: 200 }, (_, index) => `key:${index}`);
 const entriesOf = (keys: readonly string[]) => keys.map((key) => [key, 1] as const);
-const valuesAt = (cache: Cache): number => RecordMap.from(cache.getStateSnapshot().records).valueCount;
+const valuesAt = (cache: Cache): number => (cache.getStateSnapshot().records as RecordMap).valueCount;
 
 let running: Cluster | undefined;
 afterEach(() => running?.stop());

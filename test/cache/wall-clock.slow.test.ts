@@ -1,7 +1,5 @@
-import type { Millis } from "@phyxius/clock";
 import { afterEach, describe, expect, test } from "vitest";
 import { type Cache, type CacheOptions, policyNamed } from "../../src/index.ts";
-import { WallWatch } from "../../src/storage/ttl/wall-watch.ts";
 import { type Cluster, createCluster } from "./cluster.ts";
 
 const MINUTE_MS = 60_000;
@@ -101,26 +99,6 @@ test("countKeys omits an expired key after the wall clock was set back", async (
   setWall(-HOUR_MS);
   cluster.clock.advanceBy(MINUTE_MS);
   expect(await cache.countKeys()).toBe(0);
-});
-
-test("WallWatch does not mistake a pause between its two clock reads for a wall clock step", () => {
-  let trueMs = 0;
-  let heldUpMs = 0;
-  const clock = {
-    now() {
-      const monoMs = trueMs as Millis;
-      trueMs += heldUpMs;
-      heldUpMs = 0;
-      return { monoMs, wallMs: (1e12 + trueMs) as Millis };
-    },
-  };
-  const watch = new WallWatch(clock, 10);
-  const steps = [0, 0, 50, 0, 2000, 0, 0].map((delayMs) => {
-    trueMs += 1000;
-    heldUpMs = delayMs;
-    return watch.step(clock.now());
-  });
-  expect(steps).toEqual([0, 0, 0, 0, 0, 0, 0]);
 });
 
 test("near-cache copies from before the machine slept are not served, whatever their TTL", async () => {

@@ -35,6 +35,10 @@ const WALL_RECHECK_MS = 1_000;
  * clock stops while the machine sleeps or is paused, and only the wall clock is corrected afterwards.
  */
 const SLEEP_MS_MIN = 1_000;
+/** Readings of the clocks' offset differ by up to this much, since `Date.now` has whole milliseconds. */
+const NOISE_MS = 2;
+/** Two clocks count as read together if that took at most this long. */
+const TOGETHER_MS = 1;
 const LOOKS_AGAIN = 4;
 
 /** Creates a clock that follows real time. */
@@ -44,15 +48,23 @@ export function createSystemClock(options: SystemClockOptions = {}): Clock {
   let sleptMs = 0;
   /** The wall time minus the system's monotonic time, as of the last reading. */
   let aheadMs = time.wallMs() - originMs;
+  let checkedAheadMs = aheadMs;
 
   function now(): Instant {
     let systemMs = time.monoMs();
     let wallMs = time.wallMs();
-    // A pause between reading the two clocks looks like a machine sleep, so read both again a few times to be
-    // sure.
-    for (let looks = 0; looks < LOOKS_AGAIN && wallMs - systemMs - aheadMs >= SLEEP_MS_MIN; looks++) {
-      systemMs = time.monoMs();
-      wallMs = time.wallMs();
+    // A pause between reading the two clocks looks like a sleep or a step of the wall clock. So if their
+    // offset has moved, read the monotonic clock again to see whether there was a pause.
+    if (Math.abs(wallMs - systemMs - checkedAheadMs) > NOISE_MS) {
+      let afterMs = time.monoMs();
+      for (let looks = 0; looks < LOOKS_AGAIN && afterMs - systemMs > TOGETHER_MS; looks++) {
+        systemMs = afterMs;
+        wallMs = time.wallMs();
+        afterMs = time.monoMs();
+      }
+      // Of the times at which the wall clock may have been read, take the one that moves the offset least.
+      systemMs = Math.min(Math.max(wallMs - aheadMs, systemMs), afterMs);
+      checkedAheadMs = wallMs - systemMs;
     }
     const movedMs = wallMs - systemMs - aheadMs;
     aheadMs += movedMs;

@@ -14,6 +14,7 @@ import { Map, Set } from "immutable";
 import { hashText } from "../hash.ts";
 import type { CacheRecord } from "../record.ts";
 import { compareVersions } from "../version.ts";
+import { withSetting } from "./clock-setting.ts";
 import { ImmutableMap } from "./immutable-map.ts";
 import { type Entry, keyOf, Packer } from "./packing.ts";
 import { bytesOf, heapBytesOf } from "./record-bytes.ts";
@@ -34,6 +35,8 @@ export interface RecordPage {
 interface Lineage {
   packer: Packer | null;
   onWork: ((records: number, keyCharacters: number) => void) | undefined;
+  /** By how much the wall clock has been set back so far: see `clock-setting.ts`. */
+  setBackMs: number;
 }
 
 /** Describes the records that readers no longer see, but that `sweep` has not freed yet. */
@@ -111,15 +114,14 @@ class TrieMap extends ImmutableMap {
     this.#lineage = lineage;
   }
 
-  static of(records: Iterable<CacheRecord> = []): RecordMap {
-    let map = asRecordMap(new TrieMap({ packer: null, onWork: undefined }));
+  static of(records: Iterable<CacheRecord> = [], setBackMs = 0): RecordMap {
+    let map = asRecordMap(new TrieMap({ packer: null, onWork: undefined, setBackMs }));
     for (const record of records) map = map.put(record);
     return map;
   }
 
-  /** Converts a map to a `RecordMap`. O(1) if it already is one. */
-  static from(records: Map<string, CacheRecord>): RecordMap {
-    return (records as unknown) instanceof TrieMap ? asRecordMap(records) : RecordMap.of(records.values());
+  static is(records: Map<string, CacheRecord>): records is RecordMap {
+    return (records as unknown) instanceof TrieMap;
   }
 
   get valueCount(): number {
@@ -166,14 +168,20 @@ class TrieMap extends ImmutableMap {
     this.#lineage.onWork = onWork;
   }
 
+  noteSetBack(totalMs: number): void {
+    this.#lineage.setBackMs = totalMs;
+    // The cached record has no note yet.
+    this.#record = undefined;
+  }
+
   emptied(): RecordMap {
-    return asRecordMap(new TrieMap({ packer: null, onWork: this.#lineage.onWork }));
+    return asRecordMap(new TrieMap({ ...this.#lineage, packer: null }));
   }
 
   /** Returns the same records as a map whose reads are not reported to the `meter` callback. */
   observed(): this {
-    const { packer, onWork } = this.#lineage;
-    return onWork === undefined ? this : this.#with(this.#trie, { packer, onWork: undefined });
+    const lineage = this.#lineage;
+    return lineage.onWork === undefined ? this : this.#with(this.#trie, { ...lineage, onWork: undefined });
   }
 
   get<Missing = undefined>(key: string, missing?: Missing): CacheRecord | Missing {
@@ -197,7 +205,9 @@ class TrieMap extends ImmutableMap {
     return this.#put(record, undefined, this, origin.#trie);
   }
 
-  #put(record: CacheRecord, packed: Entry | undefined, next: this, origin?: TrieVersion): this {
+  #put(given: CacheRecord, packed: Entry | undefined, next: this, origin?: TrieVersion): this {
+    const { setBackMs } = this.#lineage;
+    const record = setBackMs === 0 ? given : withSetting(given, setBackMs);
     const { key, version } = record;
     const before = this.#find(key);
     const hash = this.#hash;
@@ -388,7 +398,10 @@ class TrieMap extends ImmutableMap {
   }
 
   #unpack(entry: Entry, key: string): CacheRecord {
-    return typeof entry === "string" ? (this.#lineage.packer as Packer).unpack(entry, key) : entry;
+    const { packer, setBackMs } = this.#lineage;
+    const record = typeof entry === "string" ? (packer as Packer).unpack(entry, key) : entry;
+    // A record without a note is older than the first step. Say so, in case the caller stores a copy of it.
+    return setBackMs === 0 ? record : withSetting(record, 0);
   }
 
   #markOf(key: string): number {

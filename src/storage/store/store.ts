@@ -213,7 +213,7 @@ function readMethods({ state, ttl, writer }: StoreParts) {
     // Read the clock even on a miss. A backward step must be detected before a new key is stored, or that key
     // would expire early.
     const nowMs = ttl.nowMs();
-    const record = (writer.pending ?? state.deref()).records.get(key);
+    const record = writer.latest().get(key);
     return record === undefined || writer.isPastGrace(record, nowMs) ? undefined : ttl.asSetNow(record);
   }
 

@@ -1,6 +1,6 @@
 import { type Clock, createSystemClock, type Instant } from "@phyxius/clock";
 import { type CacheRecord, isLive } from "../../base/record.ts";
-import { WallSteps } from "./wall-steps.ts";
+import { type ExpiringRecords, WallSteps } from "./wall-steps.ts";
 
 /**
  * The clock that the expiry times of records refer to.
@@ -63,7 +63,16 @@ export function createAbsoluteTtlClock(
   clockSkewMs = 0,
   held: () => Iterable<CacheRecord> = () => [],
 ): TtlClock {
-  const steps = new WallSteps(clock, clockSkewMs, held);
+  return createWallTtlClock(clock, clockSkewMs, { held });
+}
+
+/** Like `createAbsoluteTtlClock`, but can also correct the records of a store without visiting them. */
+export function createWallTtlClock(
+  clock: Pick<Clock, "now">,
+  clockSkewMs: number,
+  records: ExpiringRecords,
+): TtlClock {
+  const steps = new WallSteps(clock, clockSkewMs, records);
   const at = (now: Instant): number => {
     steps.look(now);
     return now.wallMs;

@@ -1,93 +1,84 @@
 /**
  * Corrects expiry times after the wall clock is set back, which would otherwise extend the lifetime of every
- * stored record. It remembers which versions existed before the step, so that replicas report their true
- * expiry to readers.
+ * stored record. A record expires earlier by the steps since the node has had it.
  *
  * A forward step needs no correction. Values then expire early, as they must if the machine has slept.
  */
 import type { Clock, Instant } from "@phyxius/clock";
 import type { CacheRecord } from "../../base/record.ts";
+import { settingOf, withSetting } from "../../base/records/clock-setting.ts";
 import { compareVersions, type Version } from "../../base/version.ts";
+import { isEndless } from "./forever.ts";
 import { WallWatch } from "./wall-watch.ts";
 
-/**
- * A correction for one key: `version` and all older versions expire `byMs` earlier than their records state.
- */
-interface Correction {
+export interface ExpiringRecords {
+  /** Returns the records outside the store, such as those that wait for the disk. Each step visits them. */
+  readonly held: () => Iterable<CacheRecord>;
+  /**
+   * Tells the store the new total of all steps, which it notes in later records (see `clock-setting.ts`).
+   * Without a store, only the records of `held` are corrected.
+   */
+  readonly onSetBack?: (totalMs: number) => void;
+}
+
+/** Says that a key's `version`, and each older one, existed when the steps added up to `setBackMs`. */
+interface Sighting {
   readonly version: Version;
-  readonly byMs: number;
-  /** The uncorrected expiry time, after which the correction can be dropped. */
+  readonly setBackMs: number;
+  /** The uncorrected expiry time, after which the sighting can be dropped. */
   readonly untilMs: number;
 }
 
-/** Smaller clock steps are ignored, because their corrections are not worth the memory. */
+/** Smaller clock steps are ignored, because clocks round and are continually adjusted. */
 const STEP_MS_MIN = 10;
 
 export class WallSteps {
   private readonly watch: WallWatch;
-  private readonly held: () => Iterable<CacheRecord>;
-  /** The corrections for each key, oldest version first. */
-  private corrections: ReadonlyMap<string, readonly Correction[]> = new Map();
+  private readonly records: ExpiringRecords;
+  private readonly sightings = new Map<string, readonly Sighting[]>();
+  /** When the last of the sightings can be dropped. */
   private untilMs = Number.NEGATIVE_INFINITY;
   backMs = 0;
 
-  /**
-   * @param clockSkewMs steps up to this size are ignored, because expiry checks already allow for them
-   * @param held returns this node's stored records, followed by those that are waiting to be stored
-   */
-  constructor(clock: Pick<Clock, "now">, clockSkewMs: number, held: () => Iterable<CacheRecord>) {
+  /** @param clockSkewMs steps up to this size are ignored, because expiry checks already allow for them */
+  constructor(clock: Pick<Clock, "now">, clockSkewMs: number, records: ExpiringRecords) {
     this.watch = new WallWatch(clock, clockSkewMs + STEP_MS_MIN);
-    this.held = held;
+    this.records = records;
   }
 
-  /**
-   * Checks for a clock step. Call this with every clock reading. It takes O(records) if the wall clock was
-   * set back.
-   */
+  /** Checks for a clock step. Call this with every clock reading. */
   look(now: Instant): void {
     const movedMs = this.watch.step(now);
-    if (this.corrections.size > 0 && this.untilMs <= now.wallMs) this.corrections = new Map();
-    if (movedMs < 0) {
-      this.backMs -= movedMs;
-      this.remember(-movedMs, now.wallMs);
-    }
+    if (this.sightings.size > 0 && this.untilMs <= now.wallMs) this.sightings.clear();
+    if (movedMs >= 0) return;
+    this.rememberHeld(now.wallMs);
+    this.backMs -= movedMs;
+    this.records.onSetBack?.(this.backMs);
   }
 
   /** Returns the record with its expiry time adjusted to the current setting of the wall clock. */
   correct(record: CacheRecord): CacheRecord {
-    if (this.corrections.size === 0) return record;
-    let excessMs = 0;
-    for (const { version, byMs } of this.corrections.get(record.key) ?? []) {
-      if (compareVersions(version, record.version) >= 0) excessMs += byMs;
+    const { backMs } = this;
+    if (backMs === 0 || record.value === null || isEndless(record.expireAtMs)) return record;
+    let sinceMs = this.records.onSetBack === undefined ? backMs : (settingOf(record) ?? 0);
+    for (const { version, setBackMs } of this.sightings.get(record.key) ?? []) {
+      if (compareVersions(version, record.version) >= 0) sinceMs = Math.min(sinceMs, setBackMs);
     }
-    return excessMs === 0 ? record : { ...record, expireAtMs: record.expireAtMs - excessMs };
+    if (sinceMs === backMs) return record;
+    return withSetting({ ...record, expireAtMs: record.expireAtMs - (backMs - sinceMs) }, backMs);
   }
 
-  /**
-   * Records that the wall clock was set back by `byMs`, so that the expiry times of all unexpired values can
-   * be corrected. Repeated steps add up to one correction for each version.
-   */
-  private remember(byMs: number, nowMs: number): void {
-    const next = new Map<string, readonly Correction[]>();
-    for (const [key, corrections] of this.corrections) {
-      const left = corrections.filter(({ untilMs }) => untilMs > nowMs);
-      if (left.length > 0) next.set(key, left);
+  private rememberHeld(nowMs: number): void {
+    const { sightings } = this;
+    for (const [key, ofKey] of sightings) {
+      if (ofKey.every(({ untilMs }) => untilMs <= nowMs)) sightings.delete(key);
     }
-    this.untilMs = Math.max(this.untilMs, nowMs);
-    const present = new Map<string, Correction>();
-    for (const { key, version, value, expireAtMs } of this.held()) {
-      if (value === null || expireAtMs <= nowMs) continue;
-      // A key occurs twice if a newer record is waiting for the disk. The newer one comes later, and replaces
-      // this entry.
-      present.set(key, { version, byMs, untilMs: Math.max(expireAtMs, present.get(key)?.untilMs ?? 0) });
+    for (const { key, version, value, expireAtMs } of this.records.held()) {
+      const earlier = sightings.get(key) ?? [];
+      const isKnown = earlier.some((each) => compareVersions(each.version, version) === 0);
+      if (value === null || isEndless(expireAtMs) || isKnown) continue;
+      sightings.set(key, [...earlier, { version, setBackMs: this.backMs, untilMs: expireAtMs }]);
+      this.untilMs = Math.max(this.untilMs, expireAtMs);
     }
-    for (const [key, now] of present) {
-      const before = next.get(key) ?? [];
-      const last = before.at(-1);
-      const isSame = last !== undefined && compareVersions(last.version, now.version) === 0;
-      next.set(key, isSame ? [...before.slice(0, -1), { ...now, byMs: last.byMs + byMs }] : [...before, now]);
-      this.untilMs = Math.max(this.untilMs, now.untilMs);
-    }
-    this.corrections = next;
   }
 }
