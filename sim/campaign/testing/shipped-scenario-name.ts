@@ -89,6 +89,7 @@ export type ShippedScenarioName =
   | "isolated-writer"
   | "large-store"
   | "last-one-left"
+  | "late-clock-readings"
   | "late-leases"
   | "late-requests"
   | "late-responses"

@@ -7,7 +7,7 @@ import {
   type Track,
 } from "@phyxius/clock";
 import type { Kernel, Scheduled } from "../../kernel/kernel.ts";
-import { mixInt } from "../../kernel/mix.ts";
+import { finalize, mixInt } from "../../kernel/mix.ts";
 import type { HardwareClock } from "./hardware-clock.ts";
 import type { Processor } from "../machines/processor.ts";
 
@@ -105,28 +105,11 @@ export function createMachineTimers(
   // The sentinel of the list of pending timers. A Set's internal tables would keep these short-lived objects
   // in memory.
   const waiting = new MachineTimer("mono", 0, () => {});
-  let shown: Instant | null = null;
-  let shownAtUs = -1;
-
-  const isStill = (us: number): boolean => us > stillFromUs && us < stillFromUs + STILL_US;
-
-  function now(): Instant {
-    const nowUs = isStill(kernel.nowUs) ? stillFromUs : kernel.nowUs;
-    if (shown === null || nowUs !== shownAtUs) {
-      shownAtUs = nowUs;
-      const wallUs = hardware.isTrue ? nowUs : hardware.wallUs() - (kernel.nowUs - nowUs);
-      const monoUs = hardware.isTrue ? nowUs : hardware.monoUsAt(nowUs);
-      shown = {
-        wallMs: (startMs + wallUs / 1000) as Millis,
-        monoMs: ((monoUs - monoStartUs) / 1000) as Millis,
-      };
-    }
-    return shown;
-  }
+  const { now, forget } = createReader(kernel, owner, stillFromUs, startMs);
 
   function dueUs({ track, trackUs }: MachineTimer): number {
     const us = hardware.isTrue ? trackUs : hardware.dueUs(track, trackUs);
-    return isStill(us) ? stillFromUs + STILL_US : us;
+    return isStill(us, stillFromUs) ? stillFromUs + STILL_US : us;
   }
 
   function arm(timer: MachineTimer): void {
@@ -149,7 +132,7 @@ export function createMachineTimers(
   }
 
   function rescheduleAll(): void {
-    shown = null;
+    forget();
     if (!owner.isAlive) return;
     for (let link = waiting.after; link !== waiting; link = link.after) {
       const timer = link as MachineTimer;
@@ -184,6 +167,61 @@ export function createMachineTimers(
       if (timer.scheduled !== null) processor.cancel(timer.scheduled);
     },
   };
+}
+
+function isStill(us: number, stillFromUs: number): boolean {
+  return us > stillFromUs && us < stillFromUs + STILL_US;
+}
+
+/** Reads the two clocks of an incarnation. Call `forget` after the hardware clock has changed. */
+function createReader(
+  kernel: Kernel,
+  { hardware, processor, lane, monoStartUs }: ClockOwner,
+  stillFromUs: number,
+  startMs: number,
+): { readonly now: () => Instant; readonly forget: () => void } {
+  let shown: Instant | null = null;
+  let shownAtUs = kernel.nowUs;
+  let lateCount = 0;
+
+  const shownUs = (us: number): number => (isStill(us, stillFromUs) ? stillFromUs : us);
+
+  function now(): Instant {
+    const { interrupted } = processor;
+    if (interrupted !== null && interrupted.untilUs === kernel.nowUs) return lateNow(interrupted.fromUs);
+    const nowUs = shownUs(kernel.nowUs);
+    if (shown === null || nowUs !== shownAtUs) {
+      shownAtUs = nowUs;
+      shown = instantAt(nowUs, nowUs);
+    }
+    return shown;
+  }
+
+  /**
+   * Reads the clocks in an event that began at `fromUs` and takes effect now. In half of the readings, up to
+   * half of the event's time passes between the monotonic clock and the wall clock. Each clock still
+   * shows a time between the event's input and its output, so a real process could see the same.
+   */
+  function lateNow(fromUs: number): Instant {
+    const monoAtUs = Math.max(fromUs, shownAtUs);
+    const choice = finalize(mixInt(mixInt(lane, kernel.nowUs), lateCount++));
+    const wantedUs = choice % 2 === 0 ? 0 : (choice >>> 1) % Math.ceil((kernel.nowUs - fromUs + 1) / 2);
+    const pauseUs = Math.min(wantedUs, kernel.nowUs - monoAtUs);
+    shown = null;
+    shownAtUs = monoAtUs + pauseUs;
+    return instantAt(shownUs(monoAtUs), shownUs(shownAtUs));
+  }
+
+  function instantAt(monoAtUs: number, wallAtUs: number): Instant {
+    const wallUs = hardware.isTrue ? wallAtUs : hardware.wallUs() - (kernel.nowUs - wallAtUs);
+    const monoUs = hardware.isTrue ? monoAtUs : hardware.monoUsAt(monoAtUs);
+    return {
+      wallMs: (startMs + wallUs / 1000) as Millis,
+      monoMs: ((monoUs - monoStartUs) / 1000) as Millis,
+    };
+  }
+
+  return { now, forget: () => void (shown = null) };
 }
 
 /**

@@ -31,10 +31,19 @@ export const slowCpu = machineFault({
     cost: durationRange
       .prefault("1ms..50ms")
       .describe("The CPU time that each message, timer and call takes."),
+    lateReadings: z
+      .boolean()
+      .default(false)
+      .describe(
+        "Whether the process loses that time between reading its monotonic clock and its wall clock, " +
+          "so that the wall clock seems to jump.",
+      ),
   },
   fields: {
     /** How long each event on the machine takes: a message, a timer or a call. */
     costMs: z.number().min(0.001).max(COST_MS_MAX),
+    /** Whether that time passes between the readings of the two clocks, instead of before the event. */
+    hasLateReadings: z.boolean().optional(),
   },
   checkSpec({ cost }) {
     if (cost.min === 0) return [{ field: "cost", message: "expected more than 0ms" }];
@@ -42,9 +51,13 @@ export const slowCpu = machineFault({
   },
   draw: (spec, { draw }) => ({
     costMs: drawPositiveMs(draw, "cost", spec.cost),
+    ...(spec.lateReadings && { hasLateReadings: true }),
   }),
   start: (world, fault) =>
-    world.machine(fault.machine).processor.impose(fault, { costUs: Math.round(fault.costMs * 1000) }),
+    world.machine(fault.machine).processor.impose(fault, {
+      costUs: Math.round(fault.costMs * 1000),
+      hasLateReadings: fault.hasLateReadings === true,
+    }),
 });
 
 export const ANY_PROCESS = "any";

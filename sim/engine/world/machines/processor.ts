@@ -23,6 +23,8 @@ export interface Burden {
   readonly runsTimersFirst?: boolean;
   /** How many microseconds each event takes. A whole number. */
   readonly costUs?: number;
+  /** Whether that time passes while the event reads its clocks. Otherwise it passes before the event. */
+  readonly hasLateReadings?: boolean;
 }
 
 interface Countdown {
@@ -52,6 +54,8 @@ export class Processor {
   isFree = true;
   /** The CPU time used so far, not counting delays imposed by faults. */
   usedUs = 0;
+  /** When the latest event with late clock readings began, and when it took effect. */
+  interrupted: TimeSpan | null = null;
 
   private readonly kernel: Kernel;
   private readonly machine: string;
@@ -65,6 +69,7 @@ export class Processor {
   private waitingTimers: Scheduled[] = [];
   private isPaused = false;
   private costUs = 0;
+  private hasLateReadings = false;
   /** The CPU cost of each queued event, on top of `costUs`. Null unless the plan has CPU costs. */
   private ownCostsUs: Map<Scheduled, number> | null = null;
   /** The cores that this machine shares with others, or null if it has a core of its own. */
@@ -158,6 +163,10 @@ export class Processor {
       if (kernel.isTracing) kernel.trace("machine.resume", this.machine, { waitedUs: kernel.nowUs - cameUs });
       this.usedUs += ownUs;
       this.ownCostsUs?.delete(event);
+      if (this.hasLateReadings) {
+        const fromUs = Math.max(cameUs, this.ranAtUs, kernel.nowUs - this.costUs);
+        this.interrupted = { fromUs, untilUs: kernel.nowUs };
+      }
       this.perform(work);
       this.serveNext();
     });
@@ -252,7 +261,9 @@ export class Processor {
         : event.due - Math.max(kernel.nowUs, this.spentUntilUs);
     this.isPaused = false;
     this.costUs = 0;
-    for (const { isPaused = false, costUs = 0 } of this.burdens.values()) {
+    this.hasLateReadings = false;
+    for (const { isPaused = false, costUs = 0, hasLateReadings = false } of this.burdens.values()) {
+      this.hasLateReadings ||= hasLateReadings;
       this.isPaused ||= isPaused;
       this.costUs = Math.max(this.costUs, costUs);
     }
