@@ -29,7 +29,9 @@ export function apiPages(root) {
 
 /** Replaces each `Opaque<"name">` by the type that the library declares for that name. */
 function withRealTypes(page, read) {
-  const text = read("dist/types/sim/cli/library/system-hooks.d.ts");
+  const text = ["services/plugin/system-hooks", "campaign/trials/trials"]
+    .map((file) => /interface OpaqueTypes[^}]*/.exec(read(`dist/types/sim/${file}.d.ts`)))
+    .join();
   return page.replaceAll(/Opaque<"(\w+)"[^>]*>/g, (_, name) => text.match(` ${name}: (\\w+);`)[1]);
 }
 

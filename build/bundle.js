@@ -4,7 +4,7 @@
 import { copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { build } from "rolldown";
 import { esmExternalRequirePlugin } from "rolldown/plugins";
-import { PG_DUMP } from "./freshness.js";
+import { isIncluded, PG_DUMP } from "./freshness.js";
 import { noticesOf } from "./notices.js";
 import { bundleRecordedPolicies } from "./recorded-policies.js";
 import { TRANSFORM } from "./transpile.js";
@@ -60,7 +60,7 @@ export const modules = {
   index: "src/index.ts",
   sim: "sim/cli/entries/index.ts",
   system: "sim/cli/entries/system.ts",
-  node: "sim/cli/entries/node.ts",
+  node: "sim/services/plugin/entries/node.ts",
   "s3-server": "sim/services/backends/s3/s3-server.ts",
   "smtp-server": "sim/services/backends/smtp/smtp-server.ts",
   "http-server": "sim/services/backends/http/http-server.ts",
@@ -145,7 +145,7 @@ export const form = {
 export async function bundle() {
   const hasPgDump = existsSync(PG_DUMP);
   const { output } = await bundleSources({
-    input: modules,
+    input: Object.fromEntries(Object.entries(modules).filter(([, file]) => isIncluded(file))),
     plugins: [...withoutInstalled(), ...(hasPgDump ? [] : [withoutPgDump])],
     platform: "node",
     // Emscripten's loader of pg_dump has it, for libraries that it never loads.
@@ -179,11 +179,13 @@ export async function bundle() {
   });
 
   // `record` preloads this into the user's own processes.
-  await bundleSources({
-    input: "sim/services/record/preload/preload.ts",
-    platform: "node",
-    output: { format: "cjs", file: "dist/bundle/preload.cjs" },
-  });
+  const preload = "sim/services/record/preload/preload.ts";
+  if (isIncluded(preload))
+    await bundleSources({
+      input: preload,
+      platform: "node",
+      output: { format: "cjs", file: "dist/bundle/preload.cjs" },
+    });
 
   // Jest loads this with a loader of its own, by default as CommonJS.
   for (const [format, file] of [

@@ -15,6 +15,9 @@ export const SOURCES = [
   "test/apps/visit.ts",
 ];
 
+/** Whether a path is outside service testing, or that is present. The core builds without it. */
+export const isIncluded = (path) => !path.includes("sim/services/") || existsSync("sim/services");
+
 /** Everything that a build reads, besides installed packages. */
 const INPUTS = ["package.json", "package-lock.json", "build", "packages", ...SOURCES];
 const NO_INPUT = /^(?:dist|node_modules)$|\.(?:md|tsbuildinfo|test\.ts)$/;

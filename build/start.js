@@ -10,8 +10,8 @@ if (given.length === 0) {
   const { demonstrate } = await import("./demonstration.js");
   process.exitCode = await demonstrate(console.log);
 } else {
-  const { run } = await import("../dist/sim/cli/routes/run.js");
-  process.argv.splice(2, given.length, ...firstLook(given, run.flags));
+  const { runRoute } = await import("../dist/sim/cli/plugin/registered-commands.js");
+  process.argv.splice(2, given.length, ...firstLook(given, runRoute.flags));
   // Loading takes a moment, and this is the command to vary.
   process.stderr.write(`npx cache-sim ${process.argv.slice(2).join(" ")}\n\n`);
   await import("../bin/cache-sim.js");

@@ -4,6 +4,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, posix, relative, sep } from "node:path";
+import { isIncluded } from "./freshness.js";
 import { exportSupportingTypes } from "./supporting-types.js";
 
 const OUT = "dist/types";
@@ -60,13 +61,16 @@ function withCompiled(use) {
 function collectTypes(compiled) {
   const texts = new Map();
   const { exports } = JSON.parse(readFileSync("package.json", "utf8"));
-  const waiting = Object.values(exports).flatMap(({ types = [] }) => types);
+  const waiting = Object.values(exports)
+    .flatMap(({ types = [] }) => types)
+    .filter(isIncluded);
   const copied = new Set(waiting);
   for (const target of copied) {
     let text = readFileSync(join(compiled, compiledFile(target)), "utf8");
     if (isOfCache(target)) text = text.replaceAll(PRIVATE_MEMBER, "");
     // Every entry point must see the declarations that fill in `OpaqueTypes`.
-    if (target.endsWith("/contract/opaque.d.ts")) text += 'import "../../cli/library/system-hooks.ts";\n';
+    if (target.endsWith("/contract/opaque.d.ts") && isIncluded("sim/services/"))
+      text += 'import "../../services/plugin/system-hooks.ts";\n';
     const rewritten = text.replace(SPECIFIER, (whole, before, specifier) => {
       const wanted = specifier && targetOf(specifier, target);
       if (wanted === undefined) return whole;

@@ -3,7 +3,6 @@ import {
   type ApplicationText,
   ArgumentScannerError,
   buildApplication,
-  buildCommand,
   buildRouteMap,
   type Command,
   formatMessageForArgumentScannerError,
@@ -16,37 +15,26 @@ import {
 import { alternatives, didYouMean } from "../engine/text/suggest.ts";
 import type { SkeletonKind } from "./commands/init/write-skeleton.ts";
 import type { CliContext } from "./context.ts";
-import { EXIT_CODES, type FlagsOf, type Route } from "./route.ts";
+import { EXIT_CODES, outros, command } from "./route.ts";
 import { bugs } from "./routes/bugs.ts";
 import { calibrate } from "./routes/calibrate.ts";
 import { check } from "./routes/check.ts";
 import { clean } from "./routes/clean.ts";
 import { compare } from "./routes/compare.ts";
-import { doctor } from "./routes/doctor.ts";
 import { explain } from "./routes/explain.ts";
 import { explore } from "./routes/explore.ts";
 import { hunt } from "./routes/hunt.ts";
-import {
-  init,
-  initCi,
-  initDevcontainer,
-  initInvariant,
-  initPolicy,
-  initService,
-  initStudy,
-  initSystem,
-} from "./routes/init.ts";
+import { init, initCi, initInvariant, initPolicy, initStudy, initSystem } from "./routes/init.ts";
 import { list } from "./routes/list.ts";
 import { merge } from "./routes/merge.ts";
 import { orders } from "./routes/orders.ts";
 import { plan } from "./routes/plan.ts";
-import { record } from "./routes/record.ts";
 import { replay } from "./routes/replay.ts";
-import { run } from "./routes/run.ts";
 import { shrink } from "./routes/shrink.ts";
 import { validate } from "./routes/validate.ts";
 import { verify } from "./routes/verify.ts";
 import { packageVersion } from "../engine/files/package-files.ts";
+import { commandPlugin, runRoute, withAdditions } from "./plugin/registered-commands.ts";
 
 /**
  * Defines the commands and their help. Each command is imported only when it runs, so that help and errors
@@ -96,49 +84,30 @@ ENVIRONMENT
   CACHE_SIM_ENGINE        docker or podman, for --container`,
 };
 
-/** The closing text of each command's help page: examples, and the exit codes if there are several. */
-const outros = new Map<unknown, string>();
-
-type Action<Flags> = (this: CliContext, flags: Flags, ...words: never[]) => Promise<void>;
-
-function command<Declared extends Route>(
-  { brief, intro, outro, usage, flags, positional }: Declared,
-  loader: () => Promise<{ readonly default: Action<FlagsOf<Declared>> }>,
-): Command<CliContext> {
-  const docs = { brief, fullDescription: intro, customUsage: usage };
-  const built = buildCommand<object, [], CliContext>({
-    docs,
-    parameters: { flags, positional },
-    loader,
-  } as never);
-  outros.set(built, outro);
-  return built;
-}
-
 const skeleton = (kind: SkeletonKind) => async () => ({
   default: (await import("./commands/init/write-skeleton.ts")).initSkeleton(kind),
 });
 
 const initCommands = buildRouteMap({
-  routes: {
-    policy: command(initPolicy, skeleton("policy")),
-    study: command(initStudy, skeleton("study")),
-    invariant: command(initInvariant, skeleton("invariant")),
-    system: command(initSystem, skeleton("system")),
-    service: command(initService, () => import("./commands/init-service-command.ts")),
-    ci: command(initCi, () => import("./commands/init/init-ci-command.ts")),
-    devcontainer: command(initDevcontainer, () => import("./commands/init/init-devcontainer-command.ts")),
-  },
+  routes: withAdditions(
+    {
+      policy: command(initPolicy, skeleton("policy")),
+      study: command(initStudy, skeleton("study")),
+      invariant: command(initInvariant, skeleton("invariant")),
+      system: command(initSystem, skeleton("system")),
+      ci: command(initCi, () => import("./commands/init/init-ci-command.ts")),
+    },
+    commandPlugin.commands,
+  ),
   docs: { brief: init.brief, fullDescription: init.intro },
 });
 outros.set(initCommands, init.outro);
 
 const GROUPS = {
   "START HERE": {
-    run: command(run, () => import("./commands/run/run-command.ts")),
+    run: command(runRoute, () => import("./commands/run/run-command.ts")),
     replay: command(replay, () => import("./commands/replay/replay-command.ts")),
     explore: command(explore, () => import("./commands/explore/explore-command.ts")),
-    record: command(record, () => import("./commands/record-command.ts")),
     init: initCommands,
   },
   "WORK ON A FAILURE": {
@@ -156,7 +125,6 @@ const GROUPS = {
   },
   "SET UP": {
     list: command(list, () => import("./commands/list/list-command.ts")),
-    doctor: command(doctor, () => import("./commands/doctor-command.ts")),
     calibrate: command(calibrate, () => import("./commands/calibrate/calibrate-command.ts")),
     clean: command(clean, () => import("./commands/clean-command.ts")),
   },
@@ -166,18 +134,25 @@ const GROUPS = {
   },
 };
 
+const groups = Object.entries(GROUPS).map(([title, group]) => ({
+  title,
+  commands: Object.entries(
+    withAdditions<Command<CliContext> | typeof initCommands>(group, commandPlugin.commands),
+  ),
+}));
+
 const root = buildRouteMap({
-  routes: Object.fromEntries(Object.values(GROUPS).flatMap((group) => Object.entries(group))),
+  routes: Object.fromEntries(groups.flatMap(({ commands }) => commands)),
   docs: { brief: "Deterministic fault simulation of a distributed cache", fullDescription: rootHelp.summary },
 });
 
 /** Builds the top-level help page by hand, because the argument parser cannot group commands. */
 function rootPage(): string {
-  const groups = Object.entries(GROUPS).map(([title, group]) =>
-    [title, ...Object.entries(group).map(([name, { brief }]) => `  ${name.padEnd(11)}${brief}`)].join("\n"),
+  const lists = groups.map(({ title, commands }) =>
+    [title, ...commands.map(([name, { brief }]) => `  ${name.padEnd(11)}${brief}`)].join("\n"),
   );
   const usage = "USAGE\n  cache-sim COMMAND [FLAGS]\n  cache-sim COMMAND --help\n  cache-sim --version";
-  return `${[rootHelp.summary, usage, ...groups, rootHelp.terms].join("\n\n")}\n`;
+  return `${[rootHelp.summary, usage, ...lists, rootHelp.terms].join("\n\n")}\n`;
 }
 
 const configuration: PartialApplicationConfiguration = {

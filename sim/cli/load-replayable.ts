@@ -20,9 +20,9 @@ import { loadedOrThrow, unknownName, UsageError } from "./usage-error.ts";
 import { isInvariantFile } from "../engine/contract/invariant-file.ts";
 import { invariantPath, registryFor, registryOfPlan, subjectPath } from "./user-subjects.ts";
 import { type GivenReleases, releaseRemarks, withGivenReleases, withMovedReleases } from "./user-releases.ts";
-import { TRIAL_SCENARIOS, type TrialScenario } from "../campaign/trials/trials.ts";
 import { withRequiredJournal } from "../engine/registry/policy-scenarios.ts";
 import { declarationsOf } from "../engine/registry/prepare-plan.ts";
+import { plugin } from "./plugin/registered.ts";
 
 export interface SeedFlags extends ScenarioOverrides {
   /** The user's system file. Its variant is selected with `variant`, or equivalently with `policy`. */
@@ -53,8 +53,11 @@ export async function drawFromFile(
   const { seed, under } = flags;
   const cwd = process.cwd();
   const trials = trialScenarioCalled(word, cwd);
-  if (trials !== undefined && flags.policy !== undefined && seed !== undefined)
-    return drawPair(trials, subjectPath(flags.policy, cwd), seed);
+  if (trials !== undefined && flags.policy !== undefined && seed !== undefined && plugin.drawTrial) {
+    const subject = subjectPath(flags.policy, cwd);
+    const registry = await registryFor([subject]);
+    return { plan: await plugin.drawTrial(registry, subject, trials, seed), registry };
+  }
   const file =
     trials !== undefined
       ? word
@@ -114,20 +117,6 @@ export async function loadJob(
   const job = { scenario, policy: path, invariantFiles, file };
   if (under === undefined && !isStudy(file)) requireNames([job], registry);
   return { job, registry };
-}
-
-async function drawPair(name: TrialScenario, subject: string, seed: number): Promise<Replayable> {
-  const registry = await registryFor([subject]);
-  const { trialJobOf } = await import("../services/trials/trial-job.ts");
-  const job = await trialJobOf(registry, subject, name);
-  if (typeof job === "string")
-    throw new UsageError(`${subject}: no search for ${TRIAL_SCENARIOS[name].subject}: ${job}`);
-  const count = job.trials?.pairs.length ?? 0;
-  if (seed < 1 || seed > count)
-    throw new UsageError(
-      `--seed ${seed}: expected the number of ${TRIAL_SCENARIOS[name].seed}, 1 to ${count}`,
-    );
-  return { plan: planOf(registry, job, seed), registry };
 }
 
 function scenarioIn(file: string, subject: string): Scenario {

@@ -7,6 +7,8 @@ import { app } from "./app.ts";
 import { tuneV8 } from "./tune-v8.ts";
 import type { CliProcess } from "./context.ts";
 import { EXIT } from "./exit-code.ts";
+import { commandPlugin } from "./plugin/registered-commands.ts";
+import { takeFlag } from "./route.ts";
 
 /**
  * Runs the command-line tool, then exits explicitly, because user code may have left a server or timer
@@ -25,20 +27,15 @@ export async function main(process: NodeJS.Process, takeOver: () => void): Promi
   tuneV8();
   takeArgumentsOfHost(process);
   const context = { process: process as CliProcess, takeOver };
-  const [others, isUncached] = takeFlag(process.argv.slice(2), "--no-cache");
+  const [args, isUncached] = takeFlag(process.argv.slice(2), "--no-cache");
   // Use an environment variable, so that worker threads and child processes inherit the setting.
   if (isUncached) process.env[CACHE_VARIABLE] = "off";
-  const [args, wantsContainer] = takeFlag(others, "--container");
-  if (wantsContainer && args.length > 0 && !args.includes("--help")) {
-    await (await import("./container/run-in-container.ts")).default.call(context, args);
-  } else {
+  async function runApp(words: readonly string[]): Promise<void> {
     const warning = otherVersionWarning();
     if (warning !== null) process.stderr.write(`${warning}\n`);
-    // Treat a bare `init` as `init service`. The parser's own default command would mistake a mistyped
-    // subcommand for a file name.
-    const isBareInit = args[0] === "init" && /^(?:--(?!help).*)?$/s.test(args[1] ?? "");
-    await run(app, isBareInit ? ["init", "service", ...args.slice(1)] : args, context);
+    await run(app, words, context);
   }
+  await (commandPlugin.start?.(args, context, runApp) ?? runApp(args));
   const code = documentedExitCode(process.exitCode);
   await Promise.all([process.stdout, process.stderr].map(written));
   process.exit(code);
@@ -52,13 +49,6 @@ function takeArgumentsOfHost({ argv, env }: NodeJS.Process): void {
   const fromHost = env[ARGUMENTS_VARIABLE];
   delete env[ARGUMENTS_VARIABLE];
   if (fromHost !== undefined) argv.splice(2, Infinity, ...(JSON.parse(fromHost) as string[]));
-}
-
-/** Removes a global flag from the arguments, and reports whether it was present. */
-function takeFlag(args: readonly string[], flag: string): [others: string[], isGiven: boolean] {
-  const endOfFlags = args.includes("--") ? args.indexOf("--") : args.length;
-  const others = args.filter((word, at) => word !== flag || at > endOfFlags);
-  return [others, others.length < args.length];
 }
 
 /** Resolves once the stream has flushed all pending output. */

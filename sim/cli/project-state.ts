@@ -3,8 +3,7 @@
  * one process.
  */
 import { givenSecrets, knownSecrets } from "../engine/text/secrets.ts";
-import { forgetFileSecrets } from "../services/machine-file/given-secrets.ts";
-import { forgetInputs } from "../services/nodejs/files/inputs.ts";
+import { plugin } from "./plugin/registered.ts";
 
 export const hasServices = (): boolean => knownSecrets.isUsed;
 export const hasSecrets = (): boolean =>
@@ -15,10 +14,7 @@ export const hasSecrets = (): boolean =>
  * projects.
  */
 export async function forgetProjects(): Promise<void> {
-  // Unload the systems too, because a system only registers its secrets when it is loaded.
-  if (hasServices()) (await import("../services/machine-file/bind-services.ts")).forgetSystems();
+  await plugin.forgetProjects?.();
   givenSecrets.forgetAll();
   knownSecrets.forgetAll();
-  forgetFileSecrets();
-  forgetInputs();
 }

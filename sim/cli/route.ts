@@ -1,4 +1,5 @@
 /** A command's flags and help text. The TypeScript types of the flags are inferred from this declaration. */
+import { buildCommand, type Command } from "@stricli/core";
 import { alternatives, didYouMean } from "../engine/text/suggest.ts";
 import type { CliContext } from "./context.ts";
 
@@ -98,3 +99,30 @@ export const EXIT_CODES = `EXIT CODES
   130  interrupted by Ctrl-C (143 for SIGTERM). A campaign prints its partial
        results, and shrink keeps the smallest plan so far. A second Ctrl-C
        exits immediately`;
+
+/** The closing text of each command's help page: examples, and the exit codes if there are several. */
+export const outros = new Map<unknown, string>();
+
+type Action<Flags> = (this: CliContext, flags: Flags, ...words: never[]) => Promise<void>;
+
+/** Joins the flags and help of a command with its action, which is imported when it runs. */
+export function command<Declared extends Route>(
+  { brief, intro, outro, usage, flags, positional }: Declared,
+  loader: () => Promise<{ readonly default: Action<FlagsOf<Declared>> }>,
+): Command<CliContext> {
+  const docs = { brief, fullDescription: intro, customUsage: usage };
+  const built = buildCommand<object, [], CliContext>({
+    docs,
+    parameters: { flags, positional },
+    loader,
+  } as never);
+  outros.set(built, outro);
+  return built;
+}
+
+/** Removes a global flag from the arguments, and reports whether it was present. */
+export function takeFlag(args: readonly string[], flag: string): [others: string[], isGiven: boolean] {
+  const endOfFlags = args.includes("--") ? args.indexOf("--") : args.length;
+  const others = args.filter((word, at) => word !== flag || at > endOfFlags);
+  return [others, others.length < args.length];
+}

@@ -20,22 +20,18 @@ import { sendSecrets } from "../engine/threads/thread-secrets.ts";
 import type { CompareTask } from "../experiments/compare/compare-all.ts";
 import type { CellTask } from "../experiments/study/cell.ts";
 import type { ValidationTask } from "./commands/validate-command.ts";
-import type { DiagnoseTask } from "./commands/diagnose-task.ts";
 import type { VerifyTask } from "./commands/verify/verify-task.ts";
-import type { PrepareTask } from "./commands/prepare-task.ts";
 import type { PageTask } from "./commands/run/report/render-pages.ts";
 import { scenarioOperationCount } from "../engine/plan/arrivals.ts";
 import { limitHeapGrowth } from "./tune-v8.ts";
-import { runTrials } from "./library/systems.ts";
 import { thisWriter } from "../campaign/report/run/trace-lines.ts";
+import { plugin } from "./plugin/registered.ts";
 
 type Task =
   | (BatchTask & { readonly kind: "batch" })
   | TrialTask
-  | DiagnoseTask
   | VerifyTask
   | PageTask
-  | PrepareTask
   | CellTask
   | CompareTask
   | ValidationTask;
@@ -59,13 +55,11 @@ async function work(task: Task): Promise<unknown> {
     case "batch":
       registry = await withFilesOf(await withRecorder(registry, task.job), task.job);
       limitHeapGrowth(scenarioOperationCount(task.job.scenario));
-      return runBatch(task, registry, control, runTrials);
+      return runBatch(task, registry, control, plugin.runBatch);
     case "load":
       if (task.isRecorded === true) registry = await withRecorder(registry, task.plan);
       registry = await withFilesOfPlan(registry, task.plan);
       return null;
-    case "prepare":
-      return (await import("./commands/prepare-task.ts")).prepare(task, registry);
     case "kept": {
       const { plan, slot } = task;
       // A campaign replays its saved plans first, and a thread loads each module only once.
@@ -91,10 +85,6 @@ async function work(task: Task): Promise<unknown> {
     case "trial": {
       const { runExperiment } = await import("../campaign/explain/experiment.ts");
       return runExperiment(await withFilesOfPlan(registry, task.experiment.candidate), task.experiment);
-    }
-    case "diagnose": {
-      const { diagnose } = await import("./commands/diagnose-task.ts");
-      return diagnose(task, await withFilesOfPlan(registry, task.plan));
     }
     case "verify": {
       const { verify } = await import("./commands/verify/verify-task.ts");
@@ -128,6 +118,8 @@ async function work(task: Task): Promise<unknown> {
       if (system === undefined) throw new RangeError('validation needs a system with a policy "quorum"');
       return guarded(() => validate(task.part, system, task.trialCount));
     }
+    default:
+      return plugin.performTask?.(task, registry);
   }
 }
 

@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { describe, expect, test } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
 import { z } from "zod";
-import { recordedStateOf } from "../../sim/cli/ci/recorded-state.ts";
+import { recordedStateOf } from "../../sim/services/plugin/ci/recorded-state.ts";
 import { type CiServer, ciServers } from "../../sim/cli/ci/servers.ts";
 import type { ProjectSetup } from "../../sim/cli/ci/setup.ts";
 import { shellWords } from "../../sim/cli/ci/shell-words.ts";
@@ -11,6 +11,8 @@ import { kubernetesProblems } from "../support/kubernetes-types.ts";
 import { defined } from "../support/defined.ts";
 import { folderOf } from "../support/folder-of.ts";
 import { isFull } from "../support/depth.ts";
+import { serverSetup } from "../../sim/services/plugin/ci/server-setup.ts";
+import { NEEDS } from "../../sim/services/backends/needs.ts";
 
 const templates = new URL("../../templates/", import.meta.url);
 
@@ -35,8 +37,7 @@ const setup: ProjectSetup = {
   folder: "apps/my shop",
   nodeMajor: 22,
   defaultBranches: ["main"],
-  debianPackages: ["postgresql"],
-  condaPackages: ["mongodb"],
+  servers: serverSetup([NEEDS.postgres.server, NEEDS.mongodb.server]),
   steps: [{ folder: "apps/my shop", command: "npm ci" }],
 };
 const filesOf = (server: CiServer) => ciFiles(server, campaign, setup, templates);

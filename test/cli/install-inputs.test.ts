@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
-import { installHash } from "../../sim/cli/container/install-inputs.ts";
+import { installHash } from "../../sim/services/plugin/container/install-inputs.ts";
 import { folderOf } from "../support/folder-of.ts";
 import { isFull, sampled } from "../support/depth.ts";
 

@@ -1,7 +1,7 @@
 import { PassThrough } from "node:stream";
 import { expect, onTestFinished, test } from "vitest";
 import type { CliProcess } from "../../sim/cli/context.ts";
-import { startCommand } from "../../sim/cli/record/user-command.ts";
+import { startCommand } from "../../sim/services/plugin/record/user-command.ts";
 import { guardStream } from "../../sim/engine/files/output.ts";
 import { givenSecrets, knownSecrets } from "../../sim/engine/text/secrets.ts";
 

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { recordedVersionsOf, versionCommands } from "../../sim/cli/ci/recorded-versions.ts";
+import { recordedVersionsOf, versionCommands } from "../../sim/services/plugin/ci/recorded-versions.ts";
 import { headLine } from "../../sim/services/backends/copies.ts";
 import { folderOf } from "../support/folder-of.ts";
 

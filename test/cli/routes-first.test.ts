@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { CampaignReport } from "../../sim/campaign/search/ledger.ts";
 import { emptyTally } from "../../sim/campaign/search/tally.ts";
 import { UNLISTED, UNSURVEYED } from "../../sim/campaign/trials/trials.ts";
-import { restOfSearchesMs, routesFirst } from "../../sim/cli/commands/routes-first.ts";
+import { restOfSearchesMs, routesFirst } from "../../sim/services/plugin/run/route-schedule.ts";
 import type { Job } from "../../sim/engine/registry/job.ts";
 import { toyScenario } from "../campaign/search/toy-harness.ts";
 

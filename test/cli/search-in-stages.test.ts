@@ -2,15 +2,17 @@
 import { EventEmitter } from "node:events";
 import { expect, test } from "vitest";
 import { emptyTally } from "../../sim/campaign/search/tally.ts";
-import type { PreparedCampaign } from "../../sim/cli/commands/run/prepare/prepare-campaign.ts";
-import type { FinishedCampaign } from "../../sim/cli/commands/run/search/search-with-progress.ts";
-import { searchInStages } from "../../sim/cli/commands/search-in-stages.ts";
+import {
+  searchInStages,
+  type Stage,
+  type StageResult,
+} from "../../sim/services/plugin/run/search-in-stages.ts";
 import { startBudget } from "../../sim/cli/commands/run/search/time-budget.ts";
 import { catchInterrupt } from "../../sim/cli/interrupt.ts";
 
 const signals = () => new EventEmitter() as NodeJS.Process;
 
-interface Stage {
+interface Found {
   readonly pairs: number;
   readonly violations?: readonly string[];
   readonly warnings?: readonly string[];
@@ -22,7 +24,7 @@ const problemsOf = (causes: readonly string[] = []) =>
   causes.map((cause) => ({ name: "race", shape: [cause] }));
 
 /** @returns the files of the reported jobs, and the number of pairs in the first row */
-async function reported(early: Stage, late: Stage) {
+async function reported(early: Found, late: Found) {
   const jobOf = (file: string, scenario: string, failure?: string) => ({
     file,
     policy: "a.sim.ts",
@@ -32,21 +34,23 @@ async function reported(early: Stage, late: Stage) {
     jobs: [jobOf("late", "races", late.failure), jobOf("faults", "partial-failures", late.failure)],
   };
   const job = jobOf("early", "races");
-  const first = { jobs: [job], next: () => Promise.resolve(whole) } as unknown as PreparedCampaign;
-  let { jobs } = first;
-  function search(stage: PreparedCampaign, begun?: FinishedCampaign): Promise<FinishedCampaign> {
-    jobs = stage.jobs;
+  const first = { jobs: [job], next: () => Promise.resolve(whole) } as unknown as Stage;
+  function search(stage: Stage, begun?: StageResult): Promise<StageResult> {
     const own = stage.jobs[0]?.file === "early" ? early : late;
     const [violations, warnings] = [problemsOf(own.violations), problemsOf(own.warnings)];
     const tally = { ...emptyTally, violations, warnings, races: { pairs: own.pairs } };
     const report = { rows: [{ tally, isComplete: own.isComplete === true }], timings: { rows: [{}] } };
-    return Promise.resolve({ report, goesOn: begun === undefined } as unknown as FinishedCampaign);
+    return Promise.resolve({
+      campaign: stage,
+      report,
+      goesOn: begun === undefined,
+    } as unknown as StageResult);
   }
   const ran = await searchInStages(first, startBudget(60_000), search, () => catchInterrupt(signals()));
-  return [(ran.jobs ?? jobs).map(({ file }) => file).join(), ran.report.rows[0]?.tally.races?.pairs];
+  return [ran.campaign.jobs.map(({ file }) => file).join(), ran.report.rows[0]?.tally.races?.pairs];
 }
 
-test.each<[string, Stage, Stage, "early" | "late"]>([
+test.each<[string, Found, Found, "early" | "late"]>([
   ["is complete", { pairs: 3, violations: ["a"] }, { pairs: 2, isComplete: true }, "late"],
   ["has tried more pairs", { pairs: 3 }, { pairs: 4 }, "late"],
   ["has tried no pair", { pairs: 3 }, { pairs: 0 }, "early"],
@@ -73,9 +77,9 @@ test("SIGTERM between the stages stops the survey, and reports the first stage a
   const rows = [{ tally: { ...emptyTally, violations: problemsOf(["a"]) } }];
   const early = { report: { rows, stoppedBy: "time" }, exitCode: null, goesOn: true };
   const ran = await searchInStages(
-    { jobs: [], next } as unknown as PreparedCampaign,
+    { jobs: [], next } as unknown as Stage,
     startBudget(),
-    () => Promise.resolve(early as unknown as FinishedCampaign),
+    () => Promise.resolve(early as unknown as StageResult),
     () => catchInterrupt(source),
   );
   expect(ran).toMatchObject({ exitCode: 143, report: { rows, stoppedBy: "signal" } });

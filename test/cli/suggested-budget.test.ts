@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { suggestedBudget } from "../../sim/cli/commands/count-searched-writes.ts";
+import { suggestedBudget } from "../../sim/services/plugin/init/count-searched-writes.ts";
 
 test.each([
   [0, "2m"],

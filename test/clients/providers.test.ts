@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { findPackages } from "../../sim/services/backends/optional-packages.ts";
-import { mailsOf, objectsOf } from "../../sim/cli/entries/node.ts";
+import { mailsOf, objectsOf } from "../../sim/services/plugin/entries/node.ts";
 import { loadServices } from "../../sim/services/machine-file/bind-services.ts";
 import { runCalls } from "../support/service-files.ts";
 

@@ -11,6 +11,7 @@ test("the generated reference pages are up to date (fix with `npm run docs`)", a
 test("the command reference has every command", () => {
   const page = readFileSync(join(root, "docs/reference/cli.md"), "utf8");
   const shown = [...page.matchAll(/^### cache-sim (\w+)$/gm)].map(([, command]) => `${command}.ts`);
-  const routes = readdirSync(join(root, "sim/cli/routes")).filter((file) => !file.endsWith("parameters.ts"));
+  const own = readdirSync(join(root, "sim/cli/routes")).filter((file) => !file.endsWith("parameters.ts"));
+  const routes = [...own, "record.ts", "doctor.ts"];
   expect(new Set(shown)).toEqual(new Set(routes));
 });

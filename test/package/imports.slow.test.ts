@@ -48,6 +48,7 @@ const EXPERIMENTS = layers("sim/experiments", "real orders compare study report"
 /** The cache and services are both built on these parts, and do not import each other. */
 const HARNESS = [...ENGINE, ...CAMPAIGN, ...EXPERIMENTS];
 const SIMULATOR = [...HARNESS, ...SERVICES];
+const LIBRARY = ["packages", ...HARNESS, "sim/cache", "sim/cli/library"];
 
 /** Each folder may import from itself and from those that it names. The rules hold for types too. */
 const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
@@ -62,11 +63,15 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ...inOrder(SIMULATOR),
   "sim/cache": ["packages", "src", ...HARNESS],
   "scenarios/bugs": ["packages", "src", ...HARNESS, "sim/cache"],
-  "test/fuzz": ["packages", "src", "sim"],
+  "test/fuzz": ["packages", "src", ...HARNESS, "sim/cache", "sim/cli"],
   "sim/cli/entries/assert.ts": ["sim/engine/contract"],
-  "sim/cli/entries": ["packages", ...SIMULATOR, "sim/cache", "sim/cli/library"],
-  "sim/cli/library": ["packages", ...SIMULATOR, "sim/cache"],
-  "sim/cli": ["packages", "sim"],
+  "sim/services/plugin": ["packages", ...SIMULATOR, "sim/cache", "sim/cli"],
+  "sim/cli/plugin/registered.ts": ["sim/cli/plugin", "sim/services/plugin/plugin.ts"],
+  "sim/cli/plugin/registered-commands.ts": ["sim/cli", "sim/services/plugin/commands.ts"],
+  "sim/cli/entries/index.ts": [...LIBRARY, "sim/services/plugin/entries/sim.ts"],
+  "sim/cli/entries": LIBRARY,
+  "sim/cli/library": [...LIBRARY, "sim/cli/plugin"],
+  "sim/cli": ["packages", ...HARNESS, "sim/cache"],
 };
 
 function layers(parent: string, names: string): string[] {
@@ -165,6 +170,16 @@ describe("the import structure", () => {
     expect(wrong).toEqual([]);
   });
 
+  test("only three files outside sim/services import it", () => {
+    const isOfServices = (file: string): boolean => file.startsWith("sim/services/");
+    const importing = files.filter((file) => !isOfServices(file) && imports.get(file)?.some(isOfServices));
+    expect(importing).toEqual([
+      "sim/cli/entries/index.ts",
+      "sim/cli/plugin/registered-commands.ts",
+      "sim/cli/plugin/registered.ts",
+    ]);
+  });
+
   test("the code of phyxius-cache imports only itself, Node.js and the packages that are merged into it", () => {
     const isInside = (file: string): boolean => /^(?:src|packages)\//.test(file);
     const own = files.filter(isInside);
@@ -199,7 +214,7 @@ describe("the generic simulator layers", () => {
 
   test("do not mention the cache", () => {
     const rooms = files.filter(
-      (file) => /^sim\/(?!cache|cli|services\/(init|nodejs))/.test(file) && file !== CREDITED,
+      (file) => /^sim\/(?!cache|cli|services\/(init|nodejs|plugin))/.test(file) && file !== CREDITED,
     );
     expect(rooms.length).toBeGreaterThan(300);
     const wrong = rooms

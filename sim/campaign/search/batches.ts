@@ -1,4 +1,4 @@
-import { countSeeds, type Job, type SeedRange, seedsOfShard, type Shard } from "../../engine/registry/job.ts";
+import { countSeeds, type Job, type SeedRange } from "../../engine/registry/job.ts";
 
 /** A range of one job's seeds, which a worker runs as a single task. */
 export interface Batch {
@@ -63,16 +63,4 @@ export function pairsInBatch({ pairs, stages = [] }: Pairs, first: number): numb
   const searched = pairs.filter(({ isUnchanged }) => isUnchanged !== true).length;
   const size = PAIRS_PER_RUN * Math.max(1, Math.round(pairs.length / Math.max(1, searched)));
   return size - ((first - 1) % size);
-}
-
-/** The range of request pairs, numbered from 1, that a shard tests. Null if it gets none. */
-export function pairsOfShard(trials: Pairs, shard: Shard = { index: 1, count: 1 }): SeedRange | null {
-  if (trials.failure !== undefined) return { first: 1, last: 1 };
-  const blocks = seedsOfShard({ first: 0, last: Math.ceil(trials.pairs.length / PAIRS_PER_RUN) - 1 }, shard);
-  return (
-    blocks && {
-      first: blocks.first * PAIRS_PER_RUN + 1,
-      last: Math.min(trials.pairs.length, (blocks.last + 1) * PAIRS_PER_RUN),
-    }
-  );
 }

@@ -40,13 +40,13 @@ export function withAnswers({ behaviour, record }: Pick<Outcome, "behaviour" | "
   const answers = new Set(record.unreachable?.map(({ text }) => `unreachable/${text}`));
   for (const assertion of record.assertions ?? []) answers.add(assertionFeature(assertion));
   for (const feature of consensusFeatures(record)) answers.add(feature);
+  const { refusals = {} } = (record.plan.trials ?? {}) as { refusals?: Record<string, number> };
   for (const operation of record.history) {
     const { f, kind, error } = operation;
     // Record that the policy does not support this operation. One rejection is enough, since others may fail
     // earlier, as on a crashed node.
     if (f !== undefined && kind !== "call" && error === NOT_SUPPORTED_ERROR) answers.add(`unsupported/${f}`);
-    if (f === undefined || error === NOT_SUPPORTED_ERROR || record.plan.trials?.refusals?.[f] !== undefined)
-      continue;
+    if (f === undefined || error === NOT_SUPPORTED_ERROR || refusals[f] !== undefined) continue;
     answers.add(`asked/${f}`);
     if (hasSucceeded(operation)) answers.add(`answered/${f}`);
   }

@@ -74,10 +74,17 @@ import { SEEDS_USUAL, seedsOf } from "./seeds-of.ts";
 import { errorText, failureText, missingEvidenceText, replayLineOf } from "./verdict.ts";
 import { warnOnce } from "./warn-once.ts";
 import { existsSync } from "node:fs";
-import { isTrialScenario } from "../trials/trials.ts";
+import { isTrialScenario, type TrialScenario } from "../trials/trials.ts";
 import { reporterOf } from "../report/calls/call-reporter.ts";
 import { thisWriter } from "../report/run/trace-lines.ts";
 import { assertionFeature, neverHappened } from "../search/assertion-tally.ts";
+
+/** The part of a system's `trials` that a test uses. */
+interface TrialJobs {
+  jobOf(registry: Registry, subject: string, scenario: TrialScenario): Promise<Job | string>;
+  searchShortfall(subject: string): Promise<string | undefined>;
+  suspects(registry: Registry, job: Job, onSearched: (why: Untested | null) => void): AsyncIterable<number>;
+}
 
 export interface CheckScenarioOptions {
   /** The policy to test, as for `cache-sim run --policy`. Default: the scenario's policy, or else `abd`. */
@@ -152,6 +159,7 @@ export async function checkScenario(
     subjectOf(options) ?? defaultPolicyOf(trials === undefined ? scenarioOf(scenario, added.registry) : {});
   const withSystem = await withSubjectFiles(added.registry, [subject]);
   const system = findSubject(withSystem.systems, subject)?.system;
+  const search = system?.trials as TrialJobs | undefined;
   const { shortfall } = system ?? {};
   if (shortfall !== undefined) return outputText(shortfall);
   if (trials !== undefined && added.names.length > 0) {
@@ -161,7 +169,7 @@ export async function checkScenario(
   }
   const job: Job | string =
     trials !== undefined
-      ? ((await system?.trials?.jobOf(withSystem, subject, trials)) ??
+      ? ((await search?.jobOf(withSystem, subject, trials)) ??
         "only the services of a machine file have requests")
       : {
           scenario: withReleasesGiven(
@@ -170,7 +178,7 @@ export async function checkScenario(
           ),
           policy: subject,
         };
-  const unsearched = trials && (await system?.trials?.searchShortfall(subject));
+  const unsearched = trials && (await search?.searchShortfall(subject));
   if (unsearched !== undefined) return outputText(unsearched);
   if (typeof job === "string") return outputText(`${trials} tested nothing under ${subject}:\n  ${job}`);
   const registry = await withInvariantFiles(await withFilesOf(withSystem, job), added.names);
@@ -186,7 +194,7 @@ export async function checkScenario(
     if (failingPlans === "until-passed" && !test.untestedFiles.has(file)) store?.remove(file);
   }
   const seeds =
-    (job.trials && system?.trials?.suspects(registry, job, (why) => test.untested.push(why))) ??
+    (job.trials && search?.suspects(registry, job, (why) => test.untested.push(why))) ??
     Array.from({ length: last - first + 1 }, (_, at) => first + at);
   for await (const seed of seeds) {
     const plan = withInvariantNames(planOf(registry, job, seed), added.names);

@@ -3,17 +3,10 @@ import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve, sep } from "node:path";
 import { z } from "zod";
-import { COMPILER, type Software } from "../../services/backends/installed/software.ts";
-import { installedServerOf, setupStepsOf } from "../../services/machine-file/installed-servers.ts";
-import { readDefinition } from "../../services/machine-file/service-definition.ts";
-import { isServiceFile } from "../library/machine-file-loader.ts";
-import { machinesOf } from "../../services/machine-file/service-machines.ts";
-import { servicesOf } from "../../services/machine-file/service-shape.ts";
 import { UsageError } from "../usage-error.ts";
 import { foldersAbove, repositoryRoot } from "./checkout.ts";
-import type { RecordedState } from "./recorded-state.ts";
-import { type RecordedVersion, recordedVersionsOf } from "./recorded-versions.ts";
-import { hostPath } from "../../services/nodejs/host/paths.ts";
+import { isServiceFile, plugin } from "../plugin/registered.ts";
+import type { RecordedState, ServerSetup } from "../plugin/ci-support.ts";
 
 /**
  * What CI must install and build. Folder paths are relative to the repository root, and "" is the root
@@ -24,10 +17,7 @@ export interface ProjectSetup {
   readonly nodeMajor: number;
   /** The repository's default branch, or `main` and `master` if git does not know it. */
   readonly defaultBranches: readonly string[];
-  readonly debianPackages: readonly string[];
-  /** Packages from conda-forge, for servers that Debian does not provide. */
-  readonly condaPackages: readonly string[];
-  readonly versions?: readonly RecordedVersion[];
+  readonly servers?: ServerSetup | undefined;
   readonly steps: readonly { readonly folder: string; readonly command: string }[];
   readonly state?: RecordedState | undefined;
 }
@@ -63,9 +53,8 @@ export async function setupOf(
 ): Promise<ProjectSetup> {
   const root = repositoryRoot(cwd);
   const paths = files.map((file) => resolve(cwd, file));
-  const needs: Needs[] = [];
-  for (const path of paths.filter(isServiceFile)) needs.push(await needsOf(path));
-  const code = [...paths, ...needs.flatMap(({ programs }) => programs.map(hostPath))].filter(
+  const needs = await (await plugin.loadCiSupport?.())?.needsOf(paths.filter(isServiceFile));
+  const code = [...paths, ...(needs?.programs ?? [])].filter(
     (path) => !path.split(sep).includes("node_modules"),
   );
   const starts = [cwd, ...code.map((path) => dirname(path))];
@@ -81,13 +70,11 @@ export async function setupOf(
   const pathOf = (folder: string): string => relative(root, folder).split(sep).join("/");
   const folders = installed.length > 0 ? installed : [cwd];
   const tools = new Set(folders.flatMap((folder) => toolCommands(managerAt(folder), nodeMajor)));
-  const software = needs.flatMap((each) => each.software);
   return {
     folder: pathOf(cwd),
     nodeMajor,
     defaultBranches: defaultBranchesOf(root),
-    ...systemPackages(software),
-    versions: needs.flatMap(({ versions }) => versions),
+    servers: needs?.servers,
     steps: [
       ...[...tools].map((command) => ({ folder: "", command })),
       ...folders.map((folder) => ({ folder: pathOf(folder), command: installCommand(folder) })),
@@ -109,42 +96,6 @@ export function dependsOn(cwd: string, name: string): boolean {
   return packageFolders(cwd, repositoryRoot(cwd))
     .map(manifestOf)
     .some(({ dependencies, devDependencies }) => name in { ...dependencies, ...devDependencies });
-}
-
-interface Needs {
-  readonly programs: readonly string[];
-  readonly software: readonly Software[];
-  readonly versions: readonly RecordedVersion[];
-}
-
-async function needsOf(file: string): Promise<Needs> {
-  const services = servicesOf(file, (await readDefinition(file)).module);
-  const entries = Object.entries(services.machines);
-  const steps = entries.flatMap(([name, machine]) =>
-    "postgres" in machine || installedServerOf(file, [name, machine])
-      ? setupStepsOf(file, name, machine)
-      : [],
-  );
-  return {
-    programs: [...machinesOf(file, services), ...steps].flatMap((each) => each.file ?? []),
-    versions: entries.flatMap((entry) =>
-      installedServerOf(file, entry) ? recordedVersionsOf(file, entry[1]) : [],
-    ),
-    software: entries
-      .flatMap((entry) => installedServerOf(file, entry) ?? [])
-      .flatMap(({ software }) => [software, COMPILER]),
-  };
-}
-
-export type SystemPackages = Pick<ProjectSetup, "debianPackages" | "condaPackages">;
-
-export function systemPackages(software: readonly Software[]): SystemPackages {
-  const others = software.filter((each) => !("apt-get" in each.packages));
-  return { debianPackages: packagesOf(software, "apt-get"), condaPackages: packagesOf(others, "conda") };
-}
-
-function packagesOf(software: readonly Software[], manager: keyof Software["packages"]): string[] {
-  return [...new Set(software.flatMap(({ packages }) => packages[manager]?.split(" ") ?? []))];
 }
 
 /** The nearest folder that has a lock file, or failing that, a package.json. */

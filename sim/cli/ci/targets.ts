@@ -2,16 +2,15 @@
  * Decides what a project's CI jobs test. It loads everything as the jobs will, so that no generated job fails
  * to start.
  */
-import { basename, dirname, resolve } from "node:path";
+import { basename, resolve } from "node:path";
 import { GUIDED } from "../../engine/plan/strategy.ts";
-import { isServiceFile } from "../library/machine-file-loader.ts";
-import { isOfTests } from "../../services/record/existing-file.ts";
-import type { FileJob } from "../commands/run/prepare/campaign-jobs.ts";
 import { type JobFlags, usualSets } from "../commands/run/prepare/prepare-campaign.ts";
 import { soundPolicies } from "../known.ts";
 import { UsageError } from "../usage-error.ts";
 import { type OwnScenario, ownScenarios } from "../own-scenarios.ts";
 import { systemSubjects } from "../user-subjects.ts";
+import type { FileJob } from "../commands/run/step-types.ts";
+import { isServiceFile, plugin } from "../plugin/registered.ts";
 
 /** The system or policy, and the scenarios, that one CI job tests. */
 export interface Target {
@@ -117,7 +116,7 @@ export async function targetsOf(
   for (const flags of tested) {
     const name = nameOf(flags.system ?? flags.policy?.[0] ?? "");
     const path = resolve(cwd, flags.system ?? "");
-    if (isOfTests(dirname(path), basename(path))) {
+    if ((await plugin.loadCiSupport?.())?.hasRecordedTests(path)) {
       selections.push({ name, flags, words: [] });
       continue;
     }

@@ -1,13 +1,11 @@
 /** Generates CI files from `templates/`, replacing each `__NAME__` placeholder with a value. */
 import { readFileSync } from "node:fs";
-import { CONDA_PREFIX } from "../../services/backends/installed/software.ts";
 import { packageFile } from "../../engine/files/package-files.ts";
-import type { RecordedState } from "./recorded-state.ts";
-import { FETCH_MICROMAMBA, versionCommands } from "./recorded-versions.ts";
 import type { CiServer } from "./servers.ts";
-import type { ProjectSetup, SystemPackages } from "./setup.ts";
+import type { ProjectSetup } from "./setup.ts";
 import { shellWords } from "./shell-words.ts";
 import type { Target, Targets } from "./targets.ts";
+import type { RecordedState } from "../plugin/ci-support.ts";
 
 export interface CiFile {
   /**
@@ -52,7 +50,7 @@ export function ciFiles(
     fill(readFileSync(new URL(template, templates), "utf8"), { ...values, REGRESSIONS, RUN_FLAGS });
   const files = (folder: string, names: readonly string[], values: Values): CiFile[] =>
     names.map((name) => ({ file: `${folder}/${name}`, text: text(`${server}/${name}`, values) }));
-  const { state } = setup;
+  const { state, servers } = setup;
   const SHARE_STATE =
     state === undefined
       ? ""
@@ -70,9 +68,8 @@ export function ciFiles(
     const values = {
       ...checkoutValues(setup),
       INSTALL: [
-        ...(setup.debianPackages.length > 0 ? NO_AUTOSTART : []),
-        ...systemCommands(setup, "sudo "),
-        ...versionCommands(setup.versions ?? [], "sudo "),
+        ...((servers?.debianPackages.length ?? 0) > 0 ? NO_AUTOSTART : []),
+        ...(servers?.commands("sudo ") ?? []),
         ...installCommands(setup),
       ].join("\n"),
       ...changeValues(
@@ -90,12 +87,9 @@ export function ciFiles(
   if (server === "gitlab") {
     return files(".gitlab", ["cache-sim.yml"], {
       ...checkoutValues(setup),
-      INSTALL: [
-        ...systemCommands(setup, ""),
-        ...versionCommands(setup.versions ?? [], ""),
-        ...installCommands(setup),
-        ...recordCommands(setup),
-      ].join("\n"),
+      INSTALL: [...(servers?.commands("") ?? []), ...installCommands(setup), ...recordCommands(setup)].join(
+        "\n",
+      ),
       ...changeValues('--output "junit=$to/junit.xml" --output "markdown=$to/summary.md"'),
       NAMES: `[${targets.map(({ name }) => `"${name}"`).join(", ")}]`,
       TARGETS: targets.map(caseBranch).join("\n"),
@@ -124,16 +118,6 @@ const cd = (path: string): string => shellWords(["cd", `./${path}`]);
 
 function installCommands({ steps }: ProjectSetup): string[] {
   return steps.map(({ folder, command }) => (folder === "" ? command : `(${cd(folder)} && ${command})`));
-}
-
-/** The shell commands that install the system packages on Debian. */
-export function systemCommands({ debianPackages, condaPackages }: SystemPackages, sudo: string): string[] {
-  const apt = ["update", `install --yes ${debianPackages.join(" ")}`].map((each) => `${sudo}apt-get ${each}`);
-  const conda = [
-    FETCH_MICROMAMBA,
-    `${sudo}/tmp/bin/micromamba create --yes --prefix ${CONDA_PREFIX} --channel conda-forge ${condaPackages.join(" ")}`,
-  ];
-  return [...(debianPackages.length > 0 ? apt : []), ...(condaPackages.length > 0 ? conda : [])];
 }
 
 function recordValues({ variables, preparation, commands }: RecordedState): Values {

@@ -24,11 +24,11 @@ import { optionsFor, planOf, type Registry } from "../../engine/registry/registr
 import { type NamedTrace, renderTraceDifference } from "../../campaign/report/run/trace-difference.ts";
 import type { Page } from "../../campaign/report/text/page.ts";
 import { replayWithinMemory } from "../watch-replay.ts";
-import type { FileJob } from "./run/prepare/campaign-jobs.ts";
 import { prepareCampaign } from "./run/prepare/prepare-campaign.ts";
 import { scenarioOperationCount } from "../../engine/plan/arrivals.ts";
 import { beginWork } from "../interrupt.ts";
 import { thisWriter } from "../../campaign/report/run/trace-lines.ts";
+import type { FileJob } from "./run/step-types.ts";
 
 /** The default seeds when every scenario is compared under every policy. */
 const SEEDS_OF_ALL: SeedRange = { first: 1, last: 1 };

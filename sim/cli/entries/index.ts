@@ -1,18 +1,12 @@
 /** The simulator's library entry point, which lists every public export. */
 export { simulate } from "../library/simulate.ts";
-export { program } from "../library/program-machine.ts";
 export type { SimulateOptions } from "../../cache/script/script-setup.ts";
 export type { SimulationFailure } from "../../campaign/script/script-failure.ts";
 export type { SimulationCoverage } from "../../campaign/script/coverage.ts";
 export type { KnownFailure } from "../../campaign/script/known-failures.ts";
 export type { PlacedFault } from "../../campaign/script/placed-fault.ts";
 export type { Sim } from "../../cache/script/sim.ts";
-export type {
-  InlineSystem,
-  ProgramExports,
-  SimulateSystemOptions,
-  SystemSim,
-} from "../../services/script/system-sim.ts";
+export * from "../../services/plugin/entries/sim.ts";
 export type { CheckBytesOptions, CheckedHistory } from "../../engine/check/check-bytes.ts";
 export type { CheckHistoryOptions, HistoryReport, HistoryVerdict } from "../../engine/check/check-history.ts";
 export type { HistoryFinding } from "../../engine/check/history-finding.ts";

@@ -1,9 +1,9 @@
 import { z } from "zod";
-import { trialsSchema } from "../../campaign/trials/trials.ts";
 import { formerShape, presentPlan } from "../../engine/contract/former-plan.ts";
 import { planSchema } from "../../engine/contract/plan.ts";
+import { plugin } from "../plugin/registered.ts";
 
-export const fullPlanSchema = planSchema.extend({ trials: trialsSchema.optional() });
+const fullPlanSchema = plugin.loader?.planSchema ?? planSchema;
 const formerPlanSchema = fullPlanSchema.extend(formerShape);
 
 /** Accepts a plan of any version, and converts it to the current format. */

@@ -3,7 +3,8 @@ import { type Registry, namesOf } from "../../engine/registry/registry.ts";
 import { type GivenInvariant, withInvariants } from "../../engine/registry/given-invariants.ts";
 import { invariants, loaders, systems } from "./systems.ts";
 import { adaptSystem } from "../../engine/registry/given-system.ts";
-import type { HookedSystem } from "./system-hooks.ts";
+import type { Opaque } from "../../engine/contract/opaque.ts";
+import type { System } from "../../engine/contract/system.ts";
 
 export const registry: Registry = { systems, invariants, loaders };
 
@@ -13,7 +14,7 @@ export const knownNames = namesOf(registry);
 export interface Harness extends Partial<
   Omit<Registry, "systems" | "invariants" | "alwaysChecked" | "exposePlan">
 > {
-  readonly systems?: readonly HookedSystem[];
+  readonly systems?: readonly Opaque<"givenSystem", System>[];
   readonly invariants?: readonly Exclude<GivenInvariant, string>[];
 }
 

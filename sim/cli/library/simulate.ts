@@ -7,11 +7,11 @@ import { setUpScript, type SimulateOptions } from "../../cache/script/script-set
 import type { Script } from "../../cache/script/sim.ts";
 import { isSubstituting } from "../../engine/kernel/guard.ts";
 import type { ScriptSetup } from "../../campaign/script/script-target.ts";
-import type { SimulateSystemOptions, SystemSim } from "../../services/script/system-sim.ts";
-import { takeTurn } from "../../engine/run/turn.ts";
 import { registry } from "./registry.ts";
 import { endingWith, runningVitestTest, throwingSoftFailures } from "./vitest-test.ts";
 import { warnOnce } from "../../campaign/testing/warn-once.ts";
+import type { Opaque } from "../../engine/contract/opaque.ts";
+import { plugin } from "../plugin/registered.ts";
 
 /**
  * Runs a test script under the faults of a scenario. First, it injects one fault per run: each call in turn
@@ -28,14 +28,17 @@ export function simulate(
  * other and to their databases.
  */
 export function simulate(
-  options: SimulateSystemOptions & { readonly scenario: ScenarioGiven },
-  script: (sim: SystemSim) => unknown,
+  options: Opaque<"scriptOptions", never> & { readonly scenario: ScenarioGiven },
+  script: (sim: Opaque<"scriptSim">) => unknown,
 ): Promise<SimulationCoverage>;
 /**
  * Runs a test script on your own programs, as listed in a machine file (which says what each simulated
  * machine runs), once for each seed. The file's invariants are checked, and no program may crash.
  */
-export function simulate(options: SimulateSystemOptions, script: (sim: SystemSim) => unknown): Promise<void>;
+export function simulate(
+  options: Opaque<"scriptOptions", never>,
+  script: (sim: Opaque<"scriptSim">) => unknown,
+): Promise<void>;
 /**
  * Runs a fault test that is written as ordinary code, once for each seed, on a simulated cluster that has
  * booted. Virtual time advances whenever the script waits. Its calls are checked against the guarantees of
@@ -46,7 +49,7 @@ export function simulate(options: SimulateSystemOptions, script: (sim: SystemSim
  */
 export function simulate(options: SimulateOptions, script: Script): Promise<void>;
 export async function simulate(
-  options: SimulateOptions | SimulateSystemOptions,
+  options: SimulateOptions | Opaque<"scriptOptions", never>,
   script: (sim: never) => unknown,
 ): Promise<SimulationCoverage | void> {
   if (runInThisContext("globalThis") !== globalThis) {
@@ -72,7 +75,7 @@ export async function simulate(
 }
 
 async function setUpAndRun(
-  options: SimulateOptions | SimulateSystemOptions,
+  options: SimulateOptions | Opaque<"scriptOptions", never>,
   script: (sim: never) => unknown,
   caller: object,
   testEnd?: AbortSignal,
@@ -83,8 +86,9 @@ async function setUpAndRun(
     const signal = AbortSignal.any([setup.options.signal, testEnd].filter((each) => each !== undefined));
     return runSeeds({ ...setup, testSource, options: { ...setup.options, signal } }, script);
   }
-  if ("system" in Object(options))
-    return inQueue(async () => run(await setUpSystem(options as SimulateSystemOptions, caller)));
+  const { setUpScript: setUpSystem } = plugin;
+  if ("system" in Object(options) && setUpSystem)
+    return inQueue(async () => run(await setUpSystem(registry, options, caller)));
   return run(await inQueue(() => setUpScript(registry, options)));
 }
 
@@ -118,11 +122,4 @@ async function runSeeds(
   // property.
   if (setup.options.scenario !== undefined) return coverage;
   if (setup.options.faults === undefined) warnOnce(NO_SCENARIO);
-}
-
-async function setUpSystem(options: SimulateSystemOptions, caller: object): Promise<ScriptSetup> {
-  // Import only while no simulation is running. A simulation replaces Node's globals, and the imported
-  // modules would keep references to the replacements.
-  const { setUpSystemScript } = await takeTurn(() => import("../../services/script/system-setup.ts"));
-  return setUpSystemScript(registry, options, caller);
 }

@@ -76,3 +76,7 @@ function wholeSeed(digits: string): number {
   if (!Number.isSafeInteger(seed)) throw new Error(`expected seeds of at most ${Number.MAX_SAFE_INTEGER}`);
   return seed;
 }
+
+/** Whether a command line has `--seed` or `--seeds`. */
+export const namesSeeds = (argv: readonly string[]): boolean =>
+  argv.some((word) => /^--seeds?(?:=|$)/.test(word));

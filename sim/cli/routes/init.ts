@@ -71,60 +71,6 @@ cache-sim init service.`,
   cache-sim run calm --system ./my-system.ts`,
 } satisfies Route;
 
-/** The flags with which a user supplies information that `init` is missing. */
-export const INIT_WAYS = {
-  account: text("USER:PASSWORD", "An account to sign in with"),
-  header: repeatable(text("NAME: VALUE", "A header that authorizes requests")),
-  curl: text("CURL", "A curl command that works"),
-  from: text("FILE", "A recording: HAR, curl or Postman"),
-  env: repeatable(text("NAME=VALUE", "An environment variable, as NAME=VALUE")),
-  build: text("COMMAND", "A build command, which init runs"),
-  setup: repeatable(text("COMMAND", "A setup command or SQL file, simulated")),
-  port: text("PORT", "The API's port, if there are several"),
-  package: text("NAME", "The workspace package to test"),
-};
-
-export const initService = {
-  brief: "Write a machine file for your Node.js service",
-  usage: ["[FILE] [FLAGS]"],
-  intro: `Writes NAME.sim.ts for the Node.js backend in this folder, and tries it in a run
-without faults. --system takes the path of the written file.
-
-It reads the Compose file, the Dockerfile, package.json and .env.example. Then
-it boots the program in the simulator, to see its port, its routes and the hosts
-that it calls. It reaches no real host, and copies no secret from .env.
-
-If init lacks something, such as an account, it names the flags that supply it,
-or prompts you on a terminal. Passwords and keys that you supply go into
-.cache-sim/, which git ignores.
-
-When you run init again, it keeps your edits to the file and shows what it would
-add. It applies those changes if you pass --write or supply what was missing.
-
---setup takes your project's setup steps, such as migrations or a command that
-creates the first account. They run once, in the simulator, with $CACHE_SIM_USER
-and $CACHE_SIM_PASSWORD set to the account from --account or from the recording.
-
-The exit code is 1 if the machine file does not work yet, unless you gave FILE
-and the machine file is new.`,
-  outro: `EXAMPLES
-  cache-sim init
-  cache-sim init service ./src/orders.ts
-  cache-sim init --account ann@example.com:example
-  cache-sim init --header "x-api-key: example" --env DB_CLIENT=pg
-  cache-sim init --from ./session.har
-  cache-sim init --setup "npm run migrate" --setup "node cli.js add-admin"
-  cache-sim init --write --json
-  cache-sim run --system ./orders.sim.ts`,
-  flags: {
-    ...INIT_WAYS,
-    system: text("FILE", "Machine file to write or update"),
-    write: toggle("Write the changes to an existing file"),
-    json: toggle("Print JSON, and never ask"),
-  },
-  positional: oneArgument("FILE", "Entry point of the program", { optional: true }),
-} satisfies Route;
-
 export const initCi = {
   brief: "Write CI jobs that test this project",
   usage: ["github|gitlab|kubernetes|slurm [FLAGS]"],
@@ -154,20 +100,4 @@ sends it the committed requests.`,
   positional: oneArgument("SERVER", alternatives(ciServers), { parse: oneName(ciServers) }),
 } satisfies Route;
 
-export const initDevcontainer = {
-  brief: "Write a development container for editors",
-  intro: `Writes .devcontainer/ in the root of the repository: the Linux container that
---container uses, with the servers that your machine files need. In it, commands
-run without that flag.`,
-  outro: `EXAMPLES
-  cache-sim init devcontainer
-  cache-sim init devcontainer --system ./shop.sim.ts --force`,
-  flags: {
-    system: repeatable(text("FILE", "Only this machine file; repeatable")),
-    force: toggle("Replace existing files"),
-  },
-} satisfies Route;
-
-export type InitDevcontainerFlags = FlagsOf<typeof initDevcontainer>;
-export type InitServiceFlags = FlagsOf<typeof initService>;
 export type InitCiFlags = FlagsOf<typeof initCi>;

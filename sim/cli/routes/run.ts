@@ -57,23 +57,6 @@ Runs of the cache check what clients and operators can observe, and the safety
 invariants of its protocols. If you change the cache itself, --monitors all
 adds the checks of its internals and the fuzzers of its components.
 
-NODE.JS SERVICES
-  By default, a service first goes through searches that need no invariant:
-
-  races             overlapping requests must be serializable: they must end as
-                    if they had run one after the other, in some order
-  partial-failures  a request that is hit by a fault must be atomic: it has all
-                    of its effects or none
-  scale-out         two instances must behave like one. This runs only if you
-                    name it, or if a program has a count above 1
-
-  In these searches, a seed is the index of a request pair or of a call.
-  --changed skips cases that passed in an earlier run with --changed, unless
-  the functions they ran, other code or files, or the databases have changed.
-
-  Each finding comes with an explanation and a line of your source. Shrinking
-  the findings takes up to a quarter of the search time, or --shrink-budget.
-
 RESULTS
   The command prints one screen: the findings, a table, what was not tested, the
   verdict and the next command. A long table shows only each policy's totals.
@@ -184,7 +167,6 @@ ${EXIT_CODES}`,
     release,
     workers,
     timeBudget: parsed(parseTimeBudget, "TIME", "Time limit, such as 60s"),
-    changed: toggle("Skip pairs whose code is unchanged"),
     maxFailures: parsed(wholeNumber(1, 999_999_999), "N", "Stop at the Nth failing seed"),
     failFast: toggle("Stop at the first failing seed"),
     runLimit,
@@ -195,7 +177,6 @@ ${EXIT_CODES}`,
     regressions: choice(["all", "none"], "Replay all regressions, or none"),
     strict,
     shrink: toggle("Shrink unexpected failures"),
-    shrinkBudget: parsed(parseTimeBudget, "TIME", "Time to shrink findings of services"),
     reports: withDefault("reports", text("DIR", "Folder for plans and reports")),
     plans: toggle("Write plans of all violations"),
     html: toggle("Write all plans and HTML reports"),

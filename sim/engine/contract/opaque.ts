@@ -1,7 +1,6 @@
 /**
  * The types of data that the engine carries in plans, jobs and results without interpreting it.
- * `sim/cli/library/system-hooks.ts` adds them to this interface by declaration merging, so that higher layers
- * and users need no casts.
+ * Higher layers add them to this interface by declaration merging, so that they and users need no casts.
  */
 export interface OpaqueTypes extends Record<never, never> {}
 

@@ -50,7 +50,16 @@ export interface Job extends ScenarioOverrides {
    * For a scenario that tests pairs of requests for races: the list of pairs. Each seed is the number of one
    * pair.
    */
-  readonly trials?: Opaque<"catalog", object> | undefined;
+  readonly trials?:
+    | Opaque<
+        "catalog",
+        {
+          pairs: readonly { isUnchanged?: boolean }[];
+          stages?: readonly { lastSeed: number }[];
+          isCut?: boolean;
+        }
+      >
+    | undefined;
   /** The seeds of this job. Default: the seeds of the campaign or its shard. */
   readonly seeds?: SeedRange | undefined;
   /**

@@ -1,6 +1,6 @@
 /** Works out what a fresh checkout, such as the one in CI, will lack because git ignores it. */
 import { counted, shortList } from "../../engine/check/wording.ts";
-import { ignoredAmong } from "../../engine/files/git-ignore.ts";
+import { ignoredAmong } from "../nodejs/files/git-ignore.ts";
 import { type Writes, writesOf } from "../machine-file/tested/writes.ts";
 import { readFiles } from "../nodejs/files/inputs.ts";
 import { basename, dirname, isOfSimulator, join, relative, resolve } from "../nodejs/host/paths.ts";

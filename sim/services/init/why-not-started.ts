@@ -2,7 +2,7 @@
  * Builds the question to ask when a program does not start, naming the command or variable that fixes it
  * where that is known.
  */
-import { ignoredAmong } from "../../engine/files/git-ignore.ts";
+import { ignoredAmong } from "../nodejs/files/git-ignore.ts";
 import { MISSING_ADDON } from "../machine-file/last-words.ts";
 import { inputsSoFar, readFiles } from "../nodejs/files/inputs.ts";
 import { type Draft, isFile } from "./draft.ts";

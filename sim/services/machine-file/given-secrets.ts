@@ -5,7 +5,7 @@
 import { statSync } from "node:fs";
 import { parse } from "yaml";
 import { readEnvFile, readUserText } from "../../engine/files/env-file.ts";
-import { ignoredAmong } from "../../engine/files/git-ignore.ts";
+import { ignoredAmong } from "../nodejs/files/git-ignore.ts";
 import { planRedactors } from "../../engine/files/output.ts";
 import { namedSecrets, withReferences } from "./secret-references.ts";
 import { isRandom, isSecret, isSetting } from "../../engine/text/secret-names.ts";

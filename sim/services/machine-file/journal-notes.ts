@@ -5,7 +5,7 @@
 import { inspect, stripVTControlCharacters } from "node:util";
 import type { Assertion, Fact, LogLine } from "../../engine/contract/program-reports.ts";
 import type { SystemEvent } from "../../engine/contract/system.ts";
-import { gistOf } from "../../engine/text/gist.ts";
+import { gistOf } from "../calls/gist.ts";
 import type { Secrets } from "../../engine/text/secrets.ts";
 import type { JournalNote, MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { fromHere, portablePath } from "../nodejs/host/paths.ts";

@@ -5,7 +5,7 @@ import { CLIENTS, REPLICA_MESSAGE } from "../../engine/contract/program-steps.ts
 import { SILENT_NODE } from "../../engine/contract/system-node.ts";
 import { withoutPool } from "../../engine/files/without-pool.ts";
 import { changedEnv } from "../../engine/run/changed-env.ts";
-import { gistOf } from "../../engine/text/gist.ts";
+import { gistOf } from "../calls/gist.ts";
 import type { Secrets } from "../../engine/text/secrets.ts";
 import type { JournalNote, MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import type { Outgoing, StepListener } from "../../engine/world/moments.ts";

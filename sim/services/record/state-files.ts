@@ -4,7 +4,7 @@
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { ignoredAmong } from "../../engine/files/git-ignore.ts";
+import { ignoredAmong } from "../nodejs/files/git-ignore.ts";
 import { isFile, pathFrom } from "../init/draft.ts";
 import { dirname, hostPath, isInside, join, resolve } from "../nodejs/host/paths.ts";
 import { noteOf } from "../workloads/generated-workload.ts";

@@ -10,7 +10,7 @@ import type { ScriptRun } from "../../campaign/script/script-target.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { outputText } from "../../engine/files/output.ts";
 import { withoutPool } from "../../engine/files/without-pool.ts";
-import { gistOf } from "../../engine/text/gist.ts";
+import { gistOf } from "../calls/gist.ts";
 import type { Outgoing } from "../../engine/world/moments.ts";
 import { bytesText } from "../wire/values.ts";
 import type { ServiceHost } from "../machine-file/service-host.ts";

@@ -2,7 +2,6 @@
  * Decides which tables and fields to exclude from state comparisons, and explains each exclusion to the user.
  */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
-import type { TrialPair } from "../../campaign/trials/trials.ts";
 import type { Effect } from "../stores/effect.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import type { LiveCall } from "../calls/live-call.ts";
@@ -17,6 +16,7 @@ import { patternOf } from "./orders.ts";
 import { type PartialFailureSettings, stateFilter } from "./settings.ts";
 import type { Site } from "./site.ts";
 import type { Survey } from "./survey.ts";
+import type { TrialPair } from "./plan-format.ts";
 
 export interface LeftOut {
   /** Tables that change while the service is idle. */

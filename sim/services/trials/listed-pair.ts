@@ -1,9 +1,9 @@
 /** One test case of the catalog, with the requests that it needs. */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import type { CatalogPair } from "./trial-catalog.ts";
-import type { TrialPair } from "../../campaign/trials/trials.ts";
 import { isReplayed, type TrialRequest } from "../workloads/request-source.ts";
 import type { Candidate } from "./surveyed.ts";
+import type { TrialPair } from "./plan-format.ts";
 
 export interface ListedPair extends Omit<CatalogPair, "setup"> {
   readonly candidates: readonly Candidate[];

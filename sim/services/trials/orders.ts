@@ -3,7 +3,7 @@
  * other request.
  */
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
-import type { HoldPoint, Overlap, TrialPair } from "../../campaign/trials/trials.ts";
+import type { HoldPoint, Overlap } from "../../campaign/trials/trials.ts";
 import type { LiveCall } from "../calls/live-call.ts";
 import { patternOf as keyPatternOf } from "../stores/store.ts";
 import {
@@ -13,6 +13,7 @@ import {
   type Wait,
   backendCallsOf,
 } from "./observation.ts";
+import type { TrialPair } from "./plan-format.ts";
 
 /** The backend calls and data accesses of a request when no other request precedes or overlaps it. */
 export interface Profile {

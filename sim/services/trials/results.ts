@@ -12,10 +12,11 @@ import {
   ON_ROUTES,
   splitCause,
 } from "../../campaign/trials/trial-cause.ts";
-import { ADVICE, type TrialFault, type TrialPair, type SuspectTrial } from "../../campaign/trials/trials.ts";
+import { ADVICE, type TrialFault, type SuspectTrial } from "../../campaign/trials/trials.ts";
 import type { Data } from "../../engine/contract/history.ts";
 import { ruleNotes } from "./rule-reference.ts";
 import { isSamePair } from "./settings.ts";
+import type { TrialPair } from "./plan-format.ts";
 
 export interface PairResult {
   /** The number of interleavings or faults that were checked. */

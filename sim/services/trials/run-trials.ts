@@ -7,13 +7,7 @@ import type { Violation } from "../../engine/contract/invariant.ts";
 import type { Extras } from "../../engine/contract/host.ts";
 import type { History } from "../../engine/contract/history.ts";
 import type { Plan, PlanOperation } from "../../engine/contract/plan.ts";
-import {
-  SCALE_OUT,
-  scenarioOfTrials,
-  TRIAL_SCENARIOS,
-  type TrialPair,
-  type Trials,
-} from "../../campaign/trials/trials.ts";
+import { SCALE_OUT, scenarioOfTrials, TRIAL_SCENARIOS } from "../../campaign/trials/trials.ts";
 import { without } from "../../engine/kernel/collections.ts";
 import { excerptAt } from "../../engine/files/source-secrets.ts";
 import {
@@ -38,6 +32,7 @@ import { JOBS } from "./scale-out/sequences.ts";
 import { isSamePair, SETTINGS_FIELD, stateFilter, trialName, type TrialSettings } from "./settings.ts";
 import type { Site } from "./site.ts";
 import { triesFirstStart } from "./trial-plan.ts";
+import type { Trials, TrialPair } from "./plan-format.ts";
 
 export interface TrialReport {
   readonly pairs: readonly PairResult[];

@@ -1,7 +1,8 @@
 /** The machine file's settings for the race, partial-failure and scale-out searches. */
-import { PARTIAL_FAILURES, RACES, SCALE_OUT, type TrialPair } from "../../campaign/trials/trials.ts";
+import { PARTIAL_FAILURES, RACES, SCALE_OUT } from "../../campaign/trials/trials.ts";
 import type { Effect } from "../stores/effect.ts";
 import type { CheckLevels } from "../calls/checks/check-levels.ts";
+import type { TrialPair } from "./plan-format.ts";
 
 export interface RaceSettings {
   /**

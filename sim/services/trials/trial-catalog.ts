@@ -2,12 +2,13 @@
 import type { ObligationCount, TrialCounts } from "../../campaign/trials/count-schemas.ts";
 import type { Untested } from "../../engine/check/untested.ts";
 import type { Plan, PlanOperation } from "../../engine/contract/plan.ts";
-import type { SuspectTrial, TrialPair, Trials, TrialScenario } from "../../campaign/trials/trials.ts";
+import type { SuspectTrial, TrialScenario } from "../../campaign/trials/trials.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
 import type { Job } from "../../engine/registry/job.ts";
 import type { EntryKey } from "../../engine/files/disk-cache.ts";
 import type { ResultOptions } from "../nodejs/files/cached-result.ts";
 import type { System } from "../../engine/contract/system.ts";
+import type { Trials, TrialPair } from "./plan-format.ts";
 
 /** The interface through which a campaign runs a system's race, partial-failure and scale-out searches. */
 export interface TrialSearch {

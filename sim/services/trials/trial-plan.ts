@@ -4,16 +4,10 @@
  */
 import { type Plan, PLAN_FORMAT, PLAN_VERSION } from "../../engine/contract/plan.ts";
 import type { SystemMachines } from "../../engine/contract/system.ts";
-import {
-  SCALE_OUT,
-  type SuspectTrial,
-  TRIAL_SCENARIOS,
-  checkedIn,
-  type Trials,
-  type TrialPair,
-} from "../../campaign/trials/trials.ts";
+import { SCALE_OUT, type SuspectTrial, TRIAL_SCENARIOS, checkedIn } from "../../campaign/trials/trials.ts";
 import { without } from "../../engine/kernel/collections.ts";
 import type { TrialCatalog, TrialSubject } from "./trial-catalog.ts";
+import type { Trials, TrialPair } from "./plan-format.ts";
 
 /** A request without a response after this time counts as hung. */
 const DEADLINE_MS = 30_000;

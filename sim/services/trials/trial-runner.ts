@@ -1,7 +1,6 @@
 /** Keeps a system in a known state, sends it requests in a given order, and rolls it back afterwards. */
 import type { Data } from "../../engine/contract/history.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
-import type { Trials } from "../../campaign/trials/trials.ts";
 import type { Effect, SystemEffects } from "../stores/effect.ts";
 import { STARTS_MAX, STARTUP_MS } from "../workloads/listening.ts";
 import { fieldsOf } from "../workloads/openapi/json.ts";
@@ -14,6 +13,7 @@ import type { EarlierStep } from "./touched-rows.ts";
 import { typeErrorsIn } from "./type-errors.ts";
 import { isReplayed, LOAD_STATE, LOG_IN } from "../workloads/request-source.ts";
 import { trialClock } from "./trial-clock.ts";
+import type { Trials } from "./plan-format.ts";
 
 /** Thrown if the system fails to start or restart, so that the search cannot continue. */
 export class NotReadyError extends Error {

@@ -12,7 +12,6 @@ import {
   SCALE_OUT,
   scenarioOfTrials,
   TRIAL_SCENARIOS,
-  type TrialPair,
   type TrialScenario,
 } from "../../campaign/trials/trials.ts";
 import { isCauseText, isCoveredBy, splitCause } from "../../campaign/trials/trial-cause.ts";
@@ -25,6 +24,7 @@ import { failuresOf } from "../../engine/shrink/failure.ts";
 import { PAIRS_PER_RUN } from "../../campaign/search/batches.ts";
 import type { PairResult } from "./results.ts";
 import { ownNameOf } from "./settings.ts";
+import type { TrialPair } from "./plan-format.ts";
 
 const ACCEPTED: Conclusion = {
   verdict: "not-tested",

@@ -7,9 +7,10 @@ import { planSchema } from "../../../sim/engine/contract/plan.ts";
 import type { Finding } from "../../../sim/campaign/search/findings.ts";
 import { planFileName } from "../../../sim/campaign/search/plan-files.ts";
 import { reportStore } from "../../../sim/campaign/search/plan-store.ts";
-import { type FindingPlans, keepPlans } from "../../../sim/cli/commands/run/save/save-findings.ts";
+import { keepPlans } from "../../../sim/cli/commands/run/save/save-findings.ts";
 import { planText } from "../../../sim/engine/plan/plan-text.ts";
 import { toyPlan } from "../../support/toy-plan.ts";
+import type { FindingPlans } from "../../../sim/cli/commands/run/step-types.ts";
 
 function finding(name: string, seed: number): Finding {
   return {

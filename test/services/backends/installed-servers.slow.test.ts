@@ -274,8 +274,8 @@ test("a missing server or compiler is named, with the command that installs it",
 });
 
 test("init ci installs the server and the compiler", async () => {
-  const { debianPackages } = await setupOf(process.cwd(), [systemOf("redis", "")], 22);
-  expect(debianPackages).toEqual(["redis-server", "gcc", "libc6-dev"]);
+  const { servers } = await setupOf(process.cwd(), [systemOf("redis", "")], 22);
+  expect(servers?.debianPackages).toEqual(["redis-server", "gcc", "libc6-dev"]);
 });
 
 test("a command that is killed during an endless script leaves no process and no file", async () => {

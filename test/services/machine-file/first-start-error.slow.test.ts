@@ -1,8 +1,8 @@
 import { PassThrough } from "node:stream";
 import { expect, test } from "vitest";
 import type { WorkerPool } from "../../../sim/campaign/search/worker-pool.ts";
-import { createPreparer } from "../../../sim/cli/commands/prepare-in-worker.ts";
-import { prepare, type PrepareTask } from "../../../sim/cli/commands/prepare-task.ts";
+import { createPreparer } from "../../../sim/services/plugin/run/prepare-in-worker.ts";
+import { prepare, type PrepareTask } from "../../../sim/services/plugin/run/prepare-task.ts";
 import type { CliContext } from "../../../sim/cli/context.ts";
 import { findSubject } from "../../../sim/engine/registry/registry.ts";
 import { withFirstStart } from "../../../sim/services/machine-file/first-start.ts";

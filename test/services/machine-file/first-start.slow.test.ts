@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from "vitest";
-import { prepare } from "../../../sim/cli/commands/prepare-task.ts";
+import { prepare } from "../../../sim/services/plugin/run/prepare-task.ts";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";
 import { searchPlan } from "../../../sim/services/trials/trial-plan.ts";
 import { scenarioSchema } from "../../../sim/engine/plan/scenario/scenario.ts";

@@ -8,7 +8,7 @@ import { hasUnknownInput, withOwnInputs } from "../../../sim/services/nodejs/fil
 import { defined } from "../../support/defined.ts";
 import { createServiceFiles } from "../../support/service-files.ts";
 import { runTrials } from "../../../sim/cli/library/systems.ts";
-import { pairsOfShard } from "../../../sim/campaign/search/batches.ts";
+import { pairsOfShard } from "../../../sim/services/plugin/run/search-services.ts";
 
 const files = createServiceFiles();
 

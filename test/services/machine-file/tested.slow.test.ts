@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import type { CampaignDocument } from "../../../sim/campaign/search/document/document.ts";
 import { checkScenario } from "../../../sim/campaign/testing/check-scenario.ts";
 import { isErrorBody } from "../../../sim/services/calls/error-body.ts";
-import { machineFileLoader } from "../../../sim/cli/library/machine-file-loader.ts";
+import { machineFileLoader } from "../../../sim/services/plugin/machine-file-loader.ts";
 import { unknownOperations } from "../../../sim/services/machine-file/tested/operation-names.ts";
 import { cli, emptyFolder, linesOf, verdictOf } from "../../support/cli.ts";
 import { isFull } from "../../support/depth.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { createUser } from "../../../sim/cli/record/consent.ts";
+import { createUser } from "../../../sim/services/plugin/record/consent.ts";
 import { withMoreCalls, withMoreRequests } from "../../../sim/services/record/additions.ts";
 import { requestOf } from "../../../sim/services/record/served.ts";
 import { withoutTls } from "../../../sim/services/record/stores/without-tls.ts";

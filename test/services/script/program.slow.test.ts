@@ -9,7 +9,7 @@ import {
   type SimulationFailure,
   type SystemSim,
 } from "../../../sim/cli/entries/index.ts";
-import { http } from "../../../sim/cli/entries/node.ts";
+import { http } from "../../../sim/services/plugin/entries/node.ts";
 import type * as Store from "../../fixtures/exports/store.ts";
 import { execute } from "../../support/cli.ts";
 import { createServiceFiles } from "../../support/service-files.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { program, simulate } from "../../../sim/cli/entries/index.ts";
-import { cache } from "../../../sim/cli/entries/node.ts";
+import { cache } from "../../../sim/services/plugin/entries/node.ts";
 
 test("a test script starts as soon as the simulated cache server listens", async () => {
   const machines = {

@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 import type { BatchResult, BatchTask } from "../../../sim/campaign/search/batch-task.ts";
 import type { CampaignReport } from "../../../sim/campaign/search/ledger.ts";
 import { emptyTally } from "../../../sim/campaign/search/tally.ts";
-import { forgetFinishedSearches, withSearchIds } from "../../../sim/cli/commands/unfinished-search.ts";
+import { forgetFinishedSearches, withSearchIds } from "../../../sim/services/plugin/run/search-ids.ts";
 import type { Job } from "../../../sim/engine/registry/job.ts";
 import { cachedResult } from "../../../sim/services/nodejs/files/cached-result.ts";
 import { forgetInputs, readInput } from "../../../sim/services/nodejs/files/inputs.ts";

@@ -5,7 +5,7 @@
 import { setImmediate } from "node:timers/promises";
 import type { Data } from "../../../sim/engine/contract/history.ts";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";
-import type { Trials, TrialScenario } from "../../../sim/campaign/trials/trials.ts";
+import type { TrialScenario } from "../../../sim/campaign/trials/trials.ts";
 import type { TrialCatalog } from "../../../sim/services/trials/trial-catalog.ts";
 import type { SentOperation } from "../../../sim/engine/contract/host.ts";
 import { sumOf } from "../../../sim/engine/kernel/collections.ts";
@@ -22,6 +22,7 @@ import type { RequestChoice, RequestSource } from "../../../sim/services/workloa
 import { defined } from "../../support/defined.ts";
 import type { Driver } from "../../../sim/services/trials/trial-driver.ts";
 import { actionOf } from "./race-data.ts";
+import type { Trials } from "../../../sim/services/trials/plan-format.ts";
 
 type Row = Effect["row"];
 

@@ -7,6 +7,7 @@ import { type Registry, optionsFor } from "../../../engine/registry/registry.ts"
 import { replay } from "../../../engine/trace/replay.ts";
 import { tryWrite } from "../../write-problem.ts";
 import { thisWriter } from "../../../campaign/report/run/trace-lines.ts";
+import { plugin } from "../../plugin/registered.ts";
 
 export interface ExplainedPageOptions {
   readonly registry: Registry;
@@ -29,8 +30,7 @@ export async function writeExplainedPage(
   if (kind !== undefined && kind !== "bound") return tryWrite(file, errorPage(plan, command, failure));
   const options = optionsFor(registry, plan);
   const replayed = await replay(plan, options);
-  const story =
-    callStory && (await import("../../../services/explain/described-calls.ts")).explanationSteps(callStory);
+  const story = callStory && (await plugin.stepsOf?.(callStory));
   const described = explanationOf(explanation, describerOf(options.system));
   const given = {
     command,

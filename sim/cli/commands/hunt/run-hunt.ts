@@ -31,11 +31,13 @@ import type { HuntFlags } from "../../routes/hunt.ts";
 import { createStatusLine } from "../../status-line.ts";
 import { UsageError } from "../../usage-error.ts";
 import { earlierHunt, type HuntFolder, openHunt, usualPolicies } from "./hunt-folder.ts";
-import { prepareCampaign, type PreparedCampaign } from "../run/prepare/prepare-campaign.ts";
+import { prepareCampaign } from "../run/prepare/prepare-campaign.ts";
 import { keepFindings } from "../run/save/keep-findings.ts";
 import { findingPlans, keepCauses } from "../run/save/save-findings.ts";
 import { sharedArguments } from "../run/report/repeat-shards.ts";
-import { createCheckpoints, detailsOf, writeOutputs } from "../run/report/write-outputs.ts";
+import { createCheckpoints, writeOutputs } from "../run/report/write-outputs.ts";
+import type { PreparedCampaign } from "../run/step-types.ts";
+import { plugin } from "../../plugin/registered.ts";
 
 /**
  * The length of one round of the search. Between rounds, failing plans are shrunk, and the worker threads are
@@ -98,7 +100,7 @@ export async function runHunt(
     const report = { document, comparison, pageFolders: [folder] };
     const isWritten = await writeOutputs(context, [...files.outputs, ...(flags.output ?? [])], report);
     const page = pageFor(stdout, context.process.env);
-    const details = await detailsOf(document);
+    const details = await plugin.reportDetails?.(document);
     const summary = campaignSummary(document, { ...comparison, keptPlans: [] }, page, details);
     printLines(stdout, [
       ...screenLines([warningSection(document, page)], Infinity, page),
@@ -121,17 +123,16 @@ export async function runHunt(
 async function withDiagnoses(
   context: CliContext,
   document: CampaignDocument,
-  { registry, jobs }: PreparedCampaign,
+  { registry, jobs, diagnose }: PreparedCampaign,
   { folder: reports, strict, workers }: HuntFlags,
   isInterrupted: boolean,
 ): Promise<CampaignDocument> {
   const plans = findingPlans(registry, jobs, documentFindings(document));
   keepFindings(context.process.stderr, reports, plans);
-  if (isInterrupted || !registry.systems.some(({ machines }) => machines !== undefined)) return document;
-  const { diagnoseFindings } = await import("../diagnose-findings.ts");
+  if (isInterrupted || diagnose === undefined) return document;
   const flags = { reports, strict, html: false, shrink: true, shrinkBudget: WARNINGS_MS };
   const pool = startWorkers(workers);
-  const diagnoses = await diagnoseFindings(context, document, plans, flags, pool).finally(() => pool.close());
+  const diagnoses = await diagnose(context, document, plans, flags, pool).finally(() => pool.close());
   return diagnoses.length === 0 ? document : { ...document, diagnoses };
 }
 

@@ -8,7 +8,6 @@ import { writeSourceWhole } from "../../../engine/files/write-file.ts";
 import { repositoryRoot } from "../../ci/checkout.ts";
 import { nodeMajorForCache } from "../../ci/node-version.ts";
 import { type ProjectFiles, projectFiles } from "../../ci/project-files.ts";
-import { recordedStateOf } from "../../ci/recorded-state.ts";
 import type { CiServer } from "../../ci/servers.ts";
 import { hasCacheSim, setupOf } from "../../ci/setup.ts";
 import { type LoadJobs, type Target, targetsOf, type CiSubject, testsCache } from "../../ci/targets.ts";
@@ -21,6 +20,7 @@ import { pathFrom, subjectPath } from "../../user-subjects.ts";
 import { prepareCampaign } from "../run/prepare/prepare-campaign.ts";
 import { commandLine } from "../../../campaign/report/text/command-line.ts";
 import { writeOrThrow } from "../../write-problem.ts";
+import { plugin } from "../../plugin/registered.ts";
 
 /** The maximum size of a job matrix on GitLab. GitHub allows 256. */
 const TARGETS_MAX = 200;
@@ -85,7 +85,9 @@ async function initCi(context: CliContext, flags: InitCiFlags, server: CiServer)
   const subjects = new Set(targets.flatMap(({ jobs }) => jobs.map(({ system, policy }) => system ?? policy)));
   const own = [...subjects].filter(isSubjectFile);
   const hasCheckout = server === "github" || server === "gitlab";
-  const state = hasCheckout ? await recordedStateOf(cwd, own, flags) : undefined;
+  const state = hasCheckout
+    ? await (await plugin.loadCiSupport?.())?.recordedStateOf(cwd, own, flags)
+    : undefined;
   if (state === undefined && (flags.prepare ?? flags.start) !== undefined)
     throw new UsageError("--prepare and --start are for a recorded system, on GitHub or GitLab");
   const runningMajor = Number.parseInt(versions.node, 10);
@@ -101,12 +103,13 @@ async function initCi(context: CliContext, flags: InitCiFlags, server: CiServer)
   });
   writeAll(files, cwd, flags.force);
 
+  const { debianPackages = [], condaPackages = [] } = setup.servers ?? {};
   const lines = [
     ...(targets[0]?.name === "shipped-cache" && tested.length === 0 ? NOTHING_FOUND : []),
     `The jobs test ${counted(targets.length, "target")}:`,
     ...targets.flatMap(targetLines),
-    ...setup.debianPackages.map((name) => `The jobs need the Debian package ${name}.`),
-    ...setup.condaPackages.map((name) => `The jobs need the conda-forge package ${name}.`),
+    ...debianPackages.map((name) => `The jobs need the Debian package ${name}.`),
+    ...condaPackages.map((name) => `The jobs need the conda-forge package ${name}.`),
     ...(hasCheckout
       ? [
           `Each job first sets up the project by running: ${setup.steps.map(({ command }) => command).join(", ")}`,

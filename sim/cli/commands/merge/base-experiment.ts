@@ -28,10 +28,10 @@ import type { CliContext } from "../../context.ts";
 import { baseScenario } from "../../ci/base-scenario.ts";
 import { startPlanProcess } from "../../ci/plan-process.ts";
 import { sharedPackageProblem } from "../../ci/shared-packages.ts";
-import { isServiceFile } from "../../library/machine-file-loader.ts";
 import { drawFromFile } from "../../load-replayable.ts";
 import { UsageError } from "../../usage-error.ts";
 import { examineSuspect } from "./examine-suspect.ts";
+import { isServiceFile } from "../../plugin/registered.ts";
 
 export interface ExperimentOptions {
   readonly cwd: string;

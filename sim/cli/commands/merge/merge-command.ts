@@ -20,7 +20,8 @@ import type { MergeFlags } from "../../routes/merge.ts";
 import { asUsageError, UsageError } from "../../usage-error.ts";
 import { documentIn } from "../run/report/read-report.ts";
 import { repeatShardLines } from "../run/report/repeat-shards.ts";
-import { detailsOf, writeOutputs } from "../run/report/write-outputs.ts";
+import { writeOutputs } from "../run/report/write-outputs.ts";
+import { plugin } from "../../plugin/registered.ts";
 
 const BASE_BUDGET_MS = 60_000;
 
@@ -31,7 +32,7 @@ async function merge(context: CliContext, flags: MergeFlags, ...files: string[])
   const { document, comparison } = await compare(mergeDocuments(shards), flags, context.process);
   const page = screenFor(context.process, flags);
   printLines(stdout, renderKeptPlans(document.keptPlans, page));
-  const details = await detailsOf(document);
+  const details = await plugin.reportDetails?.(document);
   printLines(stdout, renderCampaign({ document, comparison }, page, details));
   const missing = missingText(document);
   const isIncomplete = missing !== null || document.stoppedBy === "signal";

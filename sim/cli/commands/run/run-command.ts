@@ -9,6 +9,7 @@ import type { GivenRunFlags, RunFlags } from "../../routes/run.ts";
 import { UsageError } from "../../usage-error.ts";
 import { requireReal } from "../real/real-flags.ts";
 import { startBudget } from "./search/time-budget.ts";
+import { plugin } from "../../plugin/registered.ts";
 
 function seedsIn({ seeds, seed }: GivenRunFlags): SeedRange | undefined {
   if (seeds !== undefined && seed !== undefined)
@@ -36,8 +37,8 @@ async function run(context: CliContext, given: GivenRunFlags, ...words: string[]
         : "--json already uses standard output: give --output a file",
     );
   }
+  plugin.checkRunFlags?.(given);
   if (given.real) {
-    if (given.changed) throw new UsageError("--changed is for simulated runs: leave out --real");
     const { runRealScenarios } = await import("./run-real-scenarios.ts");
     return runRealScenarios(context, given, seeds, words);
   }
@@ -46,12 +47,12 @@ async function run(context: CliContext, given: GivenRunFlags, ...words: string[]
     seeds === undefined && words.every((word) => word === "*") && isPolicySearch(given)
       ? { ...given, seeds: { first: 1, last: SEEDS_MAX }, fillsBudget: true }
       : { ...given, seeds: seeds ?? SEEDS_USUAL };
-  const executor = startWorkers(flags.workers);
+  const workers = startWorkers(flags.workers);
   try {
     const { runScenarios } = await import("./run-scenarios.ts");
-    return await runScenarios(context, flags, executor, words, budget);
+    return await runScenarios({ context, flags, workers, budget }, words);
   } finally {
-    await executor.close();
+    await workers.close();
   }
 }
 

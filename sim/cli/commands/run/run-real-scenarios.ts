@@ -17,12 +17,13 @@ import { scenarioFiles } from "../../scenario-files.ts";
 import { UsageError } from "../../usage-error.ts";
 import { namedVariants, registryFor, systemSubjects } from "../../user-subjects.ts";
 import type { Outcome } from "../../../engine/run/outcome.ts";
-import { campaignJobs, type FileJob } from "./prepare/campaign-jobs.ts";
+import { campaignJobs } from "./prepare/campaign-jobs.ts";
 import { realWords, rejectFlagsWithReal } from "../real/real-flags.ts";
 import { realPageName, type RealPlan, runReal, type RealOutcomes } from "../real/real-runs.ts";
 import { oneSeedRemark } from "../../parse/parse-seeds.ts";
 import { withFixedPhases } from "../../../engine/contract/plan.ts";
 import { memoized } from "../../../engine/kernel/collections.ts";
+import type { FileJob } from "./step-types.ts";
 
 const SEEDS_USUAL: SeedRange = { first: 1, last: 1 };
 

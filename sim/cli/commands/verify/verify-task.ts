@@ -15,7 +15,7 @@ import {
   type VerifyOptions,
 } from "../../../engine/regressions/verification.ts";
 import { verifyPlan } from "../../../engine/regressions/verify-plan.ts";
-import { diagnose } from "../diagnose-task.ts";
+import { plugin } from "../../plugin/registered.ts";
 
 export interface VerifyTask {
   readonly kind: "verify";
@@ -50,25 +50,12 @@ export async function verify(
   const { kind, violation } = conclusion.failure;
   if (kind !== "violation" || violation.steps !== undefined)
     return { verification, story: ownStoryOf(violation) };
-  const { invariant: name, summary } = violation;
-  const diagnosed = await diagnose(
-    {
-      kind: "diagnose",
-      plan: conclusion.plan,
-      name,
-      summary,
-      shrinkMs: 0,
-      pageCommand: null,
-      isStrict: false,
-    },
-    registry,
-  );
-  return { verification, story: diagnosed?.story ?? ownStoryOf(violation) };
+  const story = await plugin.storyOf?.(conclusion.plan, violation, registry);
+  return { verification, story: story ?? ownStoryOf(violation) };
 }
 
 async function conclude(runs: VerificationRuns): Promise<Conclusion> {
   const { regression, trials } = runs.saved;
-  if (trials !== undefined)
-    return (await import("../../../services/trials/verify-trials.ts")).verifyTrials(runs);
+  if (trials !== undefined && plugin.verifyTrials) return plugin.verifyTrials(runs);
   return regression?.kind === "bound" ? verifyBound(runs, regression) : verifyPlan(runs);
 }

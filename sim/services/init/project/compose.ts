@@ -3,7 +3,7 @@ import { existsSync, readdirSync } from "node:fs";
 import posix from "node:path/posix";
 import { isNode, parseDocument, visit } from "yaml";
 import { readUserText } from "../../../engine/files/env-file.ts";
-import { ignoredAmong } from "../../../engine/files/git-ignore.ts";
+import { ignoredAmong } from "../../nodejs/files/git-ignore.ts";
 import { memoized } from "../../../engine/kernel/collections.ts";
 import {
   type Fields,

@@ -1,7 +1,7 @@
 /** Works out which program a project's container starts, and how its paths map to paths on this computer. */
 import { existsSync } from "node:fs";
 import posix from "node:path/posix";
-import { ignoredAmong } from "../../../engine/files/git-ignore.ts";
+import { ignoredAmong } from "../../nodejs/files/git-ignore.ts";
 import { mapFields } from "../../workloads/openapi/json.ts";
 import { isFile, type Kind, pathFrom, type Variables } from "../draft.ts";
 import { kindBy } from "../kinds.ts";

@@ -4,7 +4,7 @@
  */
 import { readdirSync } from "node:fs";
 import { readEnvFile } from "../../../engine/files/env-file.ts";
-import { ignoredAmong } from "../../../engine/files/git-ignore.ts";
+import { ignoredAmong } from "../../nodejs/files/git-ignore.ts";
 import { type App, isFile, type Variables } from "../draft.ts";
 import { KEY_PAIR_VARIABLE } from "../placeholders.ts";
 import { basename, join, relative } from "../../nodejs/host/paths.ts";

@@ -1,6 +1,6 @@
 /** Finds candidate ways to create and seed a project's tables. A boot then shows which candidate works. */
 import { existsSync, readFileSync, statSync } from "node:fs";
-import { ignoredAmong } from "../../../engine/files/git-ignore.ts";
+import { ignoredAmong } from "../../nodejs/files/git-ignore.ts";
 import { readSchema } from "../../databases/postgres/schema/read-schema.ts";
 import { BackendError } from "../../backends/backend-error.ts";
 import { type Backend, isFile, type Kind, type Launch } from "../draft.ts";

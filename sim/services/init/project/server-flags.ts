@@ -3,7 +3,7 @@
  * environment variables.
  */
 import { readUserText } from "../../../engine/files/env-file.ts";
-import { ignoredAmong } from "../../../engine/files/git-ignore.ts";
+import { ignoredAmong } from "../../nodejs/files/git-ignore.ts";
 import { type Backend, isFile, type Kind, type Variables } from "../draft.ts";
 import type { ComposeService } from "./compose.ts";
 import { hostPathOf } from "./dockerfile.ts";

@@ -3,7 +3,6 @@
  * hashes only. A pair that failed, had a warning or was not tested is not stored, so it is searched again.
  */
 import type { Plan } from "../../../engine/contract/plan.ts";
-import type { TrialPair } from "../../../campaign/trials/trials.ts";
 import type { CatalogCode, TrialCatalog } from "../../trials/trial-catalog.ts";
 import { type EntryKey, hashOf, readEntry, writeEntry } from "../../../engine/files/disk-cache.ts";
 import { memoized, without } from "../../../engine/kernel/collections.ts";
@@ -15,6 +14,7 @@ import { createChangeTest, fileOf } from "./function-ids.ts";
 import { watchCode } from "./watch-code.ts";
 import type { PairResult } from "../../trials/results.ts";
 import { requestsOfPair } from "../../trials/trial-plan.ts";
+import type { TrialPair } from "../../trials/plan-format.ts";
 
 interface Held {
   /** A hash of the search settings, from `settingsOf`. */

@@ -1,9 +1,9 @@
 /** Injects a fault into a chosen backend call when a request makes that call again. */
-import type { CallPoint } from "../../../campaign/trials/trials.ts";
 import type { CallListener } from "../../calls/connection.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
 import type { Site } from "../site.ts";
 import { type Fault, FAULTS, isMail, isOfJournal, isOnDisk, nameOf, RESPONSE } from "./points.ts";
+import type { CallPoint } from "../plan-format.ts";
 
 export interface ArmedFault {
   /** The call that the fault hit, and when the fault ends. Null until the fault has been injected. */

@@ -2,12 +2,12 @@
  * The observations of a request that ran with an injected fault. They are the only input of the
  * partial-failure rules.
  */
-import type { TrialPair } from "../../../campaign/trials/trials.ts";
 import { OTHER_ROUTE_HEADER } from "../../backends/store-access.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
 import { type TrialResponse, answersOf, type Observation } from "../observation.ts";
 import type { EffectDiff } from "./effect-diff.ts";
 import type { Fault } from "./points.ts";
+import type { TrialPair } from "../plan-format.ts";
 
 /** The state observed at one moment, and how it differs from the fault-free control runs. */
 export interface Stage {

@@ -3,7 +3,7 @@
  * database is back.
  */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
-import { ALL_OR_NONE, type TrialPair } from "../../../campaign/trials/trials.ts";
+import { ALL_OR_NONE } from "../../../campaign/trials/trials.ts";
 import { finishCalls, type LiveCall } from "../../calls/live-call.ts";
 import { type ListedPair, listedPair } from "../listed-pair.ts";
 import { faultCount, reported, settingText, trialFinding, type TriedPair, UNTESTED } from "../results.ts";
@@ -15,6 +15,7 @@ import type { TrialContext } from "../trial-context.ts";
 import { NotReadyError } from "../trial-runner.ts";
 import { harmIn, type Probe, sendProbes } from "./probes.ts";
 import { ownNameOf } from "../settings.ts";
+import type { TrialPair } from "../plan-format.ts";
 
 export const AWAY_RULE = "stays-broken";
 

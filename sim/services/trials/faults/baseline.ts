@@ -3,7 +3,6 @@
  * faulty runs.
  */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
-import type { TrialPair } from "../../../campaign/trials/trials.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
 import {
   type TrialResponse,
@@ -32,6 +31,7 @@ import {
 import { callsTo, placesOrder } from "./provider-calls.ts";
 import { appendedTablesIn } from "./ledger-tables.ts";
 import { omittedFieldsIn } from "./split-amounts.ts";
+import type { TrialPair } from "../plan-format.ts";
 
 /** Enough time for a restart, a reconnect and a first retry. */
 const RECOVERY_MS = 3000;

@@ -2,7 +2,6 @@
  * A lazy initializer runs in the first request after a start. If one of its calls fails, a later request must
  * try again.
  */
-import type { TrialPair } from "../../../campaign/trials/trials.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { canFail, finishCalls, isEdge, type LiveCall } from "../../calls/live-call.ts";
 import { type ListedPair, listedPair } from "../listed-pair.ts";
@@ -14,6 +13,7 @@ import type { Survey } from "../survey.ts";
 import type { TrialContext } from "../trial-context.ts";
 import { recoveryResult } from "./away.ts";
 import { harmIn, type Probe, sendProbes } from "./probes.ts";
+import type { TrialPair } from "../plan-format.ts";
 
 interface Target {
   readonly backend: string;

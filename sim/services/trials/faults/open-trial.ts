@@ -4,7 +4,6 @@
  */
 import type { Data } from "../../../engine/contract/history.ts";
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
-import type { CallPoint } from "../../../campaign/trials/trials.ts";
 import { isEdge, type LiveCall } from "../../calls/live-call.ts";
 import { type Effect, netOf } from "../../stores/effect.ts";
 import { referencesIn } from "../../workloads/request-source.ts";
@@ -13,6 +12,7 @@ import type { TrialRunner } from "../trial-runner.ts";
 import { type TrialResponse, hasHung, inSequence, type Observation } from "../observation.ts";
 import { arm } from "./arm.ts";
 import { type Fault, isOfJournal, isWrite, writesTo } from "./points.ts";
+import type { CallPoint } from "../plan-format.ts";
 
 /**
  * The id by which a read refers to the latest accepted request, so that it can fetch the resource that the

@@ -4,7 +4,7 @@
  */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
-import { type TrialPair, UNFOLLOWED } from "../../../campaign/trials/trials.ts";
+import { UNFOLLOWED } from "../../../campaign/trials/trials.ts";
 import { watchHeader } from "../../nodejs/http/header-reads.ts";
 import { runningInstance } from "../../nodejs/program-instance.ts";
 import { noteOf } from "../../workloads/generated-workload.ts";
@@ -25,6 +25,7 @@ import { isRedelivered, eventIdIn, keyIn, type KeyUse, mayBeEvent, sentIn, usesK
 import { routesWithoutOrder } from "./provider-calls.ts";
 import { replicasIn, START } from "./replicas.ts";
 import { pushTo } from "../../../engine/kernel/collections.ts";
+import type { TrialPair } from "../plan-format.ts";
 
 export interface PlaceOptions {
   readonly labelOf: (f: string) => string;

@@ -1,5 +1,5 @@
 /** Selects the calls of a request at which to inject faults, and the faults that apply to each call. */
-import type { CallPoint, TrialFault } from "../../../campaign/trials/trials.ts";
+import type { TrialFault } from "../../../campaign/trials/trials.ts";
 import type { FaultEffect } from "../../../engine/world/faults/aimed.ts";
 import { isCommit, matchedNothing } from "../../calls/actions.ts";
 import { isBlocking } from "../../calls/checks/checked-run.ts";
@@ -9,6 +9,7 @@ import { type TrialResponse, type Observation, sentCallOf } from "../observation
 import { namesIn } from "../orders.ts";
 import { QUEUE_KEY } from "../settings.ts";
 import type { Site } from "../site.ts";
+import type { CallPoint } from "../plan-format.ts";
 
 interface FaultKind {
   readonly column: TrialFault;

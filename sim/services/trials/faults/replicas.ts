@@ -3,7 +3,7 @@
  * one.
  */
 import type { ProgramEnding } from "../../../engine/contract/invariant.ts";
-import { ALL_OR_NONE, NO_DUPLICATE_EFFECTS, type TrialPair } from "../../../campaign/trials/trials.ts";
+import { ALL_OR_NONE, NO_DUPLICATE_EFFECTS } from "../../../campaign/trials/trials.ts";
 import { isPlainInsert, matchedNothing, transactionOutcome } from "../../calls/actions.ts";
 import { finishCalls, type LiveCall } from "../../calls/live-call.ts";
 import { settingText, type TrialFinding, trialFinding, type TriedPair } from "../results.ts";
@@ -12,6 +12,7 @@ import type { Site } from "../site.ts";
 import { inOrder, stepLines, STEPS_MAX } from "../steps.ts";
 import { startRepairOf } from "./advice.ts";
 import { inTrial } from "./open-trial.ts";
+import type { TrialPair } from "../plan-format.ts";
 
 export const START = "start";
 

@@ -3,7 +3,7 @@
  * the longest wait.
  */
 import type { FaultCount } from "../../../campaign/trials/count-schemas.ts";
-import type { TrialCheck, TrialFault, TrialPair } from "../../../campaign/trials/trials.ts";
+import type { TrialCheck, TrialFault } from "../../../campaign/trials/trials.ts";
 import { faultCount, type TriedPair, type TryPair, unconfirmedText, UNTESTED } from "../results.ts";
 import type { TrialContext } from "../trial-context.ts";
 import { hasHung, isTurnedAway, type Observation } from "../observation.ts";
@@ -30,6 +30,7 @@ import { START, tryStart } from "./replicas.ts";
 import { splitsAmounts } from "./split-amounts.ts";
 import { warningText } from "./summary.ts";
 import { checkOf, judge, type Suspect, type FaultVerdict } from "./verdict.ts";
+import type { TrialPair } from "../plan-format.ts";
 
 /**
  * How long a search waits for the system to recover from a fault. BullMQ finds a stalled job within this

@@ -1,6 +1,5 @@
 /** Triggers runs of a scheduled job. Its timer cannot be rewound, so each test starts the system afresh. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
-import type { CallPoint, TrialJob } from "../../../campaign/trials/trials.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
 import { inTrial, type OpenTrial } from "../faults/open-trial.ts";
 import { nameOf } from "../faults/points.ts";
@@ -8,6 +7,7 @@ import type { Site } from "../site.ts";
 import { fireOnTime, msUntilMultiple, skip } from "../skip-time.ts";
 import type { TrialRunner } from "../trial-runner.ts";
 import { FREQUENT_MS_MAX } from "./schedule.ts";
+import type { CallPoint, TrialJob } from "../plan-format.ts";
 
 type Timing = Pick<TrialJob, "call" | "service" | "periodMs">;
 

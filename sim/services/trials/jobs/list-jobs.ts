@@ -3,7 +3,6 @@
  * with requests.
  */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
-import type { CallPoint, TrialJob, TrialPair } from "../../../campaign/trials/trials.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
 import { noteOf } from "../../workloads/generated-workload.ts";
 import { followWork } from "../faults/follow-work.ts";
@@ -18,6 +17,7 @@ import { isPlainWrite, type Surveyed } from "../surveyed.ts";
 import type { TrialRunner } from "../trial-runner.ts";
 import { inJobTrial, nextRun, stepsIn } from "./job-runs.ts";
 import type { Schedule, Scheduled } from "./schedule.ts";
+import type { CallPoint, TrialJob, TrialPair } from "../plan-format.ts";
 
 /**
  * How far to advance the clock, since a job may process only old rows. The smallest that works is best, as

@@ -2,7 +2,6 @@
  * Finds the programs' scheduled jobs. A job is identified by its first backend call, so this works with any
  * scheduler.
  */
-import type { TrialJob } from "../../../campaign/trials/trials.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
 import { nameOf } from "../faults/points.ts";
@@ -10,6 +9,7 @@ import { namesIn, patternOf } from "../orders.ts";
 import type { Site } from "../site.ts";
 import { fireOnTime, TIMER_MS_MAX } from "../skip-time.ts";
 import type { TrialRunner } from "../trial-runner.ts";
+import type { TrialJob } from "../plan-format.ts";
 
 export interface Scheduled extends Pick<TrialJob, "call" | "service" | "periodMs"> {
   /** The tables that the job reads or writes even when it has no work. */

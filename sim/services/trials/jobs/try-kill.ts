@@ -2,7 +2,6 @@
  * Kills a scheduled job after one of its durable calls. Later runs must reach the same final state as without
  * the kill.
  */
-import type { CallPoint, TrialJob, TrialPair } from "../../../campaign/trials/trials.ts";
 import { arm, type ArmedFault } from "../faults/arm.ts";
 import type { Attempt } from "../faults/attempt.ts";
 import { diffOf, type EffectDiff } from "../faults/effect-diff.ts";
@@ -18,6 +17,7 @@ import { faultCount, reported, type TriedPair, UNTESTED } from "../results.ts";
 import { isSamePair } from "../settings.ts";
 import type { TrialContext } from "../trial-context.ts";
 import { inJobTrial, nextRun } from "./job-runs.ts";
+import type { CallPoint, TrialJob, TrialPair } from "../plan-format.ts";
 
 /**
  * The time to skip before each later run of the job. Typical locks and leases expire during the one-hour

@@ -3,7 +3,7 @@
  * after the job.
  */
 import { causeText } from "../../../campaign/trials/trial-cause.ts";
-import { type CallPoint, NO_RACES, type TrialJob, type TrialPair } from "../../../campaign/trials/trials.ts";
+import { NO_RACES } from "../../../campaign/trials/trials.ts";
 import { finishCalls, type LiveCall } from "../../calls/live-call.ts";
 import { asSent } from "../aliases.ts";
 import { writeSitesOf } from "../write-sites.ts";
@@ -28,6 +28,7 @@ import { inOrder, stepLines, VALUE_LENGTH_MAX, withoutMiddle } from "../steps.ts
 import { shortened } from "../../../engine/text/shortened.ts";
 import type { TrialContext } from "../trial-context.ts";
 import { inJobTrial, nextRun, waitUntil } from "./job-runs.ts";
+import type { CallPoint, TrialJob, TrialPair } from "../plan-format.ts";
 
 /**
  * A sequential order, or the call whose response is held back while the other side runs. A call with `isLate`

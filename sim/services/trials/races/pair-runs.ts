@@ -3,7 +3,6 @@
  * pairs that need it.
  */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
-import type { TrialPair } from "../../../campaign/trials/trials.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
 import {
   answersOf,
@@ -16,6 +15,7 @@ import {
 } from "../observation.ts";
 import type { Trial } from "../send-in-order.ts";
 import type { TrialContext } from "../trial-context.ts";
+import type { TrialPair } from "../plan-format.ts";
 
 interface Control {
   readonly seen: Observation;

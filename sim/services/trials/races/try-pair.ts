@@ -1,5 +1,5 @@
 /** Tests all interleavings of one request pair. A suspected race is confirmed on a freshly started system. */
-import type { Overlap, TrialPair } from "../../../campaign/trials/trials.ts";
+import type { Overlap } from "../../../campaign/trials/trials.ts";
 import { type TrialFinding, type TriedPair, unconfirmedText } from "../results.ts";
 import type { TrialContext } from "../trial-context.ts";
 import type { Observation } from "../observation.ts";
@@ -10,6 +10,7 @@ import { findingOf, warningCauseOf, warningText } from "./finding.ts";
 import { damagedBy, PairJudge, UNRELIABLE } from "./pair-judge.ts";
 import { PairRuns, type SharedControls } from "./pair-runs.ts";
 import { isWarning, type Suspect } from "./verdict.ts";
+import type { TrialPair } from "../plan-format.ts";
 
 interface Tried extends Pick<
   TriedPair,

@@ -3,7 +3,6 @@
  * request under test.
  */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
-import type { Sequence, TrialPair } from "../../../campaign/trials/trials.ts";
 import type { Effect } from "../../stores/effect.ts";
 import { plainName } from "../../workloads/openapi/json.ts";
 import { LATEST } from "../faults/open-trial.ts";
@@ -14,6 +13,7 @@ import { referencesOf } from "../surveyed.ts";
 import type { TrialContext } from "../trial-context.ts";
 import type { Cluster, InstanceReply } from "./cluster.ts";
 import { countEffects, type EffectCounts, type Marks, marksOf } from "./effect-counts.ts";
+import type { Sequence, TrialPair } from "../plan-format.ts";
 
 export interface ScaleOutContext extends TrialContext {
   readonly cluster: Cluster;

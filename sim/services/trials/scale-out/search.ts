@@ -2,7 +2,6 @@
  * The `scale-out` scenario checks that a service behaves the same with two instances as with one. Loaded only
  * for its plans.
  */
-import type { TrialPair, Trials } from "../../../campaign/trials/trials.ts";
 import type { TriedPair, TryPair } from "../results.ts";
 import type { ScaleOutSettings } from "../settings.ts";
 import type { TrialContext } from "../trial-context.ts";
@@ -13,6 +12,7 @@ import { scriptOf } from "./script.ts";
 import { JOBS } from "./sequences.ts";
 import { tryJobs } from "./try-jobs.ts";
 import { type Specification, specify, tryRequest } from "./try-request.ts";
+import type { Trials, TrialPair } from "../plan-format.ts";
 
 /** How long a difference between instances may last by default: just longer than a 30-minute TTL. */
 const PATIENCE_MS = 31 * 60_000;

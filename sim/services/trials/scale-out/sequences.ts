@@ -1,6 +1,5 @@
 /** Lists the request sequences that the `scale-out` scenario compares. Listing sends no requests. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
-import type { Sequence } from "../../../campaign/trials/trials.ts";
 import { sumOf } from "../../../engine/kernel/collections.ts";
 import { isReplayed, type RequestSource, USUAL_CHOICE } from "../../workloads/request-source.ts";
 import { aimedAtLatest } from "../faults/open-trial.ts";
@@ -14,6 +13,7 @@ import {
   requestIn,
   type Surveyed,
 } from "../surveyed.ts";
+import type { Sequence } from "../plan-format.ts";
 
 export const JOBS = "jobs";
 

@@ -6,7 +6,7 @@ import { orderByCoverage } from "../../../../campaign/search/coverage-order.ts";
 import { isSubjectFile } from "../../../../engine/contract/subject-file.ts";
 import { subjectBaseName } from "../../../../engine/contract/subject-text.ts";
 import { type Scenario, SCENARIO_SETS } from "../../../../engine/plan/scenario/scenario.ts";
-import type { FileJob } from "./campaign-jobs.ts";
+import type { FileJob } from "../step-types.ts";
 
 /** The weight of scenarios tagged `core`, which contain the common faults. */
 const CORE_WEIGHT = 3;

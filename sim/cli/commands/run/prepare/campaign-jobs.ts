@@ -2,15 +2,10 @@ import { readOneOfMany, readScenarioFile } from "../../../../engine/files/scenar
 import { isSameSubject } from "../../../../engine/contract/subject-text.ts";
 import { visible } from "../../../../campaign/report/text/visible.ts";
 import { didYouMean } from "../../../../engine/text/suggest.ts";
-import type { Job } from "../../../../engine/registry/job.ts";
 import { namesWith, subjectProblems } from "../../../known.ts";
 import { problemLines, UsageError } from "../../../usage-error.ts";
 import { subjectPath } from "../../../user-subjects.ts";
-
-/** A job with the path of its scenario file, which reports need in order to print replay commands. */
-export interface FileJob extends Job {
-  readonly file: string;
-}
+import type { FileJob } from "../step-types.ts";
 
 /**
  * The default policies: a deliberately broken one, the simplest correct one, the server's default, and the

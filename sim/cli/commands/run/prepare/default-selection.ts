@@ -10,8 +10,8 @@ import { ownScenarios } from "../../../own-scenarios.ts";
 import type { RunFlags } from "../../../routes/run.ts";
 import { filesIn } from "../../../scenario-files.ts";
 import { UsageError } from "../../../usage-error.ts";
-import type { FileJob } from "./campaign-jobs.ts";
-import { prepareCampaign, type PreparedCampaign, type UsualJobs } from "./prepare-campaign.ts";
+import { prepareCampaign } from "./prepare-campaign.ts";
+import type { FileJob, PreparedCampaign, CampaignDefaults } from "../step-types.ts";
 
 /** The mean CPU time of a run of the built-in scenarios under `paxos`, on a 2 GHz core. */
 const RUN_MS = 400;
@@ -22,7 +22,7 @@ const RUN_MS = 400;
 export async function prepareBareRun(
   context: CliContext,
   flags: RunFlags,
-  usual: UsualJobs,
+  usual: CampaignDefaults,
 ): Promise<PreparedCampaign> {
   if (flags.system !== undefined || (flags.tag ?? []).length > 0)
     return prepareCampaign(context, flags, [], usual);

@@ -8,9 +8,9 @@ import { isOfPolicyFile, skipReason, weightForPolicy } from "../../../../engine/
 import { findSubject, type Registry } from "../../../../engine/registry/registry.ts";
 import { subjectProblem } from "../../../../engine/contract/subject-text.ts";
 import { UsageError } from "../../../usage-error.ts";
-import type { FileJob } from "./campaign-jobs.ts";
 import { listCases, listPairs } from "../../../../engine/plan/draw/simple-cases.ts";
 import type { Scenario } from "../../../../engine/plan/scenario/scenario.ts";
+import type { FileJob } from "../step-types.ts";
 
 /**
  * @param named the scenarios and files that the user has named, which are never skipped. Their simple cases

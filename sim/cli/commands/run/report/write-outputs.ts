@@ -10,8 +10,7 @@ import { checkoutAt } from "../../../ci/checkout.ts";
 import { type CliContext, printLines } from "../../../context.ts";
 import type { ReportOutput } from "../../../parse/parse-campaign-flags.ts";
 import { tryWrite } from "../../../write-problem.ts";
-import type { ReportDetails } from "../../../../campaign/report/campaign/report-details.ts";
-import { trialCountsOf } from "../../../../campaign/trials/trial-tally.ts";
+import { plugin } from "../../../plugin/registered.ts";
 
 export interface OutputsOptions {
   readonly document: CampaignDocument;
@@ -55,13 +54,9 @@ async function textOf(
 ): Promise<string> {
   const { renderOutput } = await import("../../../../campaign/report/campaign/outputs.ts");
   const options = { linkOf: pageLinks(file, pageFolders), checkout: checkoutAt(process.cwd()) };
-  return withHostPaths(renderOutput(format, document, comparison, options, await detailsOf(document)));
-}
-
-/** Loads the report sections for services, if the campaign has tested any. */
-export async function detailsOf({ rows }: CampaignDocument): Promise<ReportDetails | undefined> {
-  if (!rows.some(({ tally }) => tally.tested ?? trialCountsOf(tally))) return undefined;
-  return (await import("../../../../services/report/details.ts")).serviceDetails;
+  return withHostPaths(
+    renderOutput(format, document, comparison, options, await plugin.reportDetails?.(document)),
+  );
 }
 
 /** Saves the report periodically during a campaign, in case CI kills the process or it runs out of memory. */

@@ -29,11 +29,7 @@ import { printLines } from "../../../context.ts";
 import { knownNames } from "../../../known.ts";
 import { writeProblem } from "../../../write-problem.ts";
 import { shortHash } from "../../../../engine/files/short-hash.ts";
-
-/**
- * Draws the plan of a finding, and records the finding in it. Returns null if no plan can show the finding.
- */
-export type FailingPlanOf = (finding: Finding) => FailingPlan | null;
+import type { FailingPlanOf } from "../step-types.ts";
 
 /** The settings of a campaign on which some of its findings depend. */
 export interface CampaignSettings extends Partial<Pick<CampaignDocument["campaign"], "seeds" | "shard">> {

@@ -36,24 +36,12 @@ import { type Registry, planOf } from "../../../../engine/registry/registry.ts";
 import { type CliContext, pageFor, printLines } from "../../../context.ts";
 import { catchInterrupt } from "../../../interrupt.ts";
 import { writeProblem } from "../../../write-problem.ts";
-import type { FileJob } from "../prepare/campaign-jobs.ts";
-import { type CampaignSettings, type FailingPlanOf, withFinding } from "./keep-findings.ts";
-import type { CorpusFailure } from "../search/replay-saved-plans.ts";
+import { type CampaignSettings, withFinding } from "./keep-findings.ts";
 import { pagesOf } from "../report/render-pages.ts";
 import type { RunFlags } from "../../../routes/run.ts";
 import { tryOr } from "../../../../engine/kernel/try-or.ts";
-
-export interface FindingPlans {
-  readonly registry: Registry;
-  readonly findings: readonly Finding[];
-  /** Regenerates the plan for a finding's seed. Returns null if that fails. */
-  readonly planOf: (
-    finding: Pick<Finding, "scenario" | "policy" | "seed"> & Partial<Pick<Finding, "violation">>,
-  ) => Plan | null;
-  readonly failingPlanOf: FailingPlanOf;
-  /** The scenario file of a finding, as it should appear in printed commands. */
-  readonly fileOf: (finding: Finding) => string;
-}
+import type { FileJob, CorpusFailure, FindingPlans } from "../step-types.ts";
+import { performance } from "node:perf_hooks";
 
 export function findingPlans(
   registry: Registry,

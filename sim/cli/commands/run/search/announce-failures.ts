@@ -11,8 +11,8 @@ import { rowOf, type SeedResults } from "../../../../campaign/search/ledger.ts";
 import type { IsExpected } from "../../../../engine/registry/expected-violations.ts";
 import { type CliContext, printLines } from "../../../context.ts";
 import { scenarioWordOf } from "../../../scenario-files.ts";
-import type { FileJob } from "../prepare/campaign-jobs.ts";
-import type { CampaignParts } from "./search-with-progress.ts";
+import type { SearchListeners } from "./search-with-progress.ts";
+import type { FileJob } from "../step-types.ts";
 
 /**
  * A search of a service's requests knows the cause of a failure at once, so the default output describes it
@@ -25,7 +25,7 @@ export function createAnnouncer(
   page: Page,
   isExpected: IsExpected,
   known: ReadonlySet<string>,
-): { announce: CampaignParts["announceFailures"]; printed: NonNullable<TerminalOptions["printed"]> } {
+): { announce: SearchListeners["announce"]; printed: NonNullable<TerminalOptions["printed"]> } {
   const { stdout, stderr } = process;
   const printed = { findings: [] as Finding[], lineCount: 0 };
   const named = new Set<string>();

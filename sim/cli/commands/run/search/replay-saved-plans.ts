@@ -44,23 +44,14 @@ import { createStatusLine } from "../../../status-line.ts";
 import { loadedOrThrow, UsageError } from "../../../usage-error.ts";
 import { registryOfPlan } from "../../../user-subjects.ts";
 import { requireWritableFolder, writeProblem } from "../../../write-problem.ts";
-import type { FileJob } from "../prepare/campaign-jobs.ts";
 import type { RunFlags } from "../../../routes/run.ts";
+import type { FileJob, CorpusFailure } from "../step-types.ts";
 
 export interface LoadedPlan<Kept extends Plan = RegressionPlan> {
   readonly file: string;
   /** A registry that includes the plan's policy or system, which may come from a user's file. */
   readonly registry: Registry;
   readonly plan: Kept;
-}
-
-/**
- * A saved plan from the `--corpus` folder of earlier failures that still fails, perhaps in another way than
- * before.
- */
-export interface CorpusFailure extends Omit<KeptPlan, "from"> {
-  /** The `findingIdentity` of each failure that the plan causes. */
-  readonly identities: readonly string[];
 }
 
 export type ReplayOptions = WatchedRunOptions & {

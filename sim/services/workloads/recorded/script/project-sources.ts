@@ -5,7 +5,7 @@
  */
 import { type Dirent, readdirSync, readFileSync, statSync } from "node:fs";
 import { tryOr } from "../../../../engine/kernel/try-or.ts";
-import { ignoredAmong } from "../../../../engine/files/git-ignore.ts";
+import { ignoredAmong } from "../../../nodejs/files/git-ignore.ts";
 import { groupBy, memoized } from "../../../../engine/kernel/collections.ts";
 import { tryJson } from "../../../../engine/text/try-json.ts";
 import { basename, hostPath, join, relative } from "../../../nodejs/host/paths.ts";
