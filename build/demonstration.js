@@ -31,11 +31,12 @@ function staleReadIn({ operations }) {
   return null;
 }
 
-function operationLine({ f, key, input, output, machine, returnUs }) {
+/** The two writes of a stale read have the values A and B, as in the output of `replay`. */
+function operationLine({ f, key, machine, returnUs }, index) {
   const what =
     f === "set"
-      ? `acknowledges  set ${key} = "${input.value}"`
-      : `responds to   get ${key} with "${output}", the overwritten value`;
+      ? `acknowledges the write of ${index === 0 ? "A" : "B"} to ${key}`
+      : `responds to a read of ${key} with A, the overwritten value`;
   return `  at ${(returnUs / 1e6).toFixed(3)} s, node ${machine} ${what}`;
 }
 

@@ -89,12 +89,12 @@ describeInBrowser("the page, from a file", () => {
     const set = eventOf("client.call", "c1#1");
     const { box, layout, x } = await placesIn(page);
     await page.mouse.click(box.x + x(model.timeUs[set] ?? 0), box.y + layout.machineY(0));
-    expect(await page.locator("#detail-place").textContent()).toContain("part of c1#1");
+    expect(await page.locator("#detail-place").textContent()).toContain('part of the write of "before" to k');
     const deliver = model.arrows.find(({ send }) => model.activity(send) === "c1#1")?.end ?? -1;
     await page.fill("#search", `#${deliver}`);
     expect(await page.locator("#detail-what").textContent()).toMatch(/^receives from n1/);
     expect(await page.locator("#detail-payload").textContent()).toContain('"from": "n1"');
-    expect(await page.locator("#detail-chain li").first().textContent()).toContain("c1#1 asks");
+    expect(await page.locator("#detail-chain li").first().textContent()).toContain("receives the write of");
     expect(await page.locator("#detail-changes").textContent()).toContain("before");
     expect(await page.locator("#detail-state").textContent()).toContain('"value": "before"');
   });
@@ -284,9 +284,9 @@ describeInBrowser("the page, from a file", () => {
       expect(await page.locator("#detail-place").textContent()).toMatch(new RegExp(`^#${event} `));
     }
     expect(await page.locator("#odds tbody tr").count()).toBe(explanation.odds.length);
-    expect(await page.locator("#parts").textContent()).toContain("c1#2 set k = left");
+    expect(await page.locator("#parts").textContent()).toContain('client c1 writes "left" to k');
     await page.locator("#parts button").first().click();
-    expect(await page.locator("#detail-what").textContent()).toContain("asks: ");
+    expect(await page.locator("#detail-what").textContent()).toMatch(/^receives the .* from client c\d$/);
     expect(complaints).toEqual([]);
     const { page: without } = await browser.open(html);
     expect(await without.locator("#explanation").isVisible()).toBe(false);

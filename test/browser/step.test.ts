@@ -61,7 +61,7 @@ describeInBrowser("a failure's page on a laptop", () => {
     for (const part of ["#legal-order", "#suspects", "#story li", "#code", "#break-at"])
       expect(await isOnFirstScreen(page, part), part).toBe(true);
     expect(await page.locator("#legal-order").textContent()).toBe(
-      "Longest legal order: c1#1 set k = old → c1#2 set k = new. ✗ c2#1 get k: read old does not fit.",
+      "Longest legal order: set k = old → set k = new. ✗ get k: read old does not fit.",
     );
     expect(await page.locator("#code .here").textContent()).toContain("`stamp < held` was false (2 < 1)");
     expect(await page.locator("#code .ran").allTextContents()).not.toContainEqual(
@@ -97,7 +97,7 @@ describeInBrowser("a failure's page on a laptop", () => {
     const { page } = await browser.open(html, LAPTOP);
     expect(await isOnFirstScreen(page, "#story li:nth-child(8)")).toBe(true);
     expect(await page.locator("#code h4").first().textContent()).toContain("src/policies/");
-    expect(await page.locator("#certificate").textContent()).toMatch(/"c\d:\d+" is the value that operation/);
+    expect(await page.locator("#certificate").textContent()).toContain('A is "c5:4", B is "c4:4".');
     const opening = await drawnLabels(page);
     expect(opening.filter(({ text }) => text.startsWith("audit"))).toEqual([]);
     await page.click("#zoom-all");

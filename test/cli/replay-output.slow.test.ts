@@ -20,8 +20,8 @@ describe("a replay", () => {
     expect(second.stdout).toBe(first.stdout);
     expect(traceHash(first.stdout)).toBeDefined();
     expect(first.stdout).toMatch(/^faults +[\d.]+ to +[\d.]+ ms {2}partition/m);
-    expect(first.stdout).toMatch(/^ {2}operation +machine +ms +what +result$/m);
-    expect(first.stdout).toMatch(/^ {2}c\d#\d+ +n\d +[\d.]+ to +[\d.]+ +(get|set|delete) k\d/m);
+    expect(first.stdout).toMatch(/^ {2}ms +operation +result$/m);
+    expect(first.stdout).toMatch(/^ +[\d.]+ to +[\d.]+ +client c\d writes A to k\d through n\d/m);
     expect(first.stdout).toMatch(/^Event log around the violation/m);
   });
 

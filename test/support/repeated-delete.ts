@@ -19,7 +19,8 @@ export const repeatedDeletePlan = cachePlan({
   invariants: ["linearizable"],
 });
 
-export function repeatedDelete(overrides: Partial<PolicyNode> = {}) {
+/** @param sendsToAll whether writes go to every node, instead of to the key's replicas */
+export function repeatedDelete(overrides: Partial<PolicyNode> = {}, sendsToAll = false) {
   const policy: Policy = {
     name: "repeating",
     summary: "repeats deletes",
@@ -28,13 +29,14 @@ export function repeatedDelete(overrides: Partial<PolicyNode> = {}) {
     background: [],
     durability: ["memory"],
     honoursDeadlines: true,
-    hasFixedOwners: true,
-    create({ self, incarnation, store, messages, placement, timers, keep }) {
+    hasFixedOwners: !sendsToAll,
+    create({ self, incarnation, store, messages, placement, peers, timers, keep }) {
       const deleting = new Set<string>();
       function broadcast(kind: string, key: string, value: string | null, expireAtMs: number): void {
         const version = { counter: (store.get(key)?.version.counter ?? 0) + 1, node: self, incarnation };
         const record = { key, value, version, expireAtMs, operation: 1 };
-        for (const to of placement.ownersOf(key)) messages.send(to, { kind, key, record });
+        for (const to of sendsToAll ? [self, ...peers] : placement.ownersOf(key))
+          messages.send(to, { kind, key, record });
       }
       return {
         set: async ({ key, startedMs }, value, ttlMs) => broadcast("write", key, value, startedMs + ttlMs),

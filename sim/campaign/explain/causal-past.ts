@@ -6,6 +6,7 @@ import type { ReplicaChange } from "./replica-changes.ts";
 import { ownerOf } from "../../engine/trace/causality.ts";
 import type { DecisiveEvent } from "./decisive-events.ts";
 import type { StepSource } from "./step-source.ts";
+import { performedAction } from "../../engine/trace/sequence-actions.ts";
 
 /** One step in the explanation of a failure. */
 export interface StoryStep extends Omit<TraceEvent, "index" | "cause"> {
@@ -134,7 +135,8 @@ function withChanges(
  * Whether the event comes from the environment, like a fault. Such an event may have influenced any
  * operation.
  */
-function isOfWorld({ kind, timeUs }: TraceEvent): boolean {
+function isOfWorld({ kind, timeUs, data }: TraceEvent): boolean {
+  if (performedAction({ kind, data }) !== null) return true;
   if (kind === "machine.boot") return timeUs > 0;
   return /^(fault\.|machine\.crash|operator\.|process\.|disk\.(loss|rot|full|failure))/.test(kind);
 }

@@ -14,6 +14,8 @@ import { isDataLoss } from "../../engine/trace/data-loss.ts";
 import type { Claim, ClaimKind, ClaimsByKind } from "../../engine/world/machines/claims.ts";
 import { lastInputs, nearestCauses, originOf } from "./data-flow.ts";
 import type { ReplicaChange } from "./replica-changes.ts";
+import { callOfAction, isWholeSequence, performedAction } from "../../engine/trace/sequence-actions.ts";
+import { isTerm } from "../../engine/world/faults/term.ts";
 
 export interface DecisiveEvent {
   readonly event: number;
@@ -116,6 +118,7 @@ const CRASHES_MAX = 2;
 
 /** The events that show a fault: its start, its later crashes, and the restarts that follow its crashes. */
 function faultEvents(events: readonly TraceEvent[], fault: Plan["faults"][number]): TraceEvent[] {
+  if (isTerm(fault) && fault.actions !== undefined) return actionEvents(events, fault.id);
   // The trace has the fault as it happened: a term with its real times, and a fault at the leader with the
   // leader's name.
   const fields =
@@ -138,6 +141,17 @@ function faultEvents(events: readonly TraceEvent[], fault: Plan["faults"][number
     );
     return [begin, ...crashes.filter(({ timeUs }) => timeUs > begin.timeUs), ...restarts];
   });
+}
+
+/** A run with more actions than this has not been shrunk, so only its ranked steps are shown. */
+const ACTIONS_MAX = 12;
+
+function actionEvents(events: readonly TraceEvent[], term: string): TraceEvent[] {
+  const actions = events.filter((event) => performedAction(event) !== null);
+  if (actions.length > ACTIONS_MAX) return [];
+  return actions
+    .filter((event) => performedAction(event)?.term === term)
+    .map((event) => callOfAction(event, events) ?? event);
 }
 
 /**
@@ -290,6 +304,8 @@ function recoveryAfter(crash: TraceEvent | undefined, received: readonly Replica
 }
 
 function faultBefore(events: readonly TraceEvent[], { index }: TraceEvent): DecisiveEvent[] {
-  const fault = events.slice(0, index).findLast(({ kind }) => kind === "fault.start");
+  const fault = events
+    .slice(0, index)
+    .findLast((event) => event.kind === "fault.start" && !isWholeSequence(event));
   return fault === undefined ? [] : [selected(fault)];
 }

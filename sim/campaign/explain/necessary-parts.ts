@@ -1,13 +1,15 @@
 import type { Plan } from "../../engine/contract/plan.ts";
 import { without } from "../../engine/kernel/collections.ts";
 import type { ChoiceEffect } from "./choice-effect.ts";
+import type { Action } from "../../engine/world/faults/sequence.ts";
+import { isTerm, type TermFault } from "../../engine/world/faults/term.ts";
 
 /** A part of the plan that can be removed alone, and whether the failure needs it. */
 export interface PlanPart {
-  readonly part: "operation" | "fault" | "change" | "detour" | "choice";
+  readonly part: "operation" | "fault" | "action" | "change" | "detour" | "choice";
   /**
    * The part's index in the plan's list. For `detours` and `choices`, which are objects, this is the index of
-   * the part's key.
+   * the part's key. The actions of all the plan's sequences form one list.
    */
   readonly index: number;
   /** True if the plan passes without this part. */
@@ -19,6 +21,13 @@ export interface PlanPart {
 interface RemovablePart extends Pick<PlanPart, "part" | "index"> {
   /** Builds the plan without this part. */
   readonly rest: () => Plan;
+}
+
+/** The actions of all the plan's sequences, each with its `term` fault and its index there. */
+export function plannedActions({ faults }: Plan): { term: TermFault; action: Action; index: number }[] {
+  return faults
+    .filter(isTerm)
+    .flatMap((term) => (term.actions ?? []).map((action, index) => ({ term, action, index })));
 }
 
 /**
@@ -36,6 +45,11 @@ export function removableParts(plan: Plan): RemovablePart[] {
     items.map((item, index) => ({ part, index, rest: () => ({ ...plan, ...remove(item, index) }) }));
   return [
     ...listed("fault", faults, (_, index) => ({ faults: faults.toSpliced(index, 1) })),
+    ...listed("action", plannedActions(plan), ({ term, index }) => ({
+      faults: faults.map((fault) =>
+        fault === term ? { ...term, actions: term.actions?.toSpliced(index, 1) } : fault,
+      ),
+    })),
     ...listed("change", changes, (_, index) => ({ changes: changes.toSpliced(index, 1) })),
     ...listed("detour", Object.keys(detours), (name) => ({ detours: without(detours, name) })),
     ...listed("choice", Object.keys(choices), (name) => ({ choices: without(choices, name) })),

@@ -9,7 +9,7 @@ import {
   placeOfEffect,
 } from "../../engine/instrument/source-lookup.ts";
 import { countEach } from "../../engine/kernel/collections.ts";
-import type { TraceEvent } from "../../engine/kernel/trace-sink.ts";
+import { REMARK, type TraceEvent } from "../../engine/kernel/trace-sink.ts";
 
 /** A line of a policy, and what happened there. */
 export interface SourceNote {
@@ -55,6 +55,7 @@ function handlerOfStep(source: SourceTrace, step: Step): HandlerRun | undefined 
   // A fault or a loss may happen while a handler runs, but is not its work.
   if (/^(?:fault\.|hook\.|net\.(?:drop|hold|corrupt)|machine\.crash|disk\.loss)/.test(step.kind))
     return undefined;
+  if (step.kind === REMARK && step.machine === null) return undefined;
   return handlerOf(source, step.event);
 }
 

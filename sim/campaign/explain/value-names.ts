@@ -59,3 +59,11 @@ export function withValueNames(text: string, names: ValueNames = {}): string {
     (whole, _quote, quoted: string | undefined, bare: string) => names[quoted ?? bare] ?? whole,
   );
 }
+
+/** Replaces the named values in JSON data, except in the fields that hold an operation's id. */
+export function dataWithValueNames<Data>(data: Data, names: ValueNames): Data {
+  if (Object.keys(names).length === 0) return data;
+  return JSON.parse(JSON.stringify(data), (field, value: unknown) =>
+    typeof value === "string" && field !== "id" ? withValueNames(value, names) : value,
+  ) as Data;
+}

@@ -45,9 +45,10 @@ export async function errorOfFailedRun<Api>(
   const { seed } = request;
   const names = [...new Set(violations.map(({ invariant }) => invariant))].join(", ");
   const { error } = notes.failure ?? { error: new Error(`The script's calls violate ${names}.`) };
+  // A script chooses its own values, so they get no names.
   const lines = violations
     .slice(0, VIOLATIONS_SHOWN)
-    .flatMap((each) => [...renderViolation(each, null, plainPage), ""]);
+    .flatMap((each) => [...renderViolation(each, null, plainPage, {}), ""]);
   lines.push(...timelineLines(notes.timeline?.rows() ?? []), ...(notes.failureLines?.() ?? []));
   if (faults !== undefined && faults !== options.faults)
     lines.push(await regressionText(runner, run, faults), "");

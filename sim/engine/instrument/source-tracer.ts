@@ -210,9 +210,9 @@ export class SourceTracer implements TraceSink {
 
 /** Returns null for an event that no line of a policy causes. */
 function effectText({ kind, data }: TraceEvent): string | null {
-  const { to, id, text } = (data ?? {}) as Readonly<Record<string, string>>;
+  const { to, text } = (data ?? {}) as Readonly<Record<string, string>>;
   if (kind === "net.send") return `sends to ${to}`;
-  if (kind === "client.return") return `answers ${id}`;
+  if (kind === "client.return") return "responds to the client";
   return kind === REMARK ? (text ?? "") : null;
 }
 

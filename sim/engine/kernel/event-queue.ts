@@ -99,11 +99,11 @@ export class EventQueue {
     return index;
   }
 
-  remark(machine: string | null, text: string): void {
+  remark(machine: string | null, text: string, fields?: object): void {
     // A sink may take a snapshot of a node, whose code may print in turn.
     if (this.isInSink) return;
     const { parent } = this;
-    this.trace(REMARK, machine, { text });
+    this.trace(REMARK, machine, { text, ...fields });
     this.parent = parent;
   }
 

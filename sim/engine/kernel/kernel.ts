@@ -52,7 +52,7 @@ export interface Kernel {
    */
   trace(kind: string, machine: string | null, data: unknown, cause?: number): number;
   /** Records a line of text in a traced run, without changing the trace hash. */
-  remark(machine: string | null, text: string): void;
+  remark(machine: string | null, text: string, fields?: object): void;
   /** Tells the sink of a traced run what a machine's code asks for, such as "sets a timer for 5 ms". */
   traceRequest(text: string): void;
   /**

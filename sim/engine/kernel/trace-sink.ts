@@ -33,8 +33,9 @@ export interface KernelStep {
 }
 
 /**
- * The kind of event for a log line, a fact or an assertion of a policy. A remark causes no other event, and
- * the trace hash leaves it out, so adding one to the code does not change the hash.
+ * The kind of event for a log line, a fact or an assertion of a policy, and for an action of a sequence. A
+ * remark causes no other event, and the trace hash leaves it out, so adding one to the code does not change
+ * the hash.
  */
 export const REMARK = "remark";
 

@@ -73,7 +73,7 @@ test("explain lists the acknowledged write, its loss and the wrong read in at mo
     );
   expect(steps(false).length).toBeLessThanOrEqual(12);
   expect(steps(false).join("\n")).toMatch(
-    /c1#1 is answered by n1: ok.*\[data lost\].*not synced.*\[wrong result\].*c1#2 is answered by n1: ok, a miss$/s,
+    /n1 acknowledges the write of "a" to k.*\[data lost\].*not synced.*\[wrong result\].*n1 responds to the read of k with a miss$/s,
   );
   expect(steps(true).length).toBeGreaterThan(20);
 });

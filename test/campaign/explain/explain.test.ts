@@ -81,8 +81,10 @@ describe("the explanation of a failing plan", () => {
   });
 
   test("describes in sentences which nodes an operation reached and which message was corrupted", () => {
-    expect(text).toContain("c2#6 on n2 gives up: indeterminate (deadline), after reaching n1");
-    expect(text).toContain("DAMAGED on the way from n1 to n2 (c2#7): bit 0 flipped");
+    expect(text).toContain(
+      "n2 runs out of time for the read of k1: indeterminate (deadline), after reaching n1",
+    );
+    expect(text).toContain("DAMAGED on the way from n1 to n2 (for the write of A to k2): bit 0 flipped");
   });
 
   test("reports progress for every rerun", () => {
@@ -102,7 +104,9 @@ describe("the explanation of a failing plan", () => {
     expect(noReturn).toEqual({ atUs: 1_050_008, event: send?.event });
     expect(decision).toContain("with one random choice: whether a message from n1 to n2 is damaged");
     expect(decision).toMatch(/Here the \d+\w+ message from n1 to n2 \(#\d+\) is damaged\./);
-    expect(decision).toContain(`#${send?.event}: n1 sends to n2 a write acknowledgement (c2#7)`);
+    expect(decision).toContain(
+      `#${send?.event}: n1 sends to n2 a write acknowledgement (for the write of A to k2)`,
+    );
     expect(decision).toMatch(/set "net\/n1>n2\/corrupt c2#7 0" under "choices" .* it was 0\.9\./);
     expect(text).toContain(decision.slice(0, 100));
   });

@@ -3,6 +3,7 @@ import { describeDecision } from "../../../sim/campaign/report/run/render-jump.t
 import { describeStory } from "../../../sim/campaign/report/run/render-story.ts";
 import type { StoryStep } from "../../../sim/campaign/explain/causal-past.ts";
 import { cachePlan } from "../../support/cache-plan.ts";
+import { briefData } from "../../../sim/campaign/explain/brief-data.ts";
 
 function lost(event: number, message: string): StoryStep {
   const data = { from: "n1", reason: "loss", message };
@@ -19,12 +20,14 @@ function lost(event: number, message: string): StoryStep {
 
 test("a message that is lost repeatedly is described once, with its count and last time", () => {
   const story = [lost(1, "a"), lost(2, "b"), lost(3, "a"), lost(4, "c"), lost(5, "b"), lost(6, "a")];
-  const { steps, leftOut } = describeStory(story, cachePlan({ operations: [] }), ({ data }) => String(data));
+  const { steps, leftOut } = describeStory({ story, plan: cachePlan({ operations: [] }) }, ({ data }) =>
+    String(data),
+  );
   expect(leftOut).toBe(0);
   expect(steps.map(({ step, text }) => [step.event, text])).toEqual([
-    [1, "LOST on the way from n1 to n2 (loss): a (c1#1); 2 more times until 6.000 ms (#6)"],
-    [2, "LOST on the way from n1 to n2 (loss): b (c1#1); once more until 5.000 ms (#5)"],
-    [4, "LOST on the way from n1 to n2 (loss): c (c1#1)"],
+    [1, "LOST on the way from n1 to n2 (loss): a; 2 more times until 6.000 ms (#6)"],
+    [2, "LOST on the way from n1 to n2 (loss): b; once more until 5.000 ms (#5)"],
+    [4, "LOST on the way from n1 to n2 (loss): c"],
   ]);
 });
 
@@ -33,11 +36,11 @@ test("an explanation collapses three deliveries of one message into one step, bu
     ...lost(at + 1, message),
     kind: "net.deliver",
   }));
-  const { steps } = describeStory(story, cachePlan({ operations: [] }), () => "a request");
+  const { steps } = describeStory({ story, plan: cachePlan({ operations: [] }) }, () => "a request");
   expect(steps.map(({ step, text }) => [step.event, text])).toEqual([
-    [1, "n2 receives from n1 a request (c1#1); 2 more times until 5.000 ms (#5)"],
-    [2, "n2 receives from n1 a request (c1#1)"],
-    [4, "n2 receives from n1 a request (c1#1)"],
+    [1, "n2 receives from n1 a request; 2 more times until 5.000 ms (#5)"],
+    [2, "n2 receives from n1 a request"],
+    [4, "n2 receives from n1 a request"],
   ]);
 });
 
@@ -51,7 +54,7 @@ test("a partition that is among the first steps says when it ends, although its 
   });
   const losses = Array.from({ length: 12 }, (_, at) => ({ ...lost(at + 3, `m${at}`), priority: at }));
   const story = [{ ...fault(1, "fault.start"), isRequired: true }, fault(2, "fault.stop"), ...losses];
-  const { decisive } = describeStory(story, cachePlan({ operations: [] }), () => "a request");
+  const { decisive } = describeStory({ story, plan: cachePlan({ operations: [] }) }, () => "a request");
   expect(decisive[0]?.text).toBe("fault begins: partition: n1 | n2; it ends at 2.000 ms");
 });
 
@@ -90,7 +93,7 @@ test("shortening a 200-step explanation keeps the first message if it is the onl
     role: "cause",
     data: { from: "n1", message: { kind: event === 0 ? "recovery" : "prepare", event } },
   }));
-  const { steps, leftOut } = describeStory(story, cachePlan(), () => "a message");
+  const { steps, leftOut } = describeStory({ story, plan: cachePlan() }, () => "a message");
   expect(leftOut).toBeGreaterThan(0);
   expect(steps[0]?.step.event).toBe(0);
 });
@@ -100,5 +103,35 @@ test.each([
   [5, "n2 LOST the last 5 of 198 bytes that were not synced", true],
 ])("a crash that loses %i unsynced bytes is a loss of data only if it loses some", (bytes, text, isLoss) => {
   const step = { ...lost(1, ""), kind: "disk.loss", data: { bytes, of: 198 } };
-  expect(describeStory([step], cachePlan(), () => null).decisive).toMatchObject([{ text, isLoss }]);
+  expect(describeStory({ story: [step], plan: cachePlan() }, () => null).decisive).toMatchObject([
+    { text, isLoss },
+  ]);
+});
+
+test("a step's message keeps only the fields with a value of the counterexample, or that its line or changes name", () => {
+  const body = {
+    session: [1, 2],
+    term: 3,
+    view: 4,
+    entries: [
+      { at: 1, value: "x" },
+      { at: 2, value: '"c1:7"' },
+    ],
+  };
+  const step = {
+    ...lost(1, ""),
+    kind: "net.deliver",
+    data: { from: "n1", message: { body } },
+    source: { file: "p.ts", line: 1, text: "`term < this.term` was false" },
+    changes: [{ variables: ["view=4"] }],
+  } as unknown as StoryStep;
+  const violation = { invariant: "regular", key: "k", summary: 'found "c1:7"', notes: [], operations: [] };
+  const { decisive, steps } = describeStory(
+    { story: [step], plan: cachePlan(), violation, valueNames: { "c1:7": "A" } },
+    ({ data }) => briefData((data as { body: unknown }).body),
+  );
+  expect(decisive[0]?.text).toBe(
+    "n2 receives from n1 {term=3 view=4 entries=[{value=A}, …]} → n2 has view=4",
+  );
+  expect(steps[0]?.text).toContain("session=[1, 2]");
 });

@@ -11,6 +11,7 @@ import { sendOf } from "../../../sim/engine/trace/causality.ts";
 import { replayCache } from "../../support/cache-plan.ts";
 import { defined } from "../../support/defined.ts";
 import { splitPage, splitPlan } from "../../support/failing-page.ts";
+import { eventColumns } from "../../../sim/campaign/report/html/event-columns.ts";
 
 let replayed: Replay;
 let html: string;
@@ -82,19 +83,20 @@ describe("the HTML page of a run", () => {
   });
 
   test("describes a service client's request and response", () => {
-    const [call, answer] = ["client.call", "client.return"].map((kind) =>
-      Array.from({ length: model.count }, (_, event) => event).find((event) => model.kind(event) === kind),
+    const event = { index: 0, timeUs: 0, machine: "n1", cause: -1, activity: "c1#1" };
+    const call = { id: "c1#1", kind: "call", key: "k1", f: "transfer", input: { amount: 5 } };
+    const answer = { id: "c1#1", result: "ok", value: null, error: null, output: { status: 200 } };
+    const events = eventColumns(
+      [
+        { ...event, kind: "client.call", data: call },
+        { ...event, index: 1, kind: "client.return", data: answer },
+      ],
+      ["n1"],
     );
-    if (call === undefined || answer === undefined) throw new Error("nobody asks");
-    const rests = [...payload.events.rests];
-    const rest = [...payload.events.rest];
-    rest[call] = rests.push({ id: "c1#1", kind: "call", key: "k1", f: "transfer", input: { amount: 5 } }) - 1;
-    rest[answer] =
-      rests.push({ id: "c1#1", result: "ok", value: null, error: null, output: { status: 200 } }) - 1;
-    const shown = createRunModel({ ...payload, events: { ...payload.events, rests, rest } });
-    expect([shown.text(call), shown.text(answer)]).toEqual([
-      "c1#1 asks: transfer key=k1 input={amount=5}",
-      "c1#1 is answered: ok output={status=200}",
+    const shown = createRunModel({ ...payload, events });
+    expect([shown.text(0), shown.text(1)]).toEqual([
+      'c1#1 asks: transfer k1 {"amount":5}',
+      'c1#1 gets a response: ok, {"status":200}',
     ]);
   });
 

@@ -74,17 +74,47 @@ describe("a rendered counterexample", () => {
     );
     const text = lines.join("\n").replaceAll(/ +/g, " ");
     expect(text).toContain("linearizable, key k UNEXPECTED");
-    expect(lines.map((line) => /c\d#1/.exec(line)?.[0]).filter(Boolean)).toEqual([
-      "c1#1",
-      "c3#1",
-      "c2#1",
-      "c4#1",
-    ]);
-    expect(text).toContain("c1#1 n1 1.000 to 2.000 set k = c1#1, ttl 500 ms ok");
-    expect(text).toContain("c3#1 n1 1.500 to 2.000 delete k indeterminate (deadline)");
-    expect(text).toContain("c2#1 n2 5000.000 to 5500.000 get k ok, a miss");
-    expect(text).toContain('c4#1 n1 6000.000 to never get k ok, read ""');
+    expect(text).toContain(
+      [
+        ' 1.000 to 2.000 client c1 writes "c1#1" to k through n1, ttl 500 ms ok',
+        " 1.500 to 2.000 client c1 deletes k through n1 indeterminate (deadline)",
+        " 5000.000 to 5500.000 client c1 reads k through n2 ok, a miss",
+        ' 6000.000 to never client c1 reads k through n1 ok, read ""',
+      ].join("\n"),
+    );
     expect(text).toContain("- A note.");
+  });
+
+  test("names its generated values and its operations, even if a value is spelled like its write's id", () => {
+    const client = "progress:t1c5";
+    const operations = [
+      operation("progress:t1c5#1", { client }),
+      operation("t1c6#1", { client: "t1c6", callUs: 3000, returnUs: 4000 }),
+      operation("t1c7#1", {
+        client: "t1c7",
+        kind: "get",
+        value: "progress:t1c5#1",
+        callUs: 5000,
+        returnUs: 6000,
+      }),
+    ];
+    const summary = 'get t1c7#1 on n1 (5 ms) found "progress:t1c5#1", although set t1c6#1 wrote "t1c6#1"';
+    const notes = ["set progress:t1c5#1 had ended before set t1c6#1 was called."];
+    expect(renderViolation(violation(operations, { summary, notes }), null, plainPage).slice(1)).toEqual([
+      "  The read on n1 (5 ms) found A, although a client wrote B",
+      "  ms              operation                          result",
+      "  1.000 to 2.000  a client writes A to k through n1  ok",
+      "  3.000 to 4.000  a client writes B to k through n1  ok",
+      "  5.000 to 6.000  a client reads k through n1        ok, read A",
+      "  - The write of A had ended before the write of B was called.",
+      '  In traces and JSON, A is "progress:t1c5#1", B is "t1c6#1".',
+    ]);
+  });
+
+  test("keeps the id of a call that has arguments of its own", () => {
+    const call = operation("c1#1", { kind: "call", f: "buy", value: null, input: { id: "c1:1" } });
+    const text = renderViolation(violation([call], { summary: "c1#1 is wrong" }), null, plainPage).join("\n");
+    expect(text).toMatch(/c1#1 is wrong\n.*\n +c1#1 +n1 .* buy k \{"id":"c1:1"\}/);
   });
 
   test("says why it was expected, and renders without a key or operations", () => {

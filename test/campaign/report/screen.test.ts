@@ -66,16 +66,16 @@ test("a stale read is told in three sentences", () => {
     told([operation("set", "a", 0, 1), operation("set", "b", 2, 3), operation("get", "a", 4, 5)]),
   ).toEqual([
     "linearizable was violated for key k  UNEXPECTED",
-    '  At 1.000 ms, node n1 acknowledges set k = "a".',
-    '  At 3.000 ms, node n1 acknowledges set k = "b".',
-    '  At 5.000 ms, node n1 responds to a later get k with "a", the overwritten value.',
+    '  At 1.000 ms, node n1 acknowledges the write of "a" to k.',
+    '  At 3.000 ms, node n1 acknowledges the write of "b" to k.',
+    '  At 5.000 ms, node n1 responds to a later read of k with "a", the overwritten value.',
   ]);
 });
 
 test("a read at the same time as the write before it is not called later", () => {
   const operations = [operation("set", "a", 0, 1), operation("set", "b", 2, 3), operation("get", "a", 3, 3)];
   expect(told(operations)[3]).toBe(
-    '  At 3.000 ms, node n1 then responds to a get k with "a", the overwritten value.',
+    '  At 3.000 ms, node n1 then responds to a read of k with "a", the overwritten value.',
   );
 });
 

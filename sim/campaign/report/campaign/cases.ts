@@ -19,7 +19,7 @@ import { counted } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
 import { listedAccounts } from "./accounts.ts";
 import { causeSentences } from "./cause-text.ts";
-import { groupNotes, groupSeeds } from "./group-text.ts";
+import { groupNotes, groupSeeds, summaryText } from "./group-text.ts";
 
 /** A test case as CI reports show it: one guarantee of one policy in one scenario. */
 export interface Case {
@@ -148,7 +148,7 @@ export function caseText({ problems, file }: Case): string {
     .map(({ here, whole }) => {
       const isOnlyHere = whole.findings.length === here.findings.length;
       return [
-        here.finding.summary,
+        summaryText(here.finding),
         groupSeeds(here),
         ...groupNotes(here),
         // Only one example of each bug is diagnosed, so fall back to that example's explanation.
@@ -159,7 +159,7 @@ export function caseText({ problems, file }: Case): string {
         ...groupFingerprints(here.findings)
           .filter(({ findings }) => !findings.includes(here.finding))
           .flatMap(({ id, finding }) => [
-            `possibly another bug, ${id}: ${finding.summary}`,
+            `possibly another bug, ${id}: ${summaryText(finding)}`,
             findingCommand(finding, file),
           ]),
       ].join("\n");

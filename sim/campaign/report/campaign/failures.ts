@@ -17,7 +17,14 @@ import type { Page } from "../text/page.ts";
 import { count, counted } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
 import { INDENT, indented, innerPage, paragraph, wrap } from "../text/wrap.ts";
-import { acceptList, groupComparisons, groupHeading, groupNotes, groupOthers } from "./group-text.ts";
+import {
+  acceptList,
+  groupComparisons,
+  groupHeading,
+  groupNotes,
+  groupOthers,
+  summaryText,
+} from "./group-text.ts";
 
 export type ReplayCommand = (finding: Finding) => string;
 
@@ -162,8 +169,8 @@ function failureLines(
   ];
 }
 
-const summaryOf = ({ summary }: Finding, { isBrief }: Page): string =>
-  isBrief ? withoutIds(summary) : summary;
+const summaryOf = (finding: Finding, { isBrief }: Page): string =>
+  isBrief ? withoutIds(summaryText(finding)) : summaryText(finding);
 
 /**
  * Lists the failures that violate the same guarantee as this finding, but with a different kind of

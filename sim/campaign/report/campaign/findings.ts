@@ -16,11 +16,12 @@ import type { Page } from "../text/page.ts";
 import { count, counted, rate, span } from "../text/units.ts";
 import { visible, visibleAtMost } from "../text/visible.ts";
 import { INDENT, indented, innerPage, wrap, wrapPhrases } from "../text/wrap.ts";
-import { groupHeading } from "./group-text.ts";
+import { groupHeading, summaryText } from "./group-text.ts";
 import { runCountOf } from "../../trials/trial-tally.ts";
 import { casesLeftText, hiddenKindsText, isOutOfTime, undecidedText, warningsText } from "./verdict.ts";
 import type { ReplayCommand } from "./failures.ts";
 import type { ReportDetails } from "./report-details.ts";
+import { valueNames } from "../../explain/value-names.ts";
 
 /** Lists the expected violations. `--full` adds a summary and a replay command to each. */
 export function expectedSection(
@@ -36,7 +37,7 @@ export function expectedSection(
     const heading = wrap(visible(groupHeading(group)), width - INDENT.length).map(style.notable);
     const meaning = meaningLines(group.finding.name, innerPage(page));
     if (isBrief === true) return indented([...heading, ...meaning], INDENT);
-    const summary = visibleAtMost(group.finding.summary, width - INDENT.length);
+    const summary = visibleAtMost(summaryText(group.finding), width - INDENT.length);
     return [...heading, ...indented([summary, style.command(replayCommand(group.finding))], INDENT)];
   });
   return section(["", ...wrap(title, width).map(style.strong)], items, 3, "kinds of expected violation");
@@ -69,11 +70,12 @@ export function clearestOf(findings: readonly Finding[]): Finding | undefined {
 }
 
 export function exampleLines(finding: Finding, page: Page): string[] {
-  const { scenario, policy, seed, name: invariant, summary } = finding;
+  const { scenario, policy, seed, name: invariant } = finding;
+  const summary = summaryText(finding);
   const violation = { invariant, key: null, summary, operations: operationsOf(finding), notes: [] };
   return [
     visible(`For example, in seed ${seed} of ${scenario} under ${subjectName(policy)}:`),
-    ...counterexampleLines(violation, page),
+    ...counterexampleLines(violation, page, valueNames(finding.violation ?? violation)),
   ];
 }
 

@@ -7,6 +7,7 @@ import type { FindingGroup } from "../../search/finding-groups.ts";
 import type { Finding } from "../../search/findings.ts";
 import { subjectName, subjectTitle } from "../../../engine/contract/subject.ts";
 import { count, counted } from "../text/units.ts";
+import { inWords } from "../run/operation-text.ts";
 
 /** Plain-text descriptions of a group of findings that share a cause, used by every report format. */
 
@@ -150,4 +151,9 @@ function whatOf({ kind, name }: Finding): string {
           ? "no fault was tested"
           : "nothing was tested",
   }[kind];
+}
+
+/** A finding's summary for a person. JSON has it with the ids of the values and operations. */
+export function summaryText({ summary, violation }: Pick<Finding, "summary" | "violation">): string {
+  return violation === null ? summary : inWords({ ...violation, summary }).summary;
 }

@@ -6,7 +6,7 @@ import { type FindingGroup, groupFindings } from "../../search/finding-groups.ts
 import { escapeHtml, htmlDocument } from "../html/document.ts";
 import { textHtml } from "../html/table.ts";
 import { findingCommand, scenarioFileOf } from "./cases.ts";
-import { groupNotes, groupOthers, groupSeeds, groupTitle } from "./group-text.ts";
+import { groupNotes, groupOthers, groupSeeds, groupTitle, summaryText } from "./group-text.ts";
 import {
   coverageSection,
   gatesSection,
@@ -74,7 +74,7 @@ function article(group: FindingGroup, document: CampaignDocument, links: PageLin
   const address = runLink(finding, links);
   const link = address === null ? "" : ` <a href="${escapeHtml(address)}">look at the run</a>`;
   return `<article><h3>${textHtml(groupTitle(group))}</h3>
-<p>${textHtml(finding.summary)}</p>
+<p>${textHtml(summaryText(finding))}</p>
 <p class="quiet">${textHtml(notes.join("; "))}${link}</p>
 <pre tabindex="0"><code>${textHtml(findingCommand(finding, file))}</code></pre></article>`;
 }

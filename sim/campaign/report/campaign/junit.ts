@@ -7,6 +7,7 @@ import { type Case, casesOf, caseText, SKIPPED, storyText } from "./cases.ts";
 import { listedWarnings, warningTitle } from "./check-warnings.ts";
 import { KEPT_PLANS, keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
 import type { ReportDetails } from "./report-details.ts";
+import { summaryText } from "./group-text.ts";
 
 /**
  * Renders JUnit XML for Jenkins, GitHub Actions and GitLab, with a suite per scenario and a test case per
@@ -68,7 +69,7 @@ function testcase(each: Case): string[] {
   const element = isPromise(finding) ? "failure" : "error";
   return [
     `${head}>`,
-    `      <${element} type="${attribute(finding.name)}" message="${attribute(finding.summary)}">${content(text)}</${element}>`,
+    `      <${element} type="${attribute(finding.name)}" message="${attribute(summaryText(finding))}">${content(text)}</${element}>`,
     "    </testcase>",
   ];
 }

@@ -10,7 +10,7 @@ import { causeSentences } from "./cause-text.ts";
 import { changeSections, testNote } from "./comparison.ts";
 import { coverageColumns, coverageOf } from "./coverage.ts";
 import { expectationColumns, expectationRows } from "./expectations.ts";
-import { groupOthers, groupNotes, groupSeeds, groupTitle } from "./group-text.ts";
+import { groupOthers, groupNotes, groupSeeds, groupTitle, summaryText } from "./group-text.ts";
 import { keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
 import { verdictText } from "./verdict.ts";
 import { evidenceTexts } from "./evidence.ts";
@@ -96,7 +96,7 @@ function summaryOf(
   const groupItem = (group: FindingGroup): string[] => {
     const { finding } = group;
     const command = findingCommand(finding, scenarioFileOf(document, finding));
-    return item(groupTitle(group), finding.summary, command, {
+    return item(groupTitle(group), summaryText(finding), command, {
       seeds: ` (${escapeMarkdown(groupSeeds(group))})`,
       others: groupOthers(group),
       notes: groupNotes(group),

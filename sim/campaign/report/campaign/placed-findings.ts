@@ -6,7 +6,7 @@ import type { CampaignDocument, ListedWarning } from "../../search/document/docu
 import type { FindingGroup } from "../../search/finding-groups.ts";
 import { findingCommand, scenarioFileOf, storyOf, storyText, type CaseStory } from "./cases.ts";
 import { listedWarnings, warningTitle } from "./check-warnings.ts";
-import { groupNotes, groupSeeds, groupTitle } from "./group-text.ts";
+import { groupNotes, groupSeeds, groupTitle, summaryText } from "./group-text.ts";
 import { keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
 import { shortHash } from "../../../engine/files/short-hash.ts";
 
@@ -86,7 +86,7 @@ export function placedFindings(
       severity: "failure",
       isKnown,
       title: groupTitle(group),
-      text: [finding.summary, groupSeeds(group), ...groupNotes(group), ...storyText(story)].join("\n"),
+      text: [summaryText(finding), groupSeeds(group), ...groupNotes(group), ...storyText(story)].join("\n"),
       story,
       command: findingCommand(finding, scenario),
       place: placeOf(finding.summary, story, [

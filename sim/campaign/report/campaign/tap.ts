@@ -3,7 +3,7 @@ import type { BaselineComparison } from "../../search/document/baseline.ts";
 import type { CampaignDocument } from "../../search/document/document.ts";
 import { visible } from "../text/visible.ts";
 import { casesOf, caseText, findingCommand, SKIPPED, storyOf } from "./cases.ts";
-import { groupSeeds } from "./group-text.ts";
+import { groupSeeds, summaryText } from "./group-text.ts";
 import { KEPT_PLANS, keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
 import type { ReportDetails } from "./report-details.ts";
 
@@ -28,7 +28,7 @@ export function tapText(
     return [
       `not ok ${point}${status === "known" ? " # TODO known" : ""}`,
       "  ---",
-      `  message: ${JSON.stringify(visible(problem.here.finding.summary))}`,
+      `  message: ${JSON.stringify(visible(summaryText(problem.here.finding)))}`,
       `  severity: fail`,
       `  seeds: ${JSON.stringify(visible(groupSeeds(problem.here)))}`,
       `  replay: ${JSON.stringify(findingCommand(problem.here.finding, file))}`,

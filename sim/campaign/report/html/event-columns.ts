@@ -1,13 +1,18 @@
 import { memoized } from "../../../engine/kernel/collections.ts";
 import type { TraceEvent } from "../../../engine/kernel/trace-sink.ts";
 import { eventKeys } from "../../../engine/trace/event-keys.ts";
-import { eventText } from "../run/event-text.ts";
+import { dataWithValueNames, type ValueNames, withValueNames } from "../../explain/value-names.ts";
+import { createEventWording } from "../run/event-text.ts";
 import type { EventColumns } from "../page/payload.ts";
 import { ownerOf } from "../../../engine/trace/causality.ts";
 import { tryOr } from "../../../engine/kernel/try-or.ts";
 
 /** Converts a trace's events to columns. Each distinct message, name and payload is stored only once. */
-export function eventColumns(events: readonly TraceEvent[], machines: readonly string[]): EventColumns {
+export function eventColumns(
+  events: readonly TraceEvent[],
+  machines: readonly string[],
+  names: ValueNames = {},
+): EventColumns {
   const machinePlace = new Map(machines.map((machine, place) => [machine, place + 1]));
   const kinds = createTable<string>();
   const activities = createTable<string>();
@@ -17,10 +22,11 @@ export function eventColumns(events: readonly TraceEvent[], machines: readonly s
   const keys = eventKeys(events);
   const words = createTable<string>();
   const described: [number, number][] = [];
+  const wordingOf = createEventWording();
   let lastDescribed = 0;
   for (const event of events) {
     if (isFrequent(event.kind)) continue;
-    described.push([event.index - lastDescribed, words.placeOf(eventText(event, undefined))]);
+    described.push([event.index - lastDescribed, words.placeOf(withValueNames(wordingOf(event), names))]);
     lastDescribed = event.index;
   }
   const parts = events.map(({ data }) => splitData(data));
@@ -38,8 +44,8 @@ export function eventColumns(events: readonly TraceEvent[], machines: readonly s
     keyNames: keyNames.items,
     told: described,
     words: words.items,
-    rests: rests.items,
-    messages: messages.items,
+    rests: dataWithValueNames(rests.items, names),
+    messages: dataWithValueNames(messages.items, names),
   };
 }
 
@@ -48,7 +54,7 @@ export function eventColumns(events: readonly TraceEvent[], machines: readonly s
  * small.
  */
 function isFrequent(kind: string): boolean {
-  return kind === "journal" || /^(client|net)\.(call|return|send|deliver|drop|hold)$/.test(kind);
+  return kind === "journal" || /^net\.(send|deliver|drop|hold)$/.test(kind);
 }
 
 function splitData(data: unknown): { readonly rest: unknown; readonly message: unknown } {

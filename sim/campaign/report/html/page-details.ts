@@ -9,6 +9,7 @@ import { sourceTracerOf } from "../../search/watched-source.ts";
 import { failuresFirst } from "../run/certificate.ts";
 import { describerOf, explanationOfSteps } from "../run/explanation.ts";
 import type { PageOptions } from "./page-payload.ts";
+import { valueNames } from "../../explain/value-names.ts";
 
 /**
  * Adds the source to a page's options. Unless they have an explanation, also adds the steps that led to the
@@ -45,6 +46,7 @@ export async function withDetails(
     plan: outcome.plan,
     violation: run.violation,
     incarnations: incarnationNames(events),
+    valueNames: valueNames(run.violation, outcome.record.history),
     ...story,
   };
   return { ...options, source, explanation: explanationOfSteps(steps, describerOf(system)) };

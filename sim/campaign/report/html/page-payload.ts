@@ -8,7 +8,13 @@ import type { Plan } from "../../../engine/contract/plan.ts";
 import type { SourceTrace } from "../../../engine/contract/source-trace.ts";
 import { planText } from "../../../engine/plan/plan-text.ts";
 import type { Replay } from "../../../engine/trace/replay.ts";
-import { faultKind } from "../../../engine/world/faults/index.ts";
+import { holdsActions } from "../../../engine/world/faults/term.ts";
+import {
+  dataWithValueNames,
+  type ValueNames,
+  valueNames,
+  withValueNames,
+} from "../../explain/value-names.ts";
 import { dataFlow } from "../../explain/data-flow.ts";
 import { incarnationNames } from "../../explain/incarnation-names.ts";
 import { failuresFirst, requestText, resultText } from "../run/certificate.ts";
@@ -18,13 +24,11 @@ import {
   PAGE_FORMAT,
   PAGE_VERSION,
   type PageExplanation,
-  type PageFault,
   type PageOperation,
   type PagePayload,
 } from "../page/payload.ts";
-import { withQuotedValues } from "../page/notation.ts";
-import { faultTimes } from "../run/fault-times.ts";
-import { changesText, faultLabel, faultText } from "../run/plan-summary.ts";
+import { callSentence, inWords, isOnKey, operationName, valuesLegend } from "../run/operation-text.ts";
+import { changesText } from "../run/plan-summary.ts";
 import type { TimelineRow } from "../run/script-timeline.ts";
 import type { Writer } from "../run/trace-lines.ts";
 import { count, span } from "../text/units.ts";
@@ -35,6 +39,7 @@ import { pageSource } from "./page-source.ts";
 import { statePatches } from "./state-patches.ts";
 import { reporterOf } from "../calls/call-reporter.ts";
 import { ownerOf } from "../../../engine/trace/causality.ts";
+import { pageFaults } from "./page-faults.ts";
 
 export interface PageOptions {
   /** The command that replays the run. */
@@ -65,6 +70,13 @@ export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
   const { machines } = plan.cluster;
   const changes = pageChanges(plan, events, record.endUs);
   const shown = failuresFirst(violations, options.whyExpected).slice(0, VIOLATIONS_MAX);
+  const explained = shown.find(
+    ({ invariant, key }) => invariant === options.explanation?.invariant && key === options.explanation.key,
+  );
+  const first = explained ?? shown[0];
+  // A script chooses its own values, so they get no names.
+  const names =
+    first === undefined || options.timeline !== undefined ? {} : valueNames(first, record.history);
   const clients = clientNames(record);
   const placeOf = new Map(record.history.map(({ id }, place) => [id, place]));
   const places = (chosen: readonly Operation[]): number[] =>
@@ -74,7 +86,7 @@ export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
   // Every operation has a key field, so hide it if the system does not use keys.
   const hasKeys = programs === null || record.isKeyed !== false;
   const history = hasKeys ? record.history : record.history.map((each) => ({ ...each, key: "" }));
-  const operations = pageOperations(history, clients, events);
+  const operations = pageOperations(history, clients, events, names);
   return {
     format: PAGE_FORMAT,
     version: PAGE_VERSION,
@@ -89,19 +101,19 @@ export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
     clients,
     healUs: record.plan.phases.healMs * 1000,
     endUs: record.endUs,
-    faults: record.plan.faults.map((fault) =>
-      pageFault(fault, machines, events, record.plan.cluster.durability === "journal"),
-    ),
+    faults: pageFaults(record.plan, events),
     operations: reporter?.withRequests(replay, operations) ?? operations,
     changes,
     absences: pageAbsences(plan, changes, record.endUs),
-    events: eventColumns(hasKeys ? events : events.map(withoutKey), machines),
+    events: eventColumns(hasKeys ? events : events.map(withoutKey), machines, names),
     violations: shown.map((violation, place) => ({
       invariant: violation.invariant,
       key: hasKeys ? violation.key : null,
-      summary: violation.summary,
+      summary: inWords(violation, names).summary,
+      storedSummary: violation.summary,
+      legend: valuesLegend(violation, names),
       steps: violation.steps,
-      notes: violation.notes,
+      notes: inWords(violation, names).notes,
       operations: places(violation.operations),
       event: violationEvent(replay, violation),
       expected: options.whyExpected(violation),
@@ -111,10 +123,10 @@ export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
     violationCount: violations.length,
     brokenCount: violations.filter((violation) => options.whyExpected(violation) === null).length,
     programs,
-    ...(options.source && { source: pageSource(options.source) }),
+    ...(options.source && { source: pageSource(options.source, names) }),
     incarnations: incarnationNames(events),
     keys: hasKeys ? keyHistories(outcome, places, new Set(replay.exemptIds)) : [],
-    states: statePatches(machines, states),
+    states: dataWithValueNames(statePatches(machines, states), names),
     explanation:
       options.explanation === undefined ? null : pageExplanation(options.explanation, plan, shown, placeOf),
   };
@@ -132,7 +144,7 @@ function pageExplanation(
   return {
     ...others,
     violation: violation < 0 ? null : violation,
-    faults: necessary.faults,
+    faults: necessary.faults.map((place) => place - plan.faults.slice(0, place).filter(holdsActions).length),
     operations: ids.map((id) => placeOf.get(id)).filter((place) => place !== undefined),
     // Necessary operations that are missing from the history are listed as plain text. This happens in a
     // trial run, which sends the plan's operations under different ids.
@@ -178,32 +190,11 @@ function membersFacts(plan: Plan): (readonly [string, string])[] {
   ];
 }
 
-function pageFault(
-  fault: Plan["faults"][number],
-  machines: readonly string[],
-  events: readonly TraceEvent[],
-  hasDisks: boolean,
-): PageFault {
-  const times = faultTimes(fault, events);
-  const hit = times?.hit === undefined ? (faultKind(fault.kind)?.machines(fault) ?? []) : [times.hit.machine];
-  const startUs = fault.startMs * 1000;
-  return {
-    kind: fault.kind,
-    text:
-      times === null
-        ? `${faultText(fault, hasDisks)} (did not happen)`
-        : faultText(times?.hit ?? fault, hasDisks),
-    label: faultLabel(fault),
-    machines: hit.map((machine) => machines.indexOf(machine)).filter((place) => place >= 0),
-    startUs: times?.startUs ?? startUs,
-    endUs: times?.endUs ?? startUs,
-  };
-}
-
 function pageOperations(
   history: readonly Operation[],
   clients: readonly string[],
   events: readonly TraceEvent[],
+  names: ValueNames,
 ): PageOperation[] {
   const calls = new Map<string, number>();
   const answers = new Map<string, number>();
@@ -215,10 +206,15 @@ function pageOperations(
   const clientPlace = new Map(clients.map((client, place) => [client, place]));
   return history.map((operation) => ({
     id: operation.id,
+    ...(isOnKey(operation) && {
+      name: withValueNames(operationName(operation), names),
+      sentence: withValueNames(callSentence(operation, operation.machine), names),
+      node: operation.machine,
+    }),
     client: clientPlace.get(operation.client) ?? 0,
     key: operation.key,
-    request: withQuotedValues(requestText(operation)),
-    answer: withQuotedValues(resultText(operation)),
+    request: withValueNames(requestText(operation), names),
+    answer: withValueNames(resultText(operation), names),
     result: operation.result,
     callUs: operation.callUs,
     returnUs: Number.isFinite(operation.returnUs) ? operation.returnUs : null,

@@ -2,8 +2,9 @@ import type { SourceTrace } from "../../../engine/contract/source-trace.ts";
 import { decisionText, placeOfDecision, placeOfEffect } from "../../../engine/instrument/source-lookup.ts";
 import { memoized } from "../../../engine/kernel/collections.ts";
 import type { PageSource } from "../page/source-payload.ts";
+import { type ValueNames, withValueNames } from "../../explain/value-names.ts";
 
-export function pageSource(source: SourceTrace): PageSource {
+export function pageSource(source: SourceTrace, names: ValueNames): PageSource {
   const texts = new Map<string, number>();
   const indexOf = (text: string): number => memoized(texts, text, () => texts.size);
   const handlers = source.handlers.map(({ decisions, effects, lastLine: _lastLine, ...run }) => ({
@@ -16,5 +17,10 @@ export function pageSource(source: SourceTrace): PageSource {
     ],
   }));
   const files = source.files.map(({ file, lines, functions }) => ({ file, lines, functions }));
-  return { files, handlers, texts: [...texts.keys()], leftOut: source.leftOut };
+  return {
+    files,
+    handlers,
+    texts: [...texts.keys()].map((text) => withValueNames(text, names)),
+    leftOut: source.leftOut,
+  };
 }

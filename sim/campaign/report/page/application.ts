@@ -226,7 +226,7 @@ class RunPage {
 function linkedViolation(violations: readonly PageViolation[]): PageViolation | undefined {
   const fields = new URLSearchParams(location.hash.slice(1));
   const named = violations.filter(({ invariant }) => invariant === fields.get("invariant"));
-  return named.find(({ summary }) => summary === fields.get("summary")) ?? named[0];
+  return named.find(({ storedSummary }) => storedSummary === fields.get("summary")) ?? named[0];
 }
 
 function showHead({ payload }: RunModel): void {

@@ -1,5 +1,4 @@
 import { actionButton, element, milliseconds, onClick, svgElement } from "./dom.ts";
-import { withQuotedValues } from "./notation.ts";
 import type { DecisiveStep } from "./payload.ts";
 import { lanesOf } from "./step-lanes.ts";
 
@@ -24,7 +23,7 @@ export function decisiveView(steps: readonly DecisiveStep[], select: (step: Deci
         "p",
         {},
         element("span", { class: "at" }, `${milliseconds(timeUs)} ms`),
-        element("span", {}, label !== null && element("strong", {}, `${label}: `), withQuotedValues(text)),
+        element("span", {}, label !== null && element("strong", {}, `${label}: `), text),
         element("code", {}, place ?? ""),
       ),
     );

@@ -40,7 +40,7 @@ export function showDetail(
     `#${event}`,
     `${milliseconds(model.timeUs[event] ?? 0)} ms`,
     where,
-    `part of ${model.activity(event)}`,
+    `part of ${model.activityName(event)}`,
   ];
   fill(
     detail,

@@ -123,10 +123,11 @@ function partList(
     ...operations.map((place) => {
       const operation = payload.operations[place];
       const event = operation?.callEvent ?? null;
-      const text = ` ${operation?.request ?? ""}`;
+      const text = ` ${operation?.sentence ?? operation?.request ?? ""}`;
       if (event === null) return [`${operation?.id ?? ""}${text}`];
-      const label = `${operation?.id ?? ""}: show its call, at ${milliseconds(timeUs[event] ?? 0)} ms`;
-      return [actionButton(() => select(event), { "aria-label": label }, operation?.id ?? ""), text];
+      const name = operation?.name === undefined ? (operation?.id ?? "") : `#${event}`;
+      const label = `${name}: show its call, at ${milliseconds(timeUs[event] ?? 0)} ms`;
+      return [actionButton(() => select(event), { "aria-label": label }, name), text];
     }),
   ];
   const nothing = "No single part is required: the run still fails if any one is removed.";

@@ -54,12 +54,12 @@ export function createOrderView(
 
 function verdictText(history: KeyHistory, operations: readonly PageOperation[]): string {
   const { verdict, points, blocked, isOfProof } = history;
-  const names = blocked.map((place) => operations[place]?.id ?? "").join(", ");
+  const names = blocked.map((place) => operations[place]?.name ?? operations[place]?.id).join(", ");
   switch (verdict) {
     case "order":
       return `Linearizable: each operation can be given one moment (the dot) at which it happened; their order is numbered.`;
     case "stuck":
-      return `Not linearizable: the longest order${isOfProof ? " of the operations of the counterexample" : ""} has ${points.length} operations. ${names} cannot follow: no remaining response matches the key's value at that point.`;
+      return `Not linearizable: the longest order${isOfProof ? " of the operations of the counterexample" : ""} has ${points.length} operations, and ${names} cannot follow: no remaining response matches the key's value at that point.`;
     case "unknown":
       return `Too many orders to try them all; the numbered order is valid for the first ${points.length} operations.`;
     case "none":
@@ -142,7 +142,7 @@ function rowOf(
   { isBlocked, isProof }: Marks,
   select: (operation: PageOperation) => void,
 ): Node {
-  const { id, request, answer, result, callUs, returnUs } = operation;
+  const { id, node, sentence, request, answer, result, callUs, returnUs } = operation;
   const [from, to] = [x(callUs), x(returnUs ?? stopUs)];
   const colour = { ok: "var(--ok)", fail: "var(--fail)", indeterminate: "var(--unknown)" }[result];
   const text = `${request}: ${answer}`;
@@ -153,11 +153,11 @@ function rowOf(
     svgElement(
       "title",
       {},
-      `${id} ${text}, ${milliseconds(callUs)} to ${returnUs === null ? "the end" : milliseconds(returnUs)} ms`,
+      `${sentence ?? `${id} ${request}`}: ${answer}, ${milliseconds(callUs)} to ${returnUs === null ? "the end" : milliseconds(returnUs)} ms`,
     ),
     (isBlocked || isProof) &&
       svgElement("rect", { x: 0, y: y + 1, width, height: rowHeight - 2, rx: 5, fill: "var(--bad-soft)" }),
-    svgElement("text", { x: 8, y: y + 16 }, id),
+    svgElement("text", { x: 8, y: y + 16 }, node === undefined ? id : `on ${node}`),
     svgElement("rect", {
       x: from,
       y: y + barTop,

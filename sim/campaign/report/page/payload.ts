@@ -77,9 +77,15 @@ export interface PageAbsence {
 
 export interface PageOperation {
   readonly id: string;
+  /** For an operation on a key, as in "the write of A to k1". Other operations are shown with their ids. */
+  readonly name?: string;
+  /** Set with `name`, as in "client c1 writes A to k1 through n2". */
+  readonly sentence?: string;
+  /** Set with `name`: the node that was called. */
+  readonly node?: string;
   readonly client: number;
   readonly key: string;
-  /** The request and its response as text, such as "set k1 = c1:7" and "ok". */
+  /** The request and its response as text, such as "set k1 = A" and "ok". */
   readonly request: string;
   readonly answer: string;
   readonly result: "ok" | "fail" | "indeterminate";
@@ -126,6 +132,10 @@ export interface PageViolation {
   readonly invariant: string;
   readonly key: string | null;
   readonly summary: string;
+  /** The summary as JSON reports have it, by which their links name the violation. */
+  readonly storedSummary: string;
+  /** Says how the names of its values appear in the plan. Empty if it has none. */
+  readonly legend: string;
   readonly steps?: readonly string[] | undefined;
   readonly notes: readonly string[];
   /** The indices of the counterexample's operations. */

@@ -31,6 +31,8 @@ export interface RunModel {
   readonly steps: readonly { readonly event: number }[];
   kind(event: number): string;
   activity(event: number): string;
+  /** The activity for display: an operation's name in place of its id. */
+  activityName(event: number): string;
   key(event: number): string | null;
   data(event: number): Readonly<Record<string, unknown>>;
   text(event: number): string;
@@ -73,10 +75,11 @@ export function createRunModel(payload: PagePayload): RunModel {
   const told = descriptionsOf(events);
   return {
     ...model,
+    activityName: (event) => model.operationOf.get(model.activity(event))?.name ?? model.activity(event),
     steps: payload.explanation?.decisive ?? payload.explanation?.story ?? [],
     marks: [...told.keys()].filter((event) => MARKS.test(kind(event))),
     logs: payload.programs === null ? [] : [...timeUs.keys()].filter((event) => kind(event) === "journal"),
-    remarks: [...timeUs.keys()].filter((event) => kind(event) === "remark"),
+    remarks: [...timeUs.keys()].filter((event) => kind(event) === "remark" && !("action" in data(event))),
     arrows: [...arrowsOf(model), ...(payload.programs?.calls ?? []).flatMap(callArrows)].sort(
       (a, b) => a.startUs - b.startUs,
     ),
@@ -164,10 +167,6 @@ function textOf(kind: string, data: Readonly<Record<string, unknown>>): string {
       return `LOST from ${String(data["from"])} (${String(data["reason"])}): ${letter}`;
     case "net.hold":
       return `held up from ${String(data["from"])}: ${letter}`;
-    case "client.call":
-      return `${String(data["id"])} asks: ${dataText({ kind: data["f"] ?? data["kind"], key: data["key"], value: data["value"], input: data["input"] })}`;
-    case "client.return":
-      return `${String(data["id"])} ${data["error"] === "deadline" ? "gives up" : "is answered"}: ${dataText({ kind: data["result"], value: data["value"], error: data["error"], output: data["output"] })}`;
     case "journal": {
       const { operation: _operation, ...note } = rest;
       const { type, ...others } = note;

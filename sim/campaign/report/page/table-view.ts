@@ -55,7 +55,7 @@ export function createTableView(model: RunModel, select: (event: number) => void
       element("td", { class: "number" }, number),
       element("td", { class: "number" }, milliseconds(model.timeUs[event] ?? 0)),
       element("td", {}, model.payload.machines[model.machine[event] ?? -1] ?? "world"),
-      element("td", {}, model.activity(event)),
+      element("td", {}, model.activityName(event)),
       element("td", { "data-title": "caused by" }, cause < 0 ? "" : `#${cause}`),
       element("td", { class: "text" }, model.text(event)),
     );

@@ -1,5 +1,4 @@
 import { actionButton, byId, disclosure, element, milliseconds, quiet } from "./dom.ts";
-import { notationOf } from "./notation.ts";
 import type { PageOperation, PageViolation } from "./payload.ts";
 import type { RunModel } from "./run-model.ts";
 
@@ -67,11 +66,10 @@ export function createViolationsView(
       ...(rest > 0 ? [quiet(`and ${rest} more operations`)] : []),
     ];
     const noteList = element("ul", { class: "notes" }, ...notes.map((note) => element("li", {}, note)));
-    const notation = notationOf(
-      shown
-        .map((at) => `${operations[at]?.id} ${operations[at]?.request} ${operations[at]?.answer}`)
-        .join(" "),
+    const [id] = shown.flatMap((at) =>
+      operations[at]?.name === undefined ? (operations[at]?.id ?? []) : [],
     );
+    const notation = violation.legend || idLegend(id);
     // The steps below say more than these notes, and must fit the first screen.
     const hasSteps = model.payload.programs === null && model.steps.length > 0;
     const shownNotes =
@@ -92,8 +90,8 @@ export function createViolationsView(
     const { verdict, points = [], blocked = [] } = model.payload.keys.find((each) => each.key === key) ?? {};
     if (invariant !== "linearizable" || verdict !== "stuck") return [];
     const textOf = (place: number): string => {
-      const { id, request, answer } = operations[place] as PageOperation;
-      return `${id} ${request}${answer === "ok" ? "" : `: ${answer.replace(/^ok, /, "")}`}`;
+      const { id, name, request, answer } = operations[place] as PageOperation;
+      return `${name === undefined ? `${id} ` : ""}${request}${answer === "ok" ? "" : `: ${answer.replace(/^ok, /, "")}`}`;
     };
     const legal = points.slice(-ORDER_MAX).map(([place]) => textOf(place));
     if (points.length > ORDER_MAX) legal.unshift(`${points.length - ORDER_MAX} more`);
@@ -104,19 +102,24 @@ export function createViolationsView(
   }
 }
 
+function idLegend(id = ""): string {
+  const [, client, number] = /^(c\d+)#(\d+)$/.exec(id) ?? [];
+  return client === undefined ? "" : `${id} is operation ${number} of client ${client}.`;
+}
+
 export function nameOf({ invariant, key }: PageViolation): string {
   return key === null ? invariant : `${invariant} (key ${key})`;
 }
 
 function certificateItem(operation: PageOperation, select: () => void): Node {
-  const { id, callUs, returnUs, request, answer } = operation;
+  const { id, sentence, callUs, returnUs, request, answer } = operation;
   const until = returnUs === null ? "still open at the end" : `to ${milliseconds(returnUs)}`;
   const button = actionButton(
     select,
     {},
-    element("span", {}, id),
+    sentence === undefined && element("span", {}, id),
     element("span", { class: "quiet" }, `${milliseconds(callUs)} ${until} ms`),
-    element("span", { class: "request" }, request),
+    element("span", { class: "request" }, sentence ?? request),
     element("span", { class: "result" }, answer),
   );
 

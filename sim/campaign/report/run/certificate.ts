@@ -14,9 +14,16 @@ import { visible, visibleAtMost } from "../text/visible.ts";
 import { bulleted, INDENT, indented, paragraph, wrap } from "../text/wrap.ts";
 import { argumentsText, isPlainCommand, outcomeTexts } from "./command-text.ts";
 import { staleReadIn, staleReadStory } from "./operation-story.ts";
+import {
+  callSentence,
+  inWords,
+  isOnKey,
+  KEY_LENGTH_MAX,
+  VALUE_LENGTH_MAX,
+  valuesLegend,
+} from "./operation-text.ts";
+import { type ValueNames, valueNames, withValueNames } from "../../explain/value-names.ts";
 
-const KEY_LENGTH_MAX = 40;
-const VALUE_LENGTH_MAX = 60;
 const TRANSACTION_LENGTH_MAX = 90;
 const OPERATIONS_SHOWN_MAX = 50;
 
@@ -30,8 +37,14 @@ const searchTitleOf = (violation: Violation, { isBrief }: Page): string | null =
  * Renders a violation with its counterexample: the contradictory operations in time order, and the notes.
  *
  * @param whyExpected the reason why the violation is expected, or null if it is a failure
+ * @param names the names of the run's values, if other parts of the report show some too
  */
-export function renderViolation(violation: Violation, whyExpected: string | null, page: Page): string[] {
+export function renderViolation(
+  violation: Violation,
+  whyExpected: string | null,
+  page: Page,
+  names = valueNames(violation),
+): string[] {
   const { style } = page;
   const { invariant, key } = violation;
   const shownKey = key === null ? "" : ` key ${visibleAtMost(key, KEY_LENGTH_MAX)}`;
@@ -46,26 +59,33 @@ export function renderViolation(violation: Violation, whyExpected: string | null
   return [
     whyExpected === null ? style.bad(`${title}  UNEXPECTED`) : style.notable(title) + style.faint(reason),
     ...meaningLines(invariant, page),
-    ...counterexampleLines(violation, page),
+    ...counterexampleLines(violation, page, names),
   ];
 }
 
 /** Renders what a violation consists of. By default, a stale read is told in three sentences. */
-export function counterexampleLines(violation: Violation, page: Page): string[] {
+export function counterexampleLines(
+  violation: Violation,
+  page: Page,
+  names = valueNames(violation),
+): string[] {
   const staleRead = page.isBrief === true ? staleReadIn(violation) : null;
   if (staleRead !== null)
-    return staleReadStory(staleRead, valueText).flatMap((text) => paragraph(text, page));
+    return staleReadStory(staleRead).flatMap((text) => paragraph(withValueNames(text, names), page));
   if (page.isBrief === true && violation.steps !== undefined)
     return [
       ...paragraph(withoutIds(violation.summary), page),
       ...storyLines(violation.invariant, ownStoryOf(violation), page, "alone"),
     ];
+  const { summary, notes } = inWords(violation, names);
+  const legend = page.isBrief === true ? "" : valuesLegend(violation, names);
   return [
-    ...paragraph(violation.summary, page),
+    ...paragraph(summary, page),
     ...(violation.steps === undefined
-      ? indented(operationLines(violation.operations, page), INDENT)
+      ? indented(operationLines(violation.operations, names, page), INDENT)
       : indented(violation.steps.map(visible), INDENT.repeat(2))),
-    ...violation.notes.flatMap((note) => bulleted(note, page)),
+    ...notes.flatMap((note) => bulleted(note, page)),
+    ...(legend === "" ? [] : paragraph(legend, page).map(page.style.faint)),
   ];
 }
 
@@ -83,32 +103,39 @@ export function failuresFirst(
 /** In a terminal narrower than this, a table that does not fit is replaced by sentences. */
 const NARROW = 80;
 
-/** Renders operations in time order, each with its id, machine, time, request and result. */
-function operationLines(operations: readonly Operation[], page: Page): string[] {
+/** Renders operations in time order. Unless all are on keys, each has its id, machine and request. */
+function operationLines(operations: readonly Operation[], names: ValueNames, page: Page): string[] {
   if (operations.length === 0) return [];
   const inOrder = [...operations].sort((a, b) => a.callUs - b.callUs || a.returnUs - b.returnUs);
   const shown = inOrder.slice(0, OPERATIONS_SHOWN_MAX);
   const times = intervals(shown.map(({ callUs, returnUs }) => ({ fromUs: callUs, toUs: returnUs })));
-  const rows = shown.map((operation, index) => [
-    visible(operation.id),
-    visible(operation.machine),
-    times[index] ?? "",
-    requestText(operation),
-    resultText(operation),
-  ]);
-  const titles = page.isBrief === true ? ["start and end in ms", "request"] : ["ms", "what"];
-  const table = titledLines(["operation", "machine", ...titles, "result"], rows, page);
+  const hasSentences = shown.every(isOnKey);
+  const rows = shown.map((operation, index) => {
+    const { id, machine } = operation;
+    const time = times[index] ?? "";
+    const result = withValueNames(resultText(operation), names);
+    const interval = `${time.trim().replaceAll(/ +/g, " ")} ms`;
+    if (hasSentences) {
+      const call = withValueNames(callSentence(operation, machine), names);
+      return { cells: [time, call, result], text: `${interval}: ${call}: ${result}` };
+    }
+    const request = withValueNames(requestText(operation), names);
+    return {
+      cells: [visible(id), visible(machine), time, request, result],
+      text: visible(`${id} on ${machine}, ${interval}: ${request}: ${result}`),
+    };
+  });
+  const [when, what] = page.isBrief === true ? ["start and end in ms", "request"] : ["ms", "what"];
+  const titles = hasSentences ? [when, "operation"] : ["operation", "machine", when, what];
+  const table = titledLines(
+    [...titles, "result"],
+    rows.map(({ cells }) => cells),
+    page,
+  );
   const isTooWide =
     (page.width < NARROW || page.isBrief === true) &&
     table.slice(1).some(({ length }) => length > page.width - INDENT.length);
-  const lines = isTooWide
-    ? rows.flatMap(([id, machine, time = "", what, result]) =>
-        wrap(
-          `${id} on ${machine}, ${time.trim().replaceAll(/ +/g, " ")} ms: ${what}: ${result}`,
-          page.width - INDENT.length,
-        ),
-      )
-    : table;
+  const lines = isTooWide ? rows.flatMap(({ text }) => wrap(text, page.width - INDENT.length)) : table;
   const hidden = inOrder.length - shown.length;
   return hidden === 0 ? lines : [...lines, page.style.faint(`… and ${hidden} more`)];
 }

@@ -4,7 +4,8 @@ import { expiryAllowanceUs } from "../../../engine/check/operation-times.ts";
 import { wrongOperation } from "../../../engine/check/wrong-operation.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import type { Replay } from "../../../engine/trace/replay.ts";
-import { eventText } from "./event-text.ts";
+import { type ValueNames, withValueNames } from "../../explain/value-names.ts";
+import { createEventWording, eventText } from "./event-text.ts";
 import { type IncarnationNames, shortIncarnations } from "../page/short-incarnations.ts";
 import type { Page } from "../text/page.ts";
 import { instant } from "../../../engine/text/time-text.ts";
@@ -24,25 +25,30 @@ const TEXT_LENGTH_MIN = 40;
  * Renders one event per line in time order, indented by machine so that each machine forms a column.
  *
  * @param textLengthMin the number of characters of an event to show even if they overflow the line
+ * @param names the display names of the run. Without them, the events have the ids of the trace
  */
 export function renderEvents(
   events: readonly TraceEvent[],
   machines: readonly string[],
   { style, width }: Page,
   textLengthMin = TEXT_LENGTH_MIN,
-  incarnations?: IncarnationNames,
+  names?: { readonly incarnations: IncarnationNames; readonly values: ValueNames },
 ): string[] {
   const lanes = new Map(machines.map((machine, index) => [machine, Math.min(index, LANES_MAX)]));
   const last = events.at(-1);
   const timeWidth = instant(last?.timeUs ?? 0).length;
   const indexWidth = String(last?.index ?? 0).length + 1;
   const asked = new Map<string, string>();
+  const wordingOf = createEventWording();
   return events.map((event) => {
     const { timeUs, index, machine, kind, data, activity } = event;
     if (kind === "client.call") asked.set(activity, (data as { kind: string }).kind);
     const place = `${instant(timeUs).padStart(timeWidth)}  ${`#${index}`.padStart(indexWidth)}  `;
     const who = machine === null ? "" : `${"  ".repeat(lanes.get(machine) ?? 0)}${visible(machine)} `;
-    const what = shortIncarnations(eventText({ kind, data }, asked.get(ownerOf(event))), incarnations);
+    const what =
+      names === undefined
+        ? eventText(event, asked.get(ownerOf(event)))
+        : withValueNames(shortIncarnations(wordingOf(event), names.incarnations), names.values);
     const textWidth = Math.max(textLengthMin, width - place.length - who.length);
     return style.faint(place) + emphasis(kind, style)(who + shortened(what, textWidth));
   });

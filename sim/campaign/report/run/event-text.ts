@@ -5,6 +5,16 @@ import { faultText } from "./plan-summary.ts";
 import { programText, scalarText } from "../page/program-text.ts";
 import { time } from "../../../engine/text/time-text.ts";
 import { visible } from "../text/visible.ts";
+import { ownerOf } from "../../../engine/trace/causality.ts";
+import { isWholeSequence } from "../../../engine/trace/sequence-actions.ts";
+import {
+  callSentence,
+  clientText,
+  isOnKey,
+  operationName,
+  quotedValue,
+  type Request,
+} from "./operation-text.ts";
 
 type Data = Readonly<Record<string, unknown>>;
 
@@ -23,6 +33,8 @@ export function eventText(
     const happens = fields["error"] === "deadline" ? "gives up" : "gets a response";
     return `${text(fields["id"])} ${happens}: ${answerText(fields, asked)}`;
   }
+  if (isWholeSequence({ kind, data }))
+    return `${faultText(fields as { kind: string } & Data)} ${kind === "fault.start" ? "begins" : "ends"}`;
   const words = WORDS[kind];
   return words === undefined ? `${visible(kind)} ${dataText(data)}` : words(fields);
 }
@@ -31,15 +43,62 @@ export function eventText(
  * Rewords the label of a fault's step for display. The label itself cannot change, because it is part of
  * trace hashes.
  */
-function faultStepText(label: string): string {
-  return label.replace(/^has no more patience with (.+)/, "kills $1 if it has not exited since SIGTERM");
+function faultStepText(kind: string, label: string): string {
+  const [, effect = "", message] = /^([a-z-]+): (".*" from \S+ to \S+)$/.exec(label) ?? [];
+  if (kind === "term" && Object.hasOwn(HITS, effect)) return `the message ${message} ${HITS[effect]}`;
+  const step = label.replace(
+    /^has no more patience with (.+)/,
+    "kills $1 if it has not exited since SIGTERM",
+  );
+  return `fault goes on: ${kind} ${step}`;
+}
+
+/** What happens to the first message that a sequence intercepts. */
+const HITS: Readonly<Record<string, string>> = {
+  "lose-once": "is lost",
+  lose: "is lost",
+  hold: "is held back",
+  "restart-sender": "triggers the restart of its sender",
+  "restart-receiver": "triggers the restart of its receiver",
+  "cut-sender": "triggers the isolation of its sender",
+};
+
+/**
+ * Describes the response to an operation on a key, without its machine, as in `acknowledges the write of "a"
+ * to k1`. @param data the data of the `client.return` event
+ */
+export function responseText(request: Request, data: unknown): string {
+  const { result, value, error, effect } = data as Partial<Operation>;
+  const name = operationName(request);
+  const answer = answerText(data as Data, request.kind);
+  if (result !== "ok") return `${error === "deadline" ? "runs out of time for" : "ends"} ${name}: ${answer}`;
+  if (effect !== undefined || (error ?? null) !== null) return `responds to ${name}: ${answer}`;
+  if (request.kind !== "get") return `acknowledges ${name}`;
+  return `responds to ${name} with ${typeof value === "string" ? quotedValue(value) : "a miss"}`;
+}
+
+/**
+ * Returns a function like `eventText` for the events of one run in order. It names the operations on keys by
+ * what they do.
+ */
+export function createEventWording(): (event: TraceEvent) => string {
+  const requests = new Map<string, Request>();
+  return (event) => {
+    if (event.kind === "client.call") requests.set(event.activity, event.data as Request);
+    const request = event.kind.startsWith("client.") ? requests.get(ownerOf(event)) : undefined;
+    if (request === undefined || !isOnKey(request)) return eventText(event, request?.kind);
+    if (event.kind === "client.return") return responseText(request, event.data);
+    return event.machine === null
+      ? `${callSentence(request, null)}, but all nodes are down`
+      : `receives ${operationName(request)} from ${clientText(request.client)}`;
+  };
 }
 
 const WORDS: Readonly<Record<string, (data: Data) => string>> = {
   "fault.wait": (data) => `fault waits: ${faultText(data as { kind: string } & Data)}`,
   "fault.start": (data) => `fault begins: ${faultText(data as { kind: string } & Data)}`,
   "fault.stop": (data) => `fault ends: ${faultText(data as { kind: string } & Data)}`,
-  "fault.step": ({ kind, what }) => `fault goes on: ${text(kind)} ${faultStepText(text(what))}`,
+  "fault.step": ({ kind, what }) => faultStepText(text(kind), text(what)),
   "machine.boot": ({ incarnation, release }) =>
     `${incarnation === 1 ? "boots" : "restarts"}${release === undefined ? "" : `, release ${text(release)}`}`,
   "machine.crash": () => "CRASHES",

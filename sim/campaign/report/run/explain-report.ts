@@ -7,7 +7,7 @@ import { shownViolation } from "./without-keys.ts";
 import type { Page } from "../text/page.ts";
 import { renderReplicaTable, explainedReplicas } from "./replica-table.ts";
 import { cuttable, SCREEN, screenLines, section } from "../text/screen.ts";
-import { partText } from "./part-text.ts";
+import { listedParts, partText } from "./part-text.ts";
 import { describeDecision } from "./render-jump.ts";
 import { type DescribedStep, type DescribedStory, describeStory } from "./render-story.ts";
 import { shortPlace, shortSuspectLines, stepCodeLines, suspectLines } from "./source-text.ts";
@@ -20,6 +20,7 @@ import { listed } from "../../../engine/check/wording.ts";
 import { countEach } from "../../../engine/kernel/collections.ts";
 import { OUTCOMES_MAX } from "../../explain/decisive-events.ts";
 import { DECISIVE_STEPS_MAX } from "../page/opening-steps.ts";
+import { withValueNames } from "../../explain/value-names.ts";
 
 const PARTS_SHOWN_MAX = 20;
 const BAR_WIDTH = 40;
@@ -34,7 +35,7 @@ const CLOSING_LINES = 4;
 /** The legend of the steps. Each sentence is printed if the steps match its pattern. */
 const NOTATION = [
   [/<-|->/, "o is a step, and an arrow a message."],
-  [/c\d+:\d/, "c1:2 is a written value."],
+  [/\bc\d+#\d/, "c1#2 is operation 2 of client c1."],
   [/audit\d*-\S+#\d/, "audit-n1#2 is a final read on n1."],
 ] as const;
 
@@ -51,7 +52,7 @@ export function renderSteps(
 ): string[] {
   const { violation, callStory } = steps;
   const isFull = page.isBrief !== true;
-  const title = `What led to it, times in ms${isFull ? ", with the event that shows it (replay --log all)" : " (c1#2 is operation 2 of client c1)"}:`;
+  const title = `What led to it, times in ms${isFull ? ", with the event that shows it (replay --log all)" : ""}:`;
   const story =
     callStory === undefined || reporter === undefined
       ? [page.style.strong(title), ...storyLines(steps, describe, page)]
@@ -60,7 +61,11 @@ export function renderSteps(
   // The steps of `storyLines` already fit. Cutting their end would remove the wrong result.
   const keptCount = callStory === undefined ? Infinity : 2;
   const sections = [
-    cuttable(renderViolation(shown, whyExpected, page), callStory === undefined ? VIOLATION_LINES_MIN : 3, 3),
+    cuttable(
+      renderViolation(shown, whyExpected, page, steps.valueNames),
+      callStory === undefined ? VIOLATION_LINES_MIN : 3,
+      3,
+    ),
     // A violation that lists its own steps needs no second list on one screen.
     cuttable(isFull || violation.steps === undefined ? ["", ...story] : [], keptCount, 12),
   ];
@@ -117,33 +122,21 @@ export function explainProgressText(runsDone: number): string {
   return `explaining: rerunning with small changes, to see what the failure depends on (${count(runsDone)} done)`;
 }
 
-/**
- * Leaves out the nested fields of a message, the name of background work, and the nodes that an operation
- * reached.
- */
-function abbreviated(text: string): string {
-  let depth = 0;
-  const outer = text.replaceAll(/[{}]|[^{}]+/g, (part) => {
-    if (part === "{") return ++depth === 2 ? "{…}" : depth === 1 ? part : "";
-    return (part === "}" ? depth-- : depth) <= 1 ? part : "";
-  });
-  return (depth === 0 ? outer : text).replace(
-    / \(background work of [^()]*\)|, after reaching [\w, -]*$/,
-    "",
-  );
-}
+/** Leaves out the work that a message belongs to, and the nodes that an operation reached. */
+const abbreviated = (text: string): string =>
+  text.replace(/ \((?:background work of|for the) [^()]*\)|, after reaching [\w, -]*$/, "");
 
 /**
  * Describes the story. To fit one screen, it abbreviates the steps that have a source line. It then drops
  * ranked steps, but no outcome and no required step.
  */
 export function fittedStory(
-  { story, plan, incarnations }: FailureSteps,
+  failure: FailureSteps,
   describe: DescribeEvent,
   page: Page,
 ): DescribedStory & { readonly opening: string[] } {
   for (let countMax = DECISIVE_STEPS_MAX; ; countMax--) {
-    const described = describeStory(story, plan, describe, incarnations, countMax);
+    const described = describeStory(failure, describe, countMax);
     for (const isShort of [false, true]) {
       const labelled = described.decisive.map((step) => {
         const { label, text, place } = step;
@@ -180,7 +173,9 @@ function storyLines(failure: FailureSteps, describe: DescribeEvent, page: Page):
     const text = more.filter(Boolean).join(", and ");
     return text === "" ? opening : [...opening, style.faint(`--full shows ${text}`)];
   }
-  const code = hasSource ? stepCodeLines(steps.filter(isDecisive), page) : [];
+  const code = hasSource
+    ? stepCodeLines(steps.filter(isDecisive), page).map((line) => withValueNames(line, failure.valueNames))
+    : [];
   if (folded === 0) return [...opening, ...code];
   return [
     ...opening,
@@ -261,7 +256,9 @@ function oddsLine({ fromUs, failures, runs }: FailureOdds, all: readonly Failure
 }
 
 /** Lists the necessary parts. Those that do not fit are counted by kind, so the list is never empty. */
-function partLines({ parts, plan, skipped }: FailureExplanation, lineCountMax: number, page: Page): string[] {
+function partLines(explanation: FailureExplanation, lineCountMax: number, page: Page): string[] {
+  const { skipped } = explanation;
+  const parts = listedParts(explanation);
   const necessary = parts.filter(({ isNecessary }) => isNecessary);
   const otherCount = parts.length - necessary.length;
   const untriedCount = skipped?.partCount ?? 0;
@@ -279,7 +276,9 @@ function partLines({ parts, plan, skipped }: FailureExplanation, lineCountMax: n
   if (untriedCount > 0 && necessary.length === 0 && otherCount > 0)
     closing.unshift(`It still fails without any one of the ${counted(otherCount, "part")} tried.`);
   for (let shownCount = Math.min(necessary.length, PARTS_SHOWN_MAX); ; shownCount--) {
-    const texts = necessary.slice(0, shownCount).map((part) => visible(partText(part, plan, page.isBrief)));
+    const texts = necessary
+      .slice(0, shownCount)
+      .map((part) => visible(partText(part, explanation, page.isBrief)));
     const hidden = countEach(necessary.slice(shownCount).map(({ part }) => part));
     const kinds = [...hidden].map(([part, total]) => counted(total, part));
     if (kinds.length > 0)

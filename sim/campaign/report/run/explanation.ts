@@ -2,7 +2,7 @@ import type { DescribeEvent, System } from "../../../engine/contract/system.ts";
 import type { FailureExplanation, FailureSteps } from "../../explain/explain.ts";
 import type { DecisiveStep, ReplicaTable } from "../page/payload.ts";
 import type { PageSuspect } from "../page/source-payload.ts";
-import { partText } from "./part-text.ts";
+import { listedParts, partText } from "./part-text.ts";
 import { describeDecision } from "./render-jump.ts";
 import { describeStory } from "./render-story.ts";
 import { explainedReplicas } from "./replica-table.ts";
@@ -45,7 +45,8 @@ export interface Explanation {
     readonly operations: readonly number[];
     readonly changes: readonly number[];
     /**
-     * Descriptions of the rare code paths ("detours") and the fixed random choices that the failure needs.
+     * Descriptions of the actions, the rare code paths ("detours") and the fixed random choices that the
+     * failure needs.
      */
     readonly others: readonly string[];
   };
@@ -65,8 +66,8 @@ export function explanationOfSteps(
   failure: Omit<FailureSteps, "fingerprint" | "jumpEvent">,
   describe: DescribeEvent,
 ): Explanation {
-  const { plan, violation, story, incarnations } = failure;
-  const { steps, decisive, leftOut } = describeStory(story, plan, describe, incarnations);
+  const { violation } = failure;
+  const { steps, decisive, leftOut } = describeStory(failure, describe);
   return {
     invariant: violation.invariant,
     key: violation.key,
@@ -84,7 +85,8 @@ export function explanationOfSteps(
 
 /** @param describe formats the tested system's own messages and journal entries */
 export function explanationOf(explained: FailureExplanation, describe: DescribeEvent): Explanation {
-  const { plan, noReturn, jumpEvent, parts, suspects } = explained;
+  const { noReturn, jumpEvent, suspects } = explained;
+  const parts = listedParts(explained);
   const placesOf = (part: FailureExplanation["parts"][number]["part"]): number[] =>
     parts.flatMap((each) => (each.part === part && each.isNecessary ? [each.index] : []));
   return {
@@ -110,8 +112,8 @@ export function explanationOf(explained: FailureExplanation, describe: DescribeE
       operations: placesOf("operation"),
       changes: placesOf("change"),
       others: parts
-        .filter(({ part, isNecessary }) => isNecessary && (part === "detour" || part === "choice"))
-        .map((part) => partText(part, plan)),
+        .filter(({ part, isNecessary }) => isNecessary && ["action", "detour", "choice"].includes(part))
+        .map((part) => partText(part, explained)),
     },
     otherParts: parts.filter(({ isNecessary }) => !isNecessary).length,
     ...(explained.skipped && { untriedParts: explained.skipped.partCount }),

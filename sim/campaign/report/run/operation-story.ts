@@ -2,6 +2,8 @@
 import type { Operation } from "../../../engine/contract/history.ts";
 import type { Violation } from "../../../engine/contract/invariant.ts";
 import { instant } from "../../../engine/text/time-text.ts";
+import { visibleAtMost } from "../text/visible.ts";
+import { KEY_LENGTH_MAX, operationName, quotedValue } from "./operation-text.ts";
 
 type StaleRead = readonly [old: Operation, newer: Operation, read: Operation];
 
@@ -23,14 +25,13 @@ export function staleReadIn({ invariant, operations }: Violation): StaleRead | n
   return null;
 }
 
-/** @param quoted formats a key or a value */
-export function staleReadStory([old, newer, read]: StaleRead, quoted: (text: string) => string): string[] {
+export function staleReadStory([old, newer, read]: StaleRead): string[] {
   const at = ({ returnUs, machine }: Operation): string => `At ${instant(returnUs)} ms, node ${machine}`;
-  const [key, value] = [quoted(read.key), quoted(read.value ?? "")];
   const response = read.returnUs === newer.returnUs ? "then responds to a" : "responds to a later";
+  const key = visibleAtMost(read.key, KEY_LENGTH_MAX);
   return [
-    `${at(old)} acknowledges set ${key} = "${value}".`,
-    `${at(newer)} acknowledges set ${key} = "${quoted(newer.value ?? "")}".`,
-    `${at(read)} ${response} get ${key} with "${value}", the overwritten value.`,
+    `${at(old)} acknowledges ${operationName(old)}.`,
+    `${at(newer)} acknowledges ${operationName(newer)}.`,
+    `${at(read)} ${response} read of ${key} with ${quotedValue(read.value ?? "")}, the overwritten value.`,
   ];
 }

@@ -1,17 +1,35 @@
 import { changeOf, nameOf } from "../../../engine/contract/members.ts";
-import type { Plan } from "../../../engine/contract/plan.ts";
-import type { PlanPart } from "../../explain/necessary-parts.ts";
+import { type PlanPart, plannedActions } from "../../explain/necessary-parts.ts";
 import { plannedText } from "./certificate.ts";
 import { choiceText } from "./choice-text.ts";
-import { faultText } from "./plan-summary.ts";
+import { actionText, faultText } from "./plan-summary.ts";
 import { showsKeys } from "./without-keys.ts";
+import type { FailureExplanation } from "../../explain/explain.ts";
+import { withValueNames } from "../../explain/value-names.ts";
+import { holdsActions } from "../../../engine/world/faults/term.ts";
+import { callSentence, isOnKey, type Request } from "./operation-text.ts";
+
+/**
+ * The parts that a report lists. A sequence is not among them, because each of its actions is a part.
+ */
+export function listedParts({ parts, plan }: Pick<FailureExplanation, "parts" | "plan">): PlanPart[] {
+  return parts.filter(({ part, index }) => part !== "fault" || !holdsActions(plan.faults[index]));
+}
 
 /** Describes a part of a plan in one line. Returns "" if the plan has no such part. */
-export function partText({ part, index, effect }: PlanPart, plan: Plan, isBrief = false): string {
+export function partText(
+  { part, index, effect }: PlanPart,
+  { plan, story, valueNames }: Pick<FailureExplanation, "plan" | "story" | "valueNames">,
+  isBrief = false,
+): string {
   switch (part) {
     case "fault": {
       const fault = plan.faults[index];
       return fault === undefined ? "" : `fault: ${faultText(fault)}`;
+    }
+    case "action": {
+      const planned = plannedActions(plan)[index];
+      return planned === undefined ? "" : actionText(planned, story);
     }
     case "change": {
       const change = plan.changes?.[index];
@@ -26,7 +44,13 @@ export function partText({ part, index, effect }: PlanPart, plan: Plan, isBrief 
     case "operation": {
       const operation = plan.operations[index];
       if (operation === undefined) return "";
-      const text = plannedText(showsKeys(plan) ? operation : { ...operation, key: "" });
+      const call = story.find(({ kind, activity }) => kind === "client.call" && activity === operation.id);
+      if (call !== undefined && isOnKey(call.data as Request))
+        return withValueNames(callSentence(call.data as Request, call.machine), valueNames);
+      const text = withValueNames(
+        plannedText(showsKeys(plan) ? operation : { ...operation, key: "" }),
+        valueNames,
+      );
       if (!isBrief) return `${operation.id}: ${text}`;
       // The seed of a generated request means nothing to the reader.
       const plain = text.replace(/,"seed":\d+| \{"seed":\d+\}/, "");

@@ -18,8 +18,12 @@ import {
   RESULT,
   UNUSUAL,
 } from "../../../engine/world/faults/aimed.ts";
-import { actionText } from "../../../engine/world/faults/sequence.ts";
-import { isTerm, sendsOperations, type TermFault } from "../../../engine/world/faults/term.ts";
+import type { TraceEvent } from "../../../engine/kernel/trace-sink.ts";
+import { performedAction } from "../../../engine/trace/sequence-actions.ts";
+import { actionSentence } from "../../../engine/world/faults/action-sentence.ts";
+import { plannedActions } from "../../explain/necessary-parts.ts";
+import { instant } from "../../../engine/text/time-text.ts";
+import { holdsActions, isTerm, sendsOperations, type TermFault } from "../../../engine/world/faults/term.ts";
 import { withLeader } from "../../../engine/world/faults/leader-faults.ts";
 import { type Awaited, stepOf } from "../../../engine/world/faults/when.ts";
 import { bytesText } from "../../../engine/world/quantities/byte-quantity.ts";
@@ -37,7 +41,12 @@ const MACHINES_SHOWN_MAX = 9;
  */
 const BRIEF_FACTS: ReadonlySet<string> = new Set(["cluster", "clocks", "drawn"]);
 
-type PlanAndProgress = Pick<RunRecord, "plan" | "progress">;
+/** What a run of a plan adds to its summary. */
+export interface PlanRun extends Pick<RunRecord, "plan" | "progress"> {
+  readonly events?: readonly TraceEvent[];
+  /** True if the run is the same with another replication factor. */
+  readonly ignoresReplication?: boolean;
+}
 type Facts = readonly (readonly [name: string, phrases: readonly string[]])[];
 
 /**
@@ -45,17 +54,17 @@ type Facts = readonly (readonly [name: string, phrases: readonly string[]])[];
  *
  * @param ran a run of the plan, which shows when the phases actually ended and which fault stayed active
  */
-export function renderPlan(plan: Plan, page: Page, ran?: PlanAndProgress): string[] {
+export function renderPlan(plan: Plan, page: Page, ran?: PlanRun): string[] {
   const { clients, network, protocol = DIRECT_CALLS } = plan;
   const choiceCount = Object.keys(plan.choices ?? {}).length;
   const facts: Facts = [
-    ...(runsPrograms(plan) ? programFacts(plan) : clusterFacts(plan)),
+    ...(runsPrograms(plan) ? programFacts(plan) : clusterFacts(plan, ran)),
     ["network", networkText(network).split(" ")],
     [
       "clients",
       [
         plan.operations.length === 0 && plan.faults.some(sendsOperations)
-          ? "the term sends its own operations;"
+          ? "the operations are part of the faults below;"
           : `${counted(clients.length, "client")} with ${plan.traffic === undefined ? "" : "about "}${counted(planOperationCount(plan), "operation")} in total;`,
         ...(plan.sampling === undefined
           ? []
@@ -96,14 +105,17 @@ export function renderPlan(plan: Plan, page: Page, ran?: PlanAndProgress): strin
     ["checked", plan.invariants.join(", ").split(" ")],
     ...(choiceCount > 0 ? [["choices", [`${count(choiceCount)} set in the plan`]] as const] : []),
   ];
+  const faults = faultLines((ran?.plan ?? plan).faults, ran?.progress?.kept);
+  const actions = actionLines(plan, ran?.events);
   const shown = page.isBrief === true ? facts.filter(([name]) => BRIEF_FACTS.has(name)) : facts;
   return [
     page.style.strong(visible(runName(plan))),
     ...shown.flatMap(([name, words]) => factLines(name, wrapPhrases(words, page.width - FACT_WIDTH), page)),
     // Trials inject their own faults, so their plans have none to list.
-    ...(plan.trials === undefined
-      ? factLines("faults", faultLines((ran?.plan ?? plan).faults, ran?.progress?.kept), page)
-      : []),
+    ...(plan.trials !== undefined || (faults.length === 0 && actions.length > 0)
+      ? []
+      : factLines("faults", faults, page)),
+    ...(actions.length === 0 ? [] : factLines("actions", actions, page)),
     ...(plan.changes === undefined ? [] : factLines("changes", changesText(plan.changes), page)),
   ];
 }
@@ -120,7 +132,7 @@ function deadlinePhrases({ operations, deadlineMs }: Plan): string[] {
   ];
 }
 
-function phasesText({ phases, progress }: Plan, ran: PlanAndProgress | undefined): string[] {
+function phasesText({ phases, progress }: Plan, ran: PlanRun | undefined): string[] {
   const faults = `faults until ${exactSpan(phases.healMs)},`;
   if (progress !== undefined && ran === undefined) {
     const { keepMs, limitMs } = progress;
@@ -144,7 +156,7 @@ function phasesText({ phases, progress }: Plan, ran: PlanAndProgress | undefined
   ];
 }
 
-function clusterFacts(plan: Plan): Facts {
+function clusterFacts(plan: Plan, ran: PlanRun | undefined): Facts {
   const { cluster } = plan;
   const { spares = [] } = cluster;
   return [
@@ -154,8 +166,8 @@ function clusterFacts(plan: Plan): Facts {
         `${names(membersAtFirst(plan))};`,
         ...zonesText(cluster),
         ...(cluster.transport === "connections" ? ["over connections;"] : []),
-        `replication factor ${count(cluster.replication)}`,
-      ],
+        ...(ran?.ignoresReplication === true ? [] : [`replication factor ${count(cluster.replication)}`]),
+      ].map((phrase, at, { length }) => (at === length - 1 ? phrase.replace(/;$/, "") : phrase)),
     ],
     ...(spares.length > 0 ? [["spares", [names(spares)]] as const] : []),
     ...(cluster.durability === "journal" ? [["disks", diskText(plan).split(" ")] as const] : []),
@@ -210,7 +222,7 @@ function factLines(name: string, lines: readonly string[], { style }: Page): str
 
 /** Formats one line per fault, in order of start time. */
 function faultLines(faults: readonly Fault[], kept?: Fault | null): string[] {
-  const inOrder = [...faults].sort((a, b) => a.startMs - b.startMs);
+  const inOrder = faults.filter((fault) => !holdsActions(fault)).sort((a, b) => a.startMs - b.startMs);
   const times = intervals(
     inOrder.map(({ startMs, endMs }) => ({ fromUs: startMs * 1000, toUs: endMs * 1000 })),
   );
@@ -218,6 +230,27 @@ function faultLines(faults: readonly Fault[], kept?: Fault | null): string[] {
     (fault, index) =>
       `${times[index]} ms  ${faultText(fault)}${fault === kept ? "; the other nodes must keep serving" : ""}`,
   );
+}
+
+/** Formats one line per action of the plan's sequences. With a run's events, these are the performed ones. */
+function actionLines(plan: Plan, events: readonly TraceEvent[] = []): string[] {
+  const performed = events.filter((event) => performedAction(event) !== null);
+  if (performed.length === 0) return plannedActions(plan).map((planned) => actionText(planned, []));
+  const width = instant(performed.at(-1)?.timeUs ?? 0).length;
+  return performed.map(
+    (event) => `${instant(event.timeUs).padStart(width)} ms  ${performedAction(event)?.text}`,
+  );
+}
+
+/** Describes an action with the nodes that it affected, or with their roles if `events` does not have it. */
+export function actionText(
+  { term, action, index }: ReturnType<typeof plannedActions>[number],
+  events: readonly Pick<TraceEvent, "kind" | "data">[],
+): string {
+  const performed = events
+    .map(performedAction)
+    .find((each) => each?.term === term.id && each.action === index);
+  return performed?.text ?? actionSentence(action, term.key);
 }
 
 /** Formats one line per membership change, in order, as in "at 2 s: add s1, remove n2". */
@@ -258,10 +291,9 @@ export function faultText(fault: { readonly kind: string }, hasDisks = true): st
     return `${faultText(withLeader(fault as Fault, "leader"), hasDisks)} (the leader of ${visible(leader.key)})`;
   const { kind, startMs: _start, endMs: _end, when, ...rest } = fault as Fault & Record<string, unknown>;
   const condition = when === undefined ? "" : `${whenText(when)}, for ${exactSpan(when.lastsMs)}`;
-  if (isTerm(fault))
-    return visible(
-      `term ${fault.id}: ${fault.story ?? fault.actions?.map(actionText).join("; ") ?? termText(fault)}`,
-    );
+  if (isTerm(fault) && fault.actions !== undefined)
+    return `a sequence of ${counted(fault.actions.length, "action")}`;
+  if (isTerm(fault)) return visible(`term ${fault.id}: ${fault.story ?? termText(fault)}`);
   if (kind === "aimed") return visible(aimedText(fault as AimedFault));
   if (kind === "partition") {
     return visible(partitionText(fault as Extract<Fault, { kind: "partition" }>) + condition);

@@ -3,6 +3,7 @@ import type { Page } from "../text/page.ts";
 import { count, counted } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
 import { paragraph, wrap } from "../text/wrap.ts";
+import { inWords } from "./operation-text.ts";
 
 export interface RegressionRow {
   readonly name: string;
@@ -37,7 +38,7 @@ export function renderRegressions(rows: readonly RegressionRow[], total: number,
     wrong.length === 0 ? style.good(summary) : style.bad(summary),
     ...wrong.flatMap(({ name, command, result }) => [
       ...wrap(visible(`${name} ${result.summary}`), width).map(style.bad),
-      ...paragraph(result.violation?.summary ?? "", page),
+      ...paragraph(result.violation ? inWords(result.violation).summary : "", page),
       `  ${style.command(command)}`,
     ]),
     ...gapRemarks(rows).flatMap((text) => wrap(visible(text), width).map(style.notable)),

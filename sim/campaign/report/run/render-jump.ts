@@ -1,14 +1,12 @@
 import type { Call } from "../../../engine/contract/call.ts";
 import type { FailureExplanation } from "../../explain/explain.ts";
-import type { Plan } from "../../../engine/contract/plan.ts";
 import type { DescribeEvent } from "../../../engine/contract/system.ts";
 import type { FailureOdds, Jump } from "../../explain/no-return.ts";
 import type { StoryStep } from "../../explain/causal-past.ts";
 import type { ChoiceEffect } from "../../explain/choice-effect.ts";
 import { choiceText, whatIsChosen } from "./choice-text.ts";
-import { describeStep } from "./render-story.ts";
+import { describeStep, type StoryOfFailure } from "./render-story.ts";
 import { instant } from "../../../engine/text/time-text.ts";
-import { shortIncarnations } from "../page/short-incarnations.ts";
 import { percent } from "../text/units.ts";
 
 /** List at most this many choices, because a longer list would not help the reader. */
@@ -18,12 +16,13 @@ const CHOICES_SHOWN_MAX = 3;
 export function describeDecision(
   explained: Pick<
     FailureExplanation,
-    "noReturn" | "jumpEvent" | "jumpEffect" | "plan" | "callStory" | "incarnations" | "skipped"
-  >,
+    "noReturn" | "jumpEvent" | "jumpEffect" | "plan" | "callStory" | "incarnations" | "valueNames" | "skipped"
+  > &
+    Partial<Pick<FailureExplanation, "story">>,
   describe: DescribeEvent,
   isBrief = false,
 ): string {
-  const { noReturn, jumpEvent, plan, callStory } = explained;
+  const { noReturn, jumpEvent, callStory } = explained;
   const { odds, jump } = noReturn;
   const rate = `${odds[0]?.failures} of ${odds[0]?.runs} reruns with other random timing fail too.`;
   if (explained.skipped?.isTimingSkipped === true)
@@ -31,7 +30,7 @@ export function describeDecision(
   if (jump !== null) {
     const where =
       callStory === undefined
-        ? shortIncarnations(atEvent(isBrief ? null : jumpEvent, plan, describe), explained.incarnations)
+        ? atEvent(isBrief ? null : jumpEvent, { story: [], ...explained }, describe)
         : atCall(jump, callStory.calls);
     return jumpText(jump, where, isBrief, explained.jumpEffect);
   }
@@ -43,9 +42,9 @@ export function describeDecision(
     : `Timing makes little difference: ${rate}`;
 }
 
-function atEvent(event: StoryStep | null, plan: Plan, describe: DescribeEvent): string {
+function atEvent(event: StoryStep | null, failure: StoryOfFailure, describe: DescribeEvent): string {
   if (event === null) return "";
-  const step = describeStep(event, plan, describe);
+  const step = describeStep(event, failure, describe);
   return `, #${event.event}${step === null ? "" : `: ${step}`}`;
 }
 

@@ -5,13 +5,19 @@ import { groupBy } from "../../../engine/kernel/collections.ts";
 import { isDataLoss } from "../../../engine/trace/data-loss.ts";
 import type { StoryStep } from "../../explain/causal-past.ts";
 import { requestText } from "./certificate.ts";
-import { eventText } from "./event-text.ts";
-import { type IncarnationNames, shortIncarnations } from "../page/short-incarnations.ts";
+import { eventText, responseText } from "./event-text.ts";
+import { shortIncarnations } from "../page/short-incarnations.ts";
 import { messageKind } from "../page/message-kind.ts";
 import { instant } from "../../../engine/text/time-text.ts";
 import type { DecisiveStep } from "../page/payload.ts";
 import { shortPlace } from "./source-text.ts";
 import { DECISIVE_STEPS_MAX } from "../page/opening-steps.ts";
+import type { Violation } from "../../../engine/contract/invariant.ts";
+import { callOfAction, isWholeSequence, performedAction } from "../../../engine/trace/sequence-actions.ts";
+import type { FailureSteps } from "../../explain/explain.ts";
+import { valueNames as namesOfValues, withValueNames } from "../../explain/value-names.ts";
+import { callSentence, isOnKey, operationName, type Request } from "./operation-text.ts";
+import { withUsedFields, wordsOf } from "./used-fields.ts";
 
 /** The usual limit on an explanation's length, because longer ones go unread. */
 const STEPS_MAX = 25;
@@ -31,27 +37,81 @@ export interface DescribedStory {
   readonly leftOut: number;
 }
 
+/** The parts of an explanation from which its steps are worded. */
+export type StoryOfFailure = Pick<FailureSteps, "story" | "plan" | "incarnations" | "valueNames"> & {
+  readonly violation?: Violation;
+  /** The facts that the report shows beside the steps. A message keeps the fields that they name. */
+  readonly factTexts?: readonly string[];
+};
+
 /** Describes the steps that led to a failure, dropping the least important ones if there are too many. */
 export function describeStory(
-  story: readonly StoryStep[],
-  plan: Plan,
+  failure: StoryOfFailure,
   describe: DescribeEvent,
-  incarnations?: IncarnationNames,
   decisiveMax = DECISIVE_STEPS_MAX,
 ): DescribedStory {
-  const requests = requestsOf(plan, story);
+  const { plan, incarnations, valueNames } = failure;
+  const story = withActionsOnce(failure.story);
+  const requests = requestsOf(story);
+  const textOf = (step: StoryStep): string | null => {
+    const text = withChangesText(step, plan, requests, describe);
+    return text && withValueNames(shortIncarnations(text, incarnations), valueNames);
+  };
   const described = withoutRepeats(
     story.flatMap((step) => {
-      const text = withChangesText(step, plan, requests, describe);
-      return text === null ? [] : [{ step, text: shortIncarnations(text, incarnations) }];
+      const text = textOf(step);
+      return text === null ? [] : [{ step, text }];
     }),
   );
   const steps = described.length <= STEPS_MAX ? described : mostImportant(described);
+  const shortened = ({ step, text }: DescribedStep): DescribedStep => {
+    if (dataOf(step)["message"] === undefined) return { step, text };
+    const short = textOf(withShortMessage(step, failure)) ?? text;
+    return { step, text: text.replace(textOf(step) ?? text, () => short) };
+  };
   return {
     steps,
-    decisive: decisiveSteps(steps, story, decisiveMax),
+    decisive: decisiveSteps(steps.map(shortened), story, decisiveMax),
     leftOut: described.length - steps.length,
   };
+}
+
+/** Keeps the fields that hold a value of the counterexample, or that the step's line or changes name. */
+function withShortMessage(step: StoryStep, { violation, factTexts = [] }: StoryOfFailure): StoryStep {
+  const { source, changes = [] } = step;
+  const variables = changes.flatMap((change) => change.variables.map((each) => each.split("=")[0] ?? ""));
+  const names = violation && namesOfValues(violation);
+  const values = violation?.operations.flatMap(({ value }) =>
+    value === null ? [] : [value, JSON.stringify(value)],
+  );
+  const message = withUsedFields(dataOf(step)["message"], {
+    words: wordsOf([source?.text ?? "", ...variables, ...factTexts]),
+    hasValue: (text) => values?.includes(text) === true || withValueNames(text, names) !== text,
+  });
+  return { ...step, data: { ...dataOf(step), message } };
+}
+
+/**
+ * Leaves one step for each action of a sequence: the call, if the action is one operation, and otherwise the
+ * action in place of the faults that it starts and ends.
+ */
+function withActionsOnce(story: readonly StoryStep[]): StoryStep[] {
+  const kept: StoryStep[] = [];
+  let actionAt = -1;
+  for (const step of story) {
+    if (isWholeSequence(step)) continue;
+    const action = kept[actionAt];
+    if (performedAction(step) !== null) {
+      actionAt = callOfAction(step, story) === undefined ? kept.push(step) - 1 : -1;
+    } else if (
+      action?.timeUs === step.timeUs &&
+      action.activity === step.activity &&
+      /^fault\.(start|stop)$/.test(step.kind)
+    ) {
+      if (step.priority !== undefined) kept[actionAt] = { ...action, priority: step.priority };
+    } else kept.push(step);
+  }
+  return kept;
 }
 
 /**
@@ -88,7 +148,8 @@ function decisiveSteps(
       const call = described.find(
         (each) => each.step.kind === "client.call" && each.step.activity === activity,
       )?.step;
-      const lacksRequest = kind === "client.return" && call !== undefined && !kept.has(call);
+      const lacksRequest =
+        kind === "client.return" && call !== undefined && !kept.has(call) && !isOnKey(call.data as Request);
       const stop = stopOf(step, story);
       const until = stop === undefined || kept.has(stop) ? "" : `; it ends at ${instant(stop.timeUs)} ms`;
       return {
@@ -141,27 +202,48 @@ function withChangesText(
     kind === "state.change"
       ? null
       : kind === "net.send" && (isAfterTimer || result !== "")
-        ? describeStep(step, plan, describe)
+        ? sendText(step, requests, describe)
         : stepText(step, requests, describe);
   if (action === null)
-    return result === "" ? null : `${machine} runs a timer or deferred work (${activityText(step)})${result}`;
+    return result === ""
+      ? null
+      : `${machine} runs a timer or deferred work${activityText(step, requests)}${result}`;
   // With CPU costs, a delay may just mean that the node was busy, so do not attribute it to a timer.
   return `${isAfterTimer && plan.cpu === undefined ? "on a timer, " : ""}${action}${result}`;
 }
 
-/** Replaces the label of a background task, which ends in a meaningless hash, with a readable name. */
-function activityText({ activity }: StoryStep): string {
-  return activity.replace(/^(.+?)(?:\/boot)?~\d+\.[\da-f]+$/, "background work of $1");
+/**
+ * Names the work that a step belongs to, in parentheses. Returns "" for a fault, and for an operation on a
+ * key that the story does not show.
+ */
+function activityText({ activity, data }: StoryStep, requests: Requests): string {
+  const request = requests.get(activity);
+  const { record } = (data as { message?: { record?: { value?: unknown } | null } } | null)?.message ?? {};
+  // A message with the written value names its write already.
+  if (typeof request?.value === "string" && record?.value === JSON.stringify(request.value)) return "";
+  if (request !== undefined) return isOnKey(request) ? ` (for ${operationName(request)})` : ` (${activity})`;
+  if (/^fault\/|#\d[\d.~]*$/.test(activity)) return "";
+  // The label of a background task ends in a meaningless hash.
+  return ` (${activity.replace(/^(.+?)(?:\/boot)?~\d+\.[\da-f]+$/, "background work of $1")})`;
 }
 
 /** Describes one step. Returns null if the step adds nothing to the explanation. */
-export function describeStep(step: StoryStep, plan: Plan, describe: DescribeEvent): string | null {
-  if (step.kind !== "net.send") return stepText(step, requestsOf(plan, [step]), describe);
+export function describeStep(
+  step: StoryStep,
+  failure: StoryOfFailure,
+  describe: DescribeEvent,
+): string | null {
+  const requests = requestsOf([...failure.story, step]);
+  const text = (step.kind === "net.send" ? sendText : stepText)(step, requests, describe);
+  return text && withValueNames(shortIncarnations(text, failure.incarnations), failure.valueNames);
+}
+
+function sendText(step: StoryStep, requests: Requests, describe: DescribeEvent): string | null {
   const { to, message } = dataOf(step);
   const words = describe({ kind: "message", data: message });
   return words === null
     ? null
-    : `${step.machine ?? ""} sends to ${String(to)} ${words} (${activityText(step)})`;
+    : `${step.machine ?? ""} sends to ${String(to)} ${words}${activityText(step, requests)}`;
 }
 
 /**
@@ -173,7 +255,9 @@ const ARRIVALS_SHOWN_MAX = 2;
 /** Collapses a message that is repeatedly lost or repeatedly delivered into a single step. */
 function withoutRepeats(described: readonly DescribedStep[]): DescribedStep[] {
   const nameOf = ({ step, text }: DescribedStep): string =>
-    step.kind === "net.deliver" ? text + JSON.stringify(dataOf(step)["message"]) : text;
+    text +
+    (step.activity.includes("#") ? step.activity : "") +
+    (step.kind === "net.deliver" ? JSON.stringify(dataOf(step)["message"]) : "");
   const isMessage = ({ kind, role, priority, isRequired }: StoryStep): boolean =>
     isRequired !== true &&
     (priority === undefined || kind === "net.drop") &&
@@ -230,6 +314,7 @@ function rankOf(step: StoryStep): number {
   if (isHarmless && changes === undefined && isAfterTimer !== true) return ROUTINE + 1;
   if (role === "decisive") return 1;
   if (kind.startsWith("client.")) return 0;
+  if (performedAction(step) !== null) return 2;
   if (/^(fault|machine|operator|process)\.|^disk\.(?!append|sync|replace)/.test(kind)) return 2;
   if (role === "input") return 3;
   if (changes !== undefined) return changes.some(({ copy }) => copy !== undefined) ? 3 : 4;
@@ -237,21 +322,19 @@ function rankOf(step: StoryStep): number {
   return role === "cause" ? 5 : ROUTINE;
 }
 
-type Requests = ReadonlyMap<string, string>;
+type Requests = ReadonlyMap<string, Request>;
 
-/** Maps each operation's id to its kind, including the final reads, which are not in the plan. */
-function requestsOf({ operations }: Plan, story: readonly StoryStep[]): Requests {
-  const requests = new Map(operations.map(({ id, f }) => [id, f]));
-  for (const step of story) {
-    if (step.kind === "client.call") requests.set(step.activity, String(dataOf(step)["kind"]));
-  }
-  return requests;
+/** Maps the ids of the story's operations to their requests. */
+function requestsOf(story: readonly StoryStep[]): Requests {
+  const calls = story.filter(({ kind }) => kind === "client.call");
+  return new Map(calls.map(({ activity, data }) => [activity, data as Request]));
 }
 
 /** Describes a step. Returns null for a send, or for a step that the system does not describe. */
 function stepText(step: StoryStep, requests: Requests, describe: DescribeEvent): string | null {
   const { kind, machine } = step;
-  const activity = activityText(step);
+  const activity = activityText(step, requests);
+  const request = requests.get(step.activity);
   const data = dataOf(step);
   const who = machine === null ? "" : `${machine} `;
   const from = String(data["from"]);
@@ -261,25 +344,30 @@ function stepText(step: StoryStep, requests: Requests, describe: DescribeEvent):
   };
   switch (kind) {
     case "client.call":
-      return `client ${String(data["client"])} asks ${machine ?? "nobody, since all are down"}: ${requestText(data as never)} (${activity})`;
+      if (isOnKey(step.data as Request))
+        return (
+          callSentence(step.data as Request, machine) + (machine === null ? ", but all nodes are down" : "")
+        );
+      return `client ${String(data["client"])} asks ${machine ?? "nobody, since all are down"}: ${requestText(data as never)}${activity}`;
     case "client.return":
-      return `operation ${answerText(step, requests)}${reachedText(step)}`;
+      if (request !== undefined && isOnKey(request))
+        return who + responseText(request, data) + reachedText(step);
+      return `operation ${answerText(step)}${reachedText(step)}`;
     case "net.send":
       return null;
     case "net.deliver":
-      return ofMessage((words) => `${who}receives from ${from} ${words} (${activity})`);
+      return ofMessage((words) => `${who}receives from ${from} ${words}${activity}`);
     case "net.drop":
       return ofMessage(
-        (words) =>
-          `LOST on the way from ${from} to ${who}(${String(data["reason"])}): ${words} (${activity})`,
+        (words) => `LOST on the way from ${from} to ${who}(${String(data["reason"])}): ${words}${activity}`,
       );
     case "net.hold":
-      return ofMessage((words) => `HELD UP on the way from ${from} to ${who}(${activity}): ${words}`);
+      return ofMessage((words) => `HELD UP on the way from ${from} to ${machine}${activity}: ${words}`);
     case "net.corrupt":
-      return `DAMAGED on the way from ${from} to ${who}(${activity}): ${bitsText(data["bits"])}`;
+      return `DAMAGED on the way from ${from} to ${machine}${activity}: ${bitsText(data["bits"])}`;
     case "journal": {
       const words = describe({ kind: "journal", data });
-      return words === null ? null : `${who}${words} (${activity})`;
+      return words === null ? null : `${who}${words}${activity}`;
     }
     default:
       return `${who}${eventText(step, undefined)}`;
@@ -293,8 +381,8 @@ function dataOf({ data }: StoryStep): Readonly<Record<string, unknown>> {
 /**
  * Describes a response, as in "c2#7 is answered by n2: ok". A timeout is described as the client giving up.
  */
-function answerText(step: StoryStep, requests: Requests): string {
-  const text = eventText(step, requests.get(step.activity));
+function answerText(step: StoryStep): string {
+  const text = eventText(step, undefined);
   const [by, on] = step.machine === null ? ["", ""] : [` by ${step.machine}`, ` on ${step.machine}`];
   return text.replace(" gets a response:", ` is answered${by}:`).replace(" gives up:", `${on} gives up:`);
 }

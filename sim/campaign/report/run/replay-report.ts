@@ -23,6 +23,8 @@ import { amountTexts, count, counted, exactSpan } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
 import { indented, wrap, wrapList } from "../text/wrap.ts";
 import { isRemark } from "../../../engine/kernel/trace-sink.ts";
+import { performedAction } from "../../../engine/trace/sequence-actions.ts";
+import { type ValueNames, valueNames } from "../../explain/value-names.ts";
 
 export type LogKind = "violation" | "all" | "none";
 
@@ -56,7 +58,8 @@ export function renderReplay(
   const events = showsKeys(plan) ? replay.events : replay.events.map(withoutKey);
   const ranked = failuresFirst(violations, whyExpected);
   const shown = ranked.slice(0, isBrief ? 1 : VIOLATIONS_SHOWN_MAX);
-  const [title = "", ...facts] = renderPlan(plan, page, outcome.record);
+  const [title = "", ...facts] = renderPlan(plan, page, { ...outcome.record, events });
+  const values = shown[0] === undefined ? {} : valueNames(shown[0], outcome.record.history);
   const untested = untestedIn(outcome.record) ?? missingEvidence(outcome.evidence)[0] ?? null;
   const isSame = plainDigest === null || plainDigest === digest;
   const total =
@@ -69,6 +72,7 @@ export function renderReplay(
       shownViolation(violation, plan, isBrief && replay.calls.length > 0),
       whyExpected(violation),
       page,
+      values,
     ),
     ...renderStoryOf(replay, violation, page),
   ]);
@@ -87,7 +91,7 @@ export function renderReplay(
     section([...(isBrief ? [] : [""]), ...namedLines([["trace hash", traceHash], ...details], page)]),
     section([...handSetLines(outcome.choices, page), ...waitedLines(replay, page)]),
     section(log === "all" ? [] : remarkLines(events, page)),
-    section(logLines({ ...replay, events }, logged, plan.cluster.machines, log, page)),
+    section(logLines({ ...replay, events }, logged, values, log, page)),
   ];
   return screenLines(sections, SCREEN.lineCount - CLOSING_LINES, page);
 }
@@ -106,7 +110,7 @@ export function replayVerdict({ violations, record }: Replay["outcome"], failure
 
 /** Points to the policy's output, which does not reach the terminal by itself. */
 function remarkLines(events: Replay["events"], { style }: Page): string[] {
-  const { length } = events.filter(isRemark);
+  const { length } = events.filter((event) => isRemark(event) && performedAction(event) === null);
   return length === 0
     ? []
     : [style.faint(`The code under test logged ${counted(length, "line")}: see --log all.`)];
@@ -177,25 +181,26 @@ export function renderUnfinished(error: unknown, page: Page): string[] {
 }
 
 function logLines(
-  { events, states }: Replay,
+  { events, states, outcome }: Replay,
   violation: Violation | undefined,
-  machines: readonly string[],
+  values: ValueNames,
   log: LogKind,
   page: Page,
 ): string[] {
   const { style } = page;
+  const { machines } = outcome.plan.cluster;
+  const incarnations = incarnationNames(events);
   if (log === "all") {
     const title = style.strong(`Event log, all ${counted(events.length, "event")}, times in ms`);
     return [
       "",
       title,
-      ...renderEvents(events, machines, page, WHOLE_TEXT_LENGTH_MIN, incarnationNames(events)),
+      ...renderEvents(events, machines, page, WHOLE_TEXT_LENGTH_MIN, { incarnations, values }),
     ];
   }
   if (log === "none" || violation === undefined) return [];
   const flow = dataFlow(events, states, violation);
   const decisive = flow.decisive.size > 0 ? flow.decisive : flow.inputs;
-  const incarnations = incarnationNames(events);
   const ofOperations = new Set(eventsAround(events, violation));
   const changing = new Set(flow.changes.flatMap(({ event, isSilent }) => (isSilent ? [] : [event])));
   const around = events.filter(
@@ -210,10 +215,10 @@ function logLines(
   const title = `Event log around the violation (${about}), times in ms`;
   const others = events.length - around.length;
   return [
-    ...renderReplicaTable(replicaTable(violation.key, flow.changes, incarnations), page),
+    ...renderReplicaTable(replicaTable(violation.key, flow.changes, incarnations, values), page),
     "",
     style.strong(title),
-    ...renderEvents(shown, machines, page, undefined, incarnations),
+    ...renderEvents(shown, machines, page, undefined, { incarnations, values }),
     style.faint(`${ofThese}${counted(others, "other event")} left out; --log all shows every one`),
   ];
 }

@@ -8,6 +8,7 @@ import { counted } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
 import { wrap } from "../text/wrap.ts";
 import type { FailureExplanation } from "../../explain/explain.ts";
+import { type ValueNames, withValueNames } from "../../explain/value-names.ts";
 
 const ROWS_MAX = 30;
 const CELL_WIDTH_MIN = 12;
@@ -20,6 +21,7 @@ export function replicaTable(
   key: string | null,
   changes: readonly ReplicaChange[] = [],
   names?: IncarnationNames,
+  values?: ValueNames,
 ): ReplicaTable | null {
   if (changes.length === 0) return null;
   const isOfKey = ({ copy, isDown }: ReplicaChange): number => Number(copy !== undefined || isDown);
@@ -43,7 +45,7 @@ export function replicaTable(
           label: `#${event}${isSilent ? "+" : ""}`,
           timeUs,
           machine,
-          text: shortIncarnations(text, names),
+          text: withValueNames(shortIncarnations(text, names), values),
         };
       }),
   };
@@ -74,8 +76,11 @@ export function renderReplicaTable(table: ReplicaTable | null, { style, width }:
 
 /** The table for the key that an explanation follows. */
 export function explainedReplicas(
-  explained: Pick<FailureExplanation, "followedKey" | "violation" | "replicaChanges" | "incarnations">,
+  explained: Pick<
+    FailureExplanation,
+    "followedKey" | "violation" | "replicaChanges" | "incarnations" | "valueNames"
+  >,
 ): ReplicaTable | null {
-  const { followedKey, violation, replicaChanges, incarnations } = explained;
-  return replicaTable(followedKey ?? violation.key, replicaChanges, incarnations);
+  const { followedKey, violation, replicaChanges, incarnations, valueNames } = explained;
+  return replicaTable(followedKey ?? violation.key, replicaChanges, incarnations, valueNames);
 }

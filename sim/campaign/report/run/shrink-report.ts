@@ -3,14 +3,13 @@ import { fingerprintText } from "../../../engine/shrink/signature.ts";
 import type { AttemptCounts } from "../../../engine/shrink/attempts.ts";
 import { planSize } from "../../../engine/shrink/plan-size.ts";
 import type { Shrunk, ShrinkProgress } from "../../../engine/shrink/shrink.ts";
-import { runsPrograms } from "../../../engine/contract/program-steps.ts";
 import { sendsOperations } from "../../../engine/world/faults/term.ts";
 import { renderViolation } from "./certificate.ts";
 import { shownViolation } from "./without-keys.ts";
 import { titledLines } from "../text/columns.ts";
 import type { Page } from "../text/page.ts";
 import { cuttable, SCREEN, screenLines, section } from "../text/screen.ts";
-import { renderPlan } from "./plan-summary.ts";
+import { type PlanRun, renderPlan } from "./plan-summary.ts";
 import { amountTexts, count, counted, exactSpan, span } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
 import { wrap } from "../text/wrap.ts";
@@ -21,21 +20,26 @@ const CLOSING_LINES = 5;
 /**
  * Renders the result of shrinking. The text is deterministic, because it contains no wall-clock times.
  * @param story the calls that explain the failure, if it is one of Node.js programs
+ * @param ran what a run of the shrunk plan has shown
  */
 export function renderShrunk(
   shrunk: Shrunk,
   whyExpected: string | null,
   page: Page,
   story: readonly string[] = [],
+  ran?: PlanRun,
 ): string[] {
   const { plan, original, fingerprint, violation, counts, ended } = shrunk;
   const { style, width } = page;
-  const [title = "", ...facts] = renderPlan(plan, page);
+  const [title = "", ...facts] = renderPlan(plan, page, ran);
   const preserved = wrap(visible(`Failure preserved: ${fingerprintText(fingerprint)}.`), width);
   const [from, to] = [original.cluster.replication, plan.cluster.replication];
   const replication =
-    from === to || runsPrograms(plan) ? "" : `The replication factor went from ${from} to ${to}.`;
-  const summary = `Shrunk from ${sizeText(original)} to ${sizeText(plan)}.`;
+    from === to || ran?.ignoresReplication !== false
+      ? ""
+      : `The replication factor went from ${from} to ${to}.`;
+  const [before, after] = [sizeText(original), sizeText(plan)];
+  const summary = before === after ? `The plan still has ${after}.` : `Shrunk from ${before} to ${after}.`;
   const sizes =
     page.isBrief === true
       ? [plan.trials ? "" : summary, replication].flatMap((text) => wrap(text, width))

@@ -28,7 +28,7 @@ import type { ShrinkFlags } from "../../routes/shrink.ts";
 import { newRegressionFile } from "../../scenario-files.ts";
 import { writeExplainedPage } from "../explain/explained-page.ts";
 import { shrunkFileName } from "../../../campaign/search/plan-files.ts";
-import { shrunkStory } from "./shrunk-story.ts";
+import { shrunkRun, shrunkStory } from "./shrunk-story.ts";
 import { UsageError } from "../../usage-error.ts";
 import { withSystem } from "../../user-subjects.ts";
 import { tryWrite } from "../../write-problem.ts";
@@ -84,7 +84,8 @@ async function shrinkPlan(context: CliContext, given: ShrinkFlags, word: string)
     planText(kept),
     "the plan is printed; --out FILE writes it elsewhere",
   );
-  printLines(stdout, renderShrunk(shrinking, why, page, await shrunkStory(shrinking, registry, page)));
+  const story = await shrunkStory(shrinking, registry, page);
+  printLines(stdout, renderShrunk(shrinking, why, page, story, await shrunkRun(shrinking, registry)));
   if (problems.length > 0) {
     // Print the plan if it cannot be saved, because shrinking may have taken minutes.
     printLines(stdout, ["", planText(kept)]);

@@ -3,7 +3,9 @@
  * policy must tolerate: it demands progress only while the active faults affect no more nodes than the policy
  * can do without.
  */
-import type { Action, ActionOf } from "../../world/faults/sequence.ts";
+import type { PerformedAction } from "../../trace/sequence-actions.ts";
+import { actionSentence, type RoleNames } from "../../world/faults/action-sentence.ts";
+import { type Action, type ActionOf, numberedKey } from "../../world/faults/sequence.ts";
 import { crashOf, diskFaultOf, UNTIMED } from "./case-faults.ts";
 import { BRIEF_MS, type CaseSteps, type Fields, LASTING_MS, type Steps } from "./case-steps.ts";
 import { Interceptor, type SentMessage } from "./intercept.ts";
@@ -83,6 +85,28 @@ export class ActionRunner {
     }
   }
 
+  /**
+   * Marks an action of a generated sequence in the trace.
+   * @param victims the nodes that a restart affects, which may be fewer than it names
+   */
+  private announce(action: Action, victims?: readonly string[]): void {
+    const { term, simulation } = this.run;
+    if (!simulation.kernel.isTracing || action.do === "pick") return;
+    const index = term.actions?.indexOf(action) ?? -1;
+    if (index < 0) return;
+    const namesOf: RoleNames = (roles) =>
+      action.do === "restart" && roles === action.nodes ? (victims ?? []) : this.faults.machinesOf(roles);
+    const isOneCall =
+      (action.do === "write" && (action.count ?? 1) === 1) ||
+      (action.do === "read" && action.key !== "all" && namesOf(action.nodes).length === 1);
+    const fields: Omit<PerformedAction, "text"> = {
+      term: term.id,
+      action: index,
+      client: isOneCall ? this.run.nextClient : null,
+    };
+    simulation.kernel.remark(null, actionSentence(action, term.key, namesOf), fields);
+  }
+
   /** Decides whether the next operations must succeed, and returns that. */
   demand(machines: readonly string[] = [], variants: readonly Fields[] = [{}]): boolean {
     const { run } = this;
@@ -96,6 +120,8 @@ export class ActionRunner {
   private *performOne(action: Action): Steps {
     const { run, cast } = this;
     const node = "node" in action ? this.faults.machineOf(action.node) : "";
+    // These two may be skipped, if too many nodes would lose their data.
+    if (action.do !== "restart" && action.do !== "split-vote") this.announce(action);
     switch (action.do) {
       case "pick":
         return this.faults.pick(action.target);
@@ -115,7 +141,7 @@ export class ActionRunner {
         this.badDisk = { machine: node, writeCount: run.simulation.world.disk(node).writeCount };
         return this.faults.add(diskFaultOf(action.fault, node));
       case "restart":
-        return yield* this.faults.restart(action);
+        return yield* this.faults.restart(action, (victims) => this.announce(action, victims));
       case "end":
         return run.inject(this.faults.activeExcept(action.faults));
       case "write":
@@ -140,6 +166,7 @@ export class ActionRunner {
         return yield* this.takeOver(node);
       case "split-vote":
         if (this.faults.reserveRestarts([cast.leader]).length === 0) return;
+        this.announce(action);
         return yield* splitVote(run, cast.leader, cast.peer, cast.other);
       case "heal":
         return yield* this.heal();
@@ -166,9 +193,8 @@ export class ActionRunner {
 
   private fieldsOf(number: number, { deadlineMs }: { deadlineMs?: number | undefined }): Fields {
     const { term, simulation } = this.run;
-    const suffix =
-      number === 0 || !simulation.system.workload.isKeyed ? "" : `-${number === 1 ? "other" : number}`;
-    return { key: term.key + suffix, ...(deadlineMs !== undefined && { deadlineMs }) };
+    const key = simulation.system.workload.isKeyed ? numberedKey(term.key, number) : term.key;
+    return { key, ...(deadlineMs !== undefined && { deadlineMs }) };
   }
 
   private *write(node: string, action: Omit<ActionOf<"write">, "do" | "node">): Steps {

@@ -66,6 +66,11 @@ export class CaseSteps {
     this.stage = new TermStage(simulation, backgroundCause(`fault/term/${term.id}`));
   }
 
+  /** Each call has a client of its own. */
+  get nextClient(): string {
+    return `${this.term.id}c${this.callCount + 1}`;
+  }
+
   protected get nowMs(): number {
     return this.simulation.kernel.nowUs / 1000;
   }
@@ -215,8 +220,9 @@ export class CaseSteps {
     insists = false,
   ): void {
     const { plan, system, kernel, nodes, clients } = this.simulation;
-    const { key, id: term, waitMs } = this.term;
-    const client = `${insists ? PROGRESS_CLIENT : ""}${term}c${++this.callCount}`;
+    const { key, waitMs } = this.term;
+    const client = (insists ? PROGRESS_CLIENT : "") + this.nextClient;
+    this.callCount++;
     const choiceOf = (id: string) =>
       access === "write" ? this.writeOf(id, ttlMs, deletes) : { f: system.workload.audit };
     const attempt = (id: string) =>

@@ -116,10 +116,14 @@ export class SequenceFaults {
     return victims;
   }
 
-  *restart({ nodes, cuts, heals, losesDisk }: ActionOf<"restart">): Steps {
+  *restart(
+    { nodes, cuts, heals, losesDisk }: ActionOf<"restart">,
+    onCrash: (victims: readonly string[]) => void,
+  ): Steps {
     const { run } = this;
     const victims = this.reserveRestarts(this.machinesOf(nodes), losesDisk);
     run.requires(victims.length > 0, "too many nodes would lose their data", notApplicable);
+    if (victims.length > 0) onCrash(victims);
     const outsider = cuts && this.machineOf(cuts);
     const stays =
       outsider !== undefined || heals === true ? this.activeExcept("network", "disk") : run.active;

@@ -119,7 +119,14 @@ export type Action = z.infer<typeof actionSchema>;
 export type ActionOf<Name extends Action["do"]> = Extract<Action, { do: Name }>;
 export type Role = z.infer<typeof role>;
 
-/** Describes an action briefly, as in "cut target (way in)". */
+/** The key that the actions of a sequence refer to by this number. */
+export const numberedKey = (ownKey: string, number: number): string =>
+  number === 0 ? ownKey : `${ownKey}-${number === 1 ? "other" : number}`;
+
+/**
+ * An action's form in the trace, as in "cut target (way in)". Trace hashes cover it, so it cannot change.
+ * Reports use `actionSentence`.
+ */
 export function actionText({ do: name, ...fields }: Action): string {
   const [[, subject] = [], ...rest] = Object.entries(fields) as [string, string | number | boolean][];
   const details = rest.map(([field, value]) => (value === true ? field : `${field} ${value}`));

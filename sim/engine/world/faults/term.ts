@@ -254,6 +254,9 @@ export type TermSpec = ValuesOf<typeof specShape>;
 export const sendsOperations = (fault: { readonly kind: string }): boolean =>
   isTerm(fault) && (fault.case ?? fault.actions) !== undefined;
 
+export const holdsActions = (fault: { readonly kind: string } | undefined): boolean =>
+  fault !== undefined && isTerm(fault) && fault.actions !== undefined;
+
 /** The lengths of the sequences that a fault of a scenario generates, if it does. */
 export const stepCountOf = (spec: { readonly kind: string; readonly steps?: unknown }): TermSpec["steps"] =>
   spec.kind === "term" ? (spec.steps as TermSpec["steps"]) : undefined;

@@ -84,7 +84,7 @@ test("a terminal report begins with unexpected problems, and ends with the shrin
 test("a terminal report shows the shortest expected counterexample, and with --full a command for each", () => {
   const rows = [row("naive", [problem("audit-complete", [], 1), lost])];
   expect(report(rows)).toMatch(
-    /survive broke\.\n.*\n {2}c1#1 .*\n {2}c1#2 .*\n[^]*\n {2}npx cache-sim replay .* --seed 3$/,
+    /survive broke\.\n.*\n {2}1000.* c1 writes "v" .*\n {2}9000.* c1 reads k .*\n[^]*\n {2}npx cache-sim replay .* --seed 3$/,
   );
   expect(report(rows).match(/cache-sim replay/g)).toHaveLength(1);
   expect(report(rows, true).match(/cache-sim replay/g)).toHaveLength(2);
