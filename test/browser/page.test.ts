@@ -165,6 +165,8 @@ describeInBrowser("the page, from a file", () => {
     // A thin line between two pixels has the colour of neither: with four for one it covers some whole.
     const scale = 4;
     const { page } = await browser.open(html, { scale });
+    // The causes of the selected event are drawn over the arrows, so select one that has none.
+    await page.fill("#search", "#0");
     await page.selectOption("#axis", "time");
     await page.click("#zoom-all");
     await drawn(page);
