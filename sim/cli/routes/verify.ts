@@ -16,6 +16,13 @@ variations: faults at other steps or times, longer faults, and other schedules.
 It then runs at least as many seeds of the scenario that found the failure.
 A crossed bound is measured again over the seeds that crossed it.
 
+A fix may cover only one kind of write, one role or one fault. So, except for
+Node.js services, verify ends with a short search for the same kind of failure:
+in the plan with other writes, roles and faults, in your scenarios, and in the
+built-in ones if one of them found the failure. Only a violated guarantee counts
+there, under faults that the policy supports, and its cause may be another bug.
+--runs scales that search, and --scenario limits it to one scenario.
+
   repaired      nothing failed; the output says what was tried
   STILL FAILS   a run failed, in the same way or another; its plan is saved in
                 reports/verify/
@@ -41,7 +48,7 @@ EXIT CODES
     save,
     force: toggle("Overwrite an existing regression"),
     runs: withDefault("40", parsed(parseRuns, "N", "Variations of a plan, and seeds of its scenario")),
-    scenario: text("FILE", "Scenario to search instead of the plan's own, or none"),
+    scenario: text("FILE", "The only scenario to search, or none"),
     timeBudget: withDefault("10m", parsed(parseTimeBudget, "TIME", "Time limit for each finding")),
     reports: withDefault("reports", text("DIR", "Reports folder of cache-sim run")),
     full,

@@ -116,10 +116,15 @@ function inMemory(scenario: Scenario): Scenario {
 export function skipReason(given: Scenario, policy: Declarations): string | null {
   if (given.isShipped !== true) return null;
   const scenario = scenarioForPolicy(given, policy);
-  const { tags, cluster, changes, faults } = scenario;
-  if (tags.includes(SCENARIO_SETS.fuzz)) return "fuzzers use the built-in policies";
+  if (scenario.tags.includes(SCENARIO_SETS.fuzz)) return "fuzzers use the built-in policies";
   if (lengthMs(scenario) > LONG_RUN_MS)
     return "it simulates hours, which is too slow for a policy with short timers";
+  return unsupportedReason(scenario, policy);
+}
+
+/** The declaration by which the policy need not survive the scenario's faults and changes, or null. */
+export function unsupportedReason(scenario: Scenario, policy: Declarations): string | null {
+  const { cluster, changes, faults } = scenario;
   if (policy.supports?.membershipChanges === false && (changes.length > 0 || cluster.discovery === true))
     return "supports.membershipChanges is false";
   if (cluster.durability === "journal" && !hasJournal(policy) && faults.some(crashes))

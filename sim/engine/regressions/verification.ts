@@ -3,7 +3,7 @@
  * enough, because the fix changes the calls at which the plan injects its faults.
  */
 import { warningsOf } from "../contract/invariant.ts";
-import type { Plan } from "../contract/plan.ts";
+import type { FailureOrigin, Plan } from "../contract/plan.ts";
 import type { Job } from "../registry/job.ts";
 import type { Registry } from "../registry/registry.ts";
 import type { Outcome } from "../run/outcome.ts";
@@ -16,6 +16,8 @@ import {
   violationsOf,
 } from "../shrink/failure.ts";
 import { savedInvariantOf } from "./gaps.ts";
+
+export type FiledJob = Job & { readonly file: string };
 
 export interface VerifyOptions {
   readonly registry: Registry;
@@ -35,7 +37,7 @@ export interface VerifyOptions {
    * The scenario in which the failure was found, or the reason why it cannot be searched. Null if the plan
    * has none.
    */
-  readonly original: Job | string | null;
+  readonly original: FiledJob | string | null;
 }
 
 export type Verification = {
@@ -44,7 +46,15 @@ export type Verification = {
 } & Conclusion;
 
 export type Conclusion =
-  | { readonly verdict: "still-fails"; readonly plan: Plan; readonly failure: Failure }
+  | {
+      readonly verdict: "still-fails";
+      readonly plan: Plan;
+      readonly failure: Failure;
+      /** Set if the wider search found the failure, which may then have another cause. Describes the run. */
+      readonly foundIn?: string;
+      /** With `foundIn`: the scenario of that run. */
+      readonly origin?: FailureOrigin | undefined;
+    }
   /**
    * The bug is fixed. `plan` is the one to save as a regression test, because its faults still trigger in the
    * changed code. It is null if no single plan can serve as one.

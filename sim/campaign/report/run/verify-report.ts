@@ -29,6 +29,11 @@ const findingSchema = z.strictObject({
       isSame: z
         .boolean()
         .describe("False if this failure differs from the original finding: the fix may have introduced it."),
+      foundIn: text
+        .optional()
+        .describe(
+          "The run that failed, if the saved plan and its scenario pass and only the wider search failed. The failure is of the same kind, but may have another cause.",
+        ),
       ...findingStorySchema.omit({ kind: true }).shape,
       plan: text.describe("The plan that reproduces the failure: the saved one, or a new one."),
       replay: text.describe("The command that replays it."),
@@ -66,6 +71,16 @@ const NOTES_MAX = 6;
 const plainly = (tried: string): string =>
   tried.replace("in campaigns", "in earlier searches").replace("another schedule", "other random timing");
 
+function howItFails({ failure, plan }: VerifiedFinding): string {
+  if (failure === null) return "";
+  if (failure.foundIn !== undefined) return `, in ${failure.foundIn}`;
+  if (!failure.isSame) return ", but the failure differs from the original one";
+  return failure.plan === plan ? "" : ", in a variation of the original run";
+}
+
+const SAME_KIND =
+  "The saved plan and its variations pass. This is the same kind of failure, so either the fix is incomplete or another bug has the same effect.";
+
 /** @param earlier the findings that are printed above this one */
 export function renderVerified(
   finding: VerifiedFinding,
@@ -74,12 +89,6 @@ export function renderVerified(
 ): string[] {
   const { id, verdict, tried, notes, reason, failure, regression } = finding;
   const [title, colour] = TITLES[verdict];
-  const how =
-    failure?.isSame === false
-      ? ", but the failure differs from the original one"
-      : failure && failure.plan !== finding.plan
-        ? ", in a variation of the original run"
-        : "";
   const { isBrief = false } = page;
   const hiddenCount = notes.length - NOTES_MAX;
   const notesBefore = earlier.flatMap((each) => each.failure?.notes ?? []);
@@ -87,17 +96,18 @@ export function renderVerified(
   const bug = isBrief && failure !== null ? searchTitle(failure.invariant, failure) : null;
   const name = bug ?? (isBrief ? `Finding ${id}` : id);
   return [
-    ...wrap(visible(`${name}: ${title}${how}`), page.width).map(page.style[colour]),
+    ...wrap(visible(`${name}: ${title}${howItFails(finding)}`), page.width).map(page.style[colour]),
     ...(reason === null ? [] : paragraph(reason, page)),
     ...(failure === null
       ? []
       : [
           ...paragraph(isBrief ? withoutIds(failure.summary) : failure.summary, page),
           ...storyLines(failure.invariant, failure, page, isFirst ? "first" : "further", notesBefore),
+          ...(failure.foundIn === undefined ? [] : paragraph(SAME_KIND, page)),
           // The closing lines have the command of the first failure.
           ...(isBrief && isFirst ? [] : [INDENT + page.style.command(failure.replay)]),
         ]),
-    ...(tried.length === 0 || (isBrief && failure !== null)
+    ...(tried.length === 0 || (isBrief && failure !== null && failure.foundIn === undefined)
       ? []
       : [
           `${INDENT}Tried${isBrief ? " (a plan is the operations and faults of one run)" : ""}:`,

@@ -80,7 +80,8 @@ async function verifyFindings(
         ([other, { policy }]) => other !== id && isSameSubject(policy, plan.policy),
       );
       const earlier = failed.filter((each) => hasShown(each, saved)).map(([, each]) => each);
-      const task = { kind: "verify", plan, others, earlier, original, runsMax: flags.runs } as const;
+      const project = flags.scenario === undefined ? process.cwd() : undefined;
+      const task = { kind: "verify", plan, others, earlier, original, project, runsMax: flags.runs } as const;
       const verified = withEvidence(plan, await perform(pool, task, flags.timeBudget, work.signal));
       const finding = await written(saved, verified, { reports: flags.reports, regressionFile, problems });
       findings.push(finding);
@@ -296,7 +297,7 @@ async function written(
   }
   const kept = { ...finding, regression: regressionFile === null ? null : await write(regressionFile) };
   if (verification.verdict === "repaired" || story === null) return kept;
-  const { plan, failure } = verification;
+  const { plan, failure, foundIn } = verification;
   const { invariant, summary } = failure.violation;
   const { source, steps, explanation, isCertain, rule } = story;
   const isSaved = planText(plan) === planText(saved);
@@ -318,6 +319,7 @@ async function written(
       invariant,
       summary,
       isSame,
+      ...(foundIn !== undefined && { foundIn }),
       source,
       ...(rule !== undefined && { rule }),
       steps,
@@ -337,8 +339,10 @@ function regressionOf(
 ): Plan | null {
   if (verification.verdict === "repaired")
     return verification.plan && { ...verification.plan, regression: was && { ...was, expected: "passes" } };
-  const plan = withFailure(verification.plan, verification.failure, was?.origin);
-  if (was?.invariant !== plan.failure.invariant) return asRegression(plan, "passes", was?.variations);
+  const { foundIn, origin = was?.origin } = verification;
+  const plan = withFailure(verification.plan, verification.failure, origin);
+  if (foundIn !== undefined || was?.invariant !== plan.failure.invariant)
+    return asRegression(plan, "passes", was?.variations);
   const failure = {
     ...without(was, "operations", "expected", "variations"),
     ...plan.failure,

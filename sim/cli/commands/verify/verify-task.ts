@@ -5,6 +5,7 @@
 import { type FindingStory, ownStoryOf } from "../../../campaign/search/diagnosis.ts";
 import { verifyBound } from "../../../campaign/search/expectations/verify-bound.ts";
 import type { Plan } from "../../../engine/contract/plan.ts";
+import { runsPrograms } from "../../../engine/contract/program-steps.ts";
 import type { Registry } from "../../../engine/registry/registry.ts";
 import { withFilesOf, withFilesOfPlan } from "../../../engine/registry/with-files.ts";
 import {
@@ -15,6 +16,8 @@ import {
   type VerifyOptions,
 } from "../../../engine/regressions/verification.ts";
 import { verifyPlan } from "../../../engine/regressions/verify-plan.ts";
+import { searchWider } from "../../../engine/regressions/wider-search.ts";
+import { isStuck } from "../../../engine/shrink/failure.ts";
 import { plugin } from "../../plugin/registered.ts";
 
 export interface VerifyTask {
@@ -25,6 +28,8 @@ export interface VerifyTask {
   readonly earlier?: VerifyOptions["earlier"];
   readonly runsMax: number;
   readonly original: VerifyOptions["original"];
+  /** The folder whose other scenarios are searched. Absent if the user has named the scenario. */
+  readonly project?: string | undefined;
 }
 
 export interface Verified {
@@ -34,14 +39,14 @@ export interface Verified {
 }
 
 export async function verify(
-  { plan, others, earlier = [], runsMax, original }: VerifyTask,
+  { plan, others, earlier = [], runsMax, original, project }: VerifyTask,
   given: Registry,
 ): Promise<Verified> {
   let registry =
     original === null || typeof original === "string" ? given : await withFilesOf(given, original);
   for (const each of earlier) registry = await withFilesOfPlan(registry, each);
   const runs = new VerificationRuns(plan, { registry, others: new Map(others), earlier, runsMax, original });
-  const conclusion = await conclude(runs).catch((error: unknown) => {
+  const conclusion = await conclude(runs, project).catch((error: unknown) => {
     if (error instanceof FailedRun) return error.conclusion;
     throw error;
   });
@@ -54,8 +59,19 @@ export async function verify(
   return { verification, story: story ?? ownStoryOf(violation) };
 }
 
-async function conclude(runs: VerificationRuns): Promise<Conclusion> {
-  const { regression, trials } = runs.saved;
+async function conclude(runs: VerificationRuns, project: string | undefined): Promise<Conclusion> {
+  const { saved, options, notes } = runs;
+  const { regression, trials } = saved;
   if (trials !== undefined && plugin.verifyTrials) return plugin.verifyTrials(runs);
-  return regression?.kind === "bound" ? verifyBound(runs, regression) : verifyPlan(runs);
+  if (regression?.kind === "bound") return verifyBound(runs, regression);
+  const nearby = await verifyPlan(runs);
+  // Programs are too slow for the wider search, and this thread could not report that it is stuck.
+  if (nearby.verdict !== "repaired" || runsPrograms(saved) || isStuck(regression?.invariant ?? ""))
+    return nearby;
+  const wider = await searchWider(runs, async () => {
+    const { original } = options;
+    if (project === undefined || original === null || typeof original === "string") return [];
+    return (await import("./other-scenarios.ts")).otherScenarios(saved, original, project, notes);
+  });
+  return wider ?? nearby;
 }
