@@ -1,47 +1,32 @@
-/**
- * Performs the actions of a sequence. Any action may follow any other, so the runner itself decides what the
- * policy must tolerate: it demands progress only while the active faults affect no more nodes than the policy
- * can do without.
- */
+/** Performs the actions of a sequence, in which any action may follow any other. */
 import type { PerformedAction } from "../../trace/sequence-actions.ts";
 import { actionSentence, type RoleNames } from "../../world/faults/action-sentence.ts";
-import { type Action, type ActionOf, numberedKey } from "../../world/faults/sequence.ts";
-import { crashOf, diskFaultOf, UNTIMED } from "./case-faults.ts";
-import { BRIEF_MS, type CaseSteps, type Fields, LASTING_MS, type Steps } from "./case-steps.ts";
-import { Interceptor, type SentMessage } from "./intercept.ts";
+import type { Action, ActionOf } from "../../world/faults/sequence.ts";
+import { diskFaultOf, UNTIMED } from "./case-faults.ts";
+import { BRIEF_MS, type CaseSteps, LASTING_MS, type Steps } from "./case-steps.ts";
 import { type Cast, SequenceFaults } from "./sequence-faults.ts";
 import { splitVote } from "./split-vote.ts";
-import type { TermStage } from "./stage.ts";
-import { keepCalling, untilMessages, untilNewLeader } from "./waits.ts";
-
-/** How long a message takes to arrive, and its receiver to start reacting. */
-const ARRIVAL_MS = 4;
+import { untilMessages, untilNewLeader } from "./waits.ts";
+import { SequenceMessages } from "./sequence-messages.ts";
+import { SequenceOperations } from "./sequence-operations.ts";
 
 export class ActionRunner {
   readonly run: CaseSteps;
+  readonly messages: SequenceMessages;
+  readonly operations: SequenceOperations;
   private readonly faults: SequenceFaults;
   /** The number of writes that the bad disk had seen when it went bad. */
   private badDisk: { readonly machine: string; readonly writeCount: number } | undefined;
-  private interceptor: Interceptor | undefined;
-  private readonly writtenKeys = new Set([0]);
-  private openWriteCount = 0;
-  private loadStage: TermStage | undefined;
 
   constructor(run: CaseSteps, cast?: Cast) {
     this.run = run;
     this.faults = new SequenceFaults(run, cast);
+    this.messages = new SequenceMessages(run, this.faults);
+    this.operations = new SequenceOperations(run, this.faults, this.messages);
   }
 
   get cast(): Cast {
     return this.faults.cast;
-  }
-
-  /** Starts following the protocol's messages, unless that has begun already. */
-  followMessages(): Interceptor {
-    const { simulation, stage } = this.run;
-    return (this.interceptor ??= new Interceptor(simulation, stage, (effect, sent) =>
-      this.strike(effect, sent),
-    ));
   }
 
   get hasReachedBadDisk(): boolean {
@@ -51,27 +36,18 @@ export class ActionRunner {
     );
   }
 
-  /** Learns which messages a healthy cluster sends, if an action needs to know. */
-  *observe(actions: readonly Action[]): Steps {
-    const { run, cast } = this;
-    if (!actions.some((each) => each.do === "intercept" || each.do === "repeat")) return;
-    const messages = this.followMessages();
-    yield run.atEach(run.members, "read");
-    const since = messages.sent.length;
-    yield run.atEach([cast.peer], "write");
-    yield run.sleep(run.term.lingerMs);
-    messages.learn(since, cast.peer, cast.other);
-  }
-
   /** Performs a generated sequence, and leaves the cluster healthy even if shrinking has removed its end. */
   *performAll(actions: readonly Action[]): Steps {
     try {
       yield* this.perform(...actions);
     } finally {
-      this.interceptor?.release();
-      this.loadStage?.close();
+      this.messages.interceptor?.release();
+      this.operations.stopLoad();
     }
-    this.run.requires(this.interceptor?.hasAlwaysHit !== false, "the message to be hit was never sent");
+    this.run.requires(
+      this.messages.interceptor?.hasAlwaysHit !== false,
+      "the message to be hit was never sent",
+    );
     this.run.requires(
       !this.run.term.steps?.includes("bad-disk") || this.hasReachedBadDisk,
       "no write reached the bad disk",
@@ -80,7 +56,7 @@ export class ActionRunner {
 
   *perform(...actions: Action[]): Steps {
     for (const action of actions) {
-      if (this.interceptor !== undefined) this.interceptor.turn++;
+      if (this.messages.interceptor !== undefined) this.messages.interceptor.turn++;
       yield* this.performOne(action);
     }
   }
@@ -105,16 +81,6 @@ export class ActionRunner {
       client: isOneCall ? this.run.nextClient : null,
     };
     simulation.kernel.remark(null, actionSentence(action, term.key, namesOf), fields);
-  }
-
-  /** Decides whether the next operations must succeed, and returns that. */
-  demand(machines: readonly string[] = [], variants: readonly Fields[] = [{}]): boolean {
-    const { run } = this;
-    const { absent, recovering } = this.faults;
-    const keys = variants.map(({ key = run.term.key }) => key);
-    run.demandWithout(absent.length === 0 ? [] : [...absent, ...recovering], keys);
-    run.isDemanding &&= this.interceptor?.isArmed !== true && !machines.some((each) => absent.includes(each));
-    return run.isDemanding;
   }
 
   private *performOne(action: Action): Steps {
@@ -145,23 +111,23 @@ export class ActionRunner {
       case "end":
         return run.inject(this.faults.activeExcept(action.faults));
       case "write":
-        return yield* this.write(node, action);
+        return yield* this.operations.write(node, action);
       case "read":
-        return yield* this.read(action);
+        return yield* this.operations.read(action);
       case "overwrite":
-        return yield* this.overwrite(action);
+        return yield* this.operations.overwrite(action);
       case "load":
-        return this.load(node, action.key);
+        return this.operations.load(node, action.key);
       case "sleep":
         return yield run.sleep(action.ms);
       case "await":
         return yield* this.await(action);
       case "intercept":
-        return this.followMessages().arm(action, cast.target);
+        return this.messages.follow().arm(action, cast.target);
       case "release":
-        return yield* this.faults.deliver(() => this.interceptor?.release(), "clog");
+        return yield* this.faults.deliver(() => this.messages.interceptor?.release(), "clog");
       case "repeat":
-        return yield* this.repeat(action);
+        return yield* this.messages.repeat(action);
       case "take-over":
         return yield* this.takeOver(node);
       case "split-vote":
@@ -173,85 +139,9 @@ export class ActionRunner {
     }
   }
 
-  /** Applies the effects of an interception that concern a node and not only the message. */
-  private strike(effect: ActionOf<"intercept">["effect"], { from, to, kind }: SentMessage): void {
-    const { run } = this;
-    const { kernel } = run.simulation;
-    kernel.trace("fault.step", null, { kind: "term", what: `${effect}: "${kind}" from ${from} to ${to}` });
-    if (effect !== "cut-sender" && effect !== "restart-sender" && effect !== "restart-receiver") return;
-    run.stage.after(effect === "restart-sender" ? 0 : ARRIVAL_MS, () => {
-      // After a release, an operation may be under way that must succeed.
-      if (this.interceptor?.isArmed !== true) return;
-      if (effect === "cut-sender") return this.faults.cut(from);
-      const crashes = this.faults
-        .reserveRestarts([effect === "restart-sender" ? from : to])
-        .map((each) => crashOf(each));
-      this.faults.add(...crashes);
-      run.stage.after(BRIEF_MS, () => run.inject(run.active.filter((fault) => !crashes.includes(fault))));
-    });
-  }
-
-  private fieldsOf(number: number, { deadlineMs }: { deadlineMs?: number | undefined }): Fields {
-    const { term, simulation } = this.run;
-    const key = simulation.system.workload.isKeyed ? numberedKey(term.key, number) : term.key;
-    return { key, ...(deadlineMs !== undefined && { deadlineMs }) };
-  }
-
-  private *write(node: string, action: Omit<ActionOf<"write">, "do" | "node">): Steps {
-    const { run } = this;
-    const { key = 0, keys = 1, count = 1, mode, ttlMs, deletes = false } = action;
-    for (let index = 0; index < count; index++) {
-      const number = key + (index % keys);
-      const fields = { ...this.fieldsOf(number, action), deletes, ...(ttlMs !== undefined && { ttlMs }) };
-      this.writtenKeys.add(number);
-      if (mode === "background") {
-        this.openWriteCount++;
-        run.call("write", node, fields, () => void this.openWriteCount--);
-        continue;
-      }
-      run.isDemanding = this.demand([node], [fields]) && mode !== "tried";
-      yield run.atEach([node], "write", fields);
-      if (!run.hasFailed) continue;
-      if (!run.isDemanding) run.requires(count === 1, "the faults blocked a series of writes");
-      return;
-    }
-  }
-
-  private *read(action: Omit<ActionOf<"read">, "do">): Steps {
-    const { run } = this;
-    const { key = 0, mode } = action;
-    const machines = this.faults.machinesOf(action.nodes);
-    const numbers =
-      key !== "all" ? [key] : run.simulation.system.workload.isKeyed ? [...this.writtenKeys] : [0];
-    const variants = numbers.map((number) => this.fieldsOf(number, action));
-    if (mode === "background") {
-      for (const machine of machines) for (const fields of variants) run.call("read", machine, fields);
-      return;
-    }
-    run.isDemanding = this.demand(machines, variants) && mode !== "tried";
-    yield run.atEach(machines, "read", ...variants);
-  }
-
-  private load(node: string, key: number): void {
-    this.loadStage?.close();
-    this.loadStage = keepCalling(this.run, node, this.fieldsOf(key, {}));
-    this.writtenKeys.add(key);
-  }
-
-  private *overwrite({ node, stale }: ActionOf<"overwrite">): Steps {
-    const { run } = this;
-    const outsider = this.faults.machineOf(stale);
-    // A program rejects a write that comes before the election, and the retry would come after the old lease
-    // has ended.
-    if (run.simulation.system.machines) yield* run.waitWhile(() => run.findLeader() === outsider, LASTING_MS);
-    yield* this.write(this.faults.machineOf(node), {});
-    run.call("read", outsider);
-    yield run.sleep(BRIEF_MS);
-  }
-
   private *await({ event, count = 1 }: ActionOf<"await">): Steps {
     const { run } = this;
-    if (event === "writes") return yield* run.waitWhile(() => this.openWriteCount > 0);
+    if (event === "writes") return yield* run.waitWhile(() => this.operations.openWriteCount > 0);
     if (event === "disk") {
       yield* run.waitWhile(() => !this.hasReachedBadDisk, LASTING_MS);
       return yield run.sleep(BRIEF_MS);
@@ -267,16 +157,6 @@ export class ActionRunner {
     run.requires(run.findLeader() !== leader, "no new leader was elected");
   }
 
-  private *repeat({ from, to, newestFirst }: ActionOf<"repeat">): Steps {
-    const messages = this.followMessages();
-    const sendCopies = (old: readonly SentMessage[]): void =>
-      (newestFirst === true ? old.toReversed() : old).forEach(({ message }) => message.deliverCopy?.());
-    if (from === undefined || to === undefined)
-      return yield* this.faults.deliver(() => sendCopies(messages.samples()));
-    const [sender, receiver] = [this.faults.machineOf(from), this.faults.machineOf(to)];
-    sendCopies(messages.sent.filter((each) => each.from === sender && each.to === receiver));
-  }
-
   private *takeOver(heir: string): Steps {
     const { run } = this;
     const known = run.findLeader();
@@ -284,16 +164,16 @@ export class ActionRunner {
     const [third = heir] = run.allBut(leader, heir);
     run.inject([this.faults.against(third, run.isolation(third))]);
     // The other key may need the machine that is cut off.
-    yield* this.write(leader, { key: 1, mode: "tried", deadlineMs: LASTING_MS });
+    yield* this.operations.write(leader, { key: 1, mode: "tried", deadlineMs: LASTING_MS });
     this.faults.cut(leader);
-    this.demand();
+    this.operations.demand();
     yield run.atEach(run.allBut(leader), "read");
   }
 
   private *heal(): Steps {
     const { run, faults } = this;
-    this.interceptor?.release();
-    this.loadStage?.close();
+    this.messages.interceptor?.release();
+    this.operations.stopLoad();
     run.lift();
     yield* run.heal(this.cast.target);
     if (faults.recovering.length === 0) return;

@@ -29,7 +29,7 @@ const fixed =
 /** Responses from before the cut must neither confirm a later read nor start a lease. */
 const lateResponses: Sequence = function* (runner) {
   const { run, cast } = runner;
-  const messages = runner.followMessages();
+  const messages = runner.messages.follow();
   const hasResponse = (): boolean => messages.sent.some(({ to }) => to === cast.target);
   yield* runner.perform({ do: "clog", node: "target", way: "in" });
   for (let ms = 0; ms < LASTING_MS && !hasResponse(); ms += EXCHANGE_MS)
@@ -53,7 +53,7 @@ const lateResponses: Sequence = function* (runner) {
  */
 const voterRestarts: Sequence = function* (runner) {
   const { run, cast } = runner;
-  runner.followMessages();
+  runner.messages.follow();
   yield* runner.perform({ do: "cut", node: "leader", from: "other" });
   // A request on a connection cannot be copied. So a program's candidate is paused, and its overdue timer
   // fires after the restart.
@@ -149,7 +149,7 @@ const expiry: Sequence = function* (runner) {
 const longBacklog: Sequence = function* (runner) {
   yield* runner.perform(cut("target"));
   // A policy that needs the target would let each of the writes time out.
-  const canWrite = runner.demand();
+  const canWrite = runner.operations.demand();
   runner.run.requires(canWrite, "the policy cannot write without that node", notApplicable);
   const count = canWrite ? BACKLOG_LENGTH : 1;
   yield* runner.perform(write("leader", { count }), { do: "take-over", node: "target" });

@@ -85,7 +85,7 @@ export class CaseRun extends CaseSteps {
     yield* this.warmUp(forgets || !simulation.budget.isDurable);
     this.demandWithout([]);
     const runner = new ActionRunner(this);
-    yield* runner.observe(actions);
+    yield* runner.messages.observe(actions);
     yield* this.during(term.story ?? actions.map(actionText).join("; "), runner.performAll(actions));
   }
 

@@ -1,0 +1,70 @@
+/** Performs the actions of a sequence that intercept or repeat the protocol's messages. */
+import type { Action, ActionOf } from "../../world/faults/sequence.ts";
+import { crashOf } from "./case-faults.ts";
+import { BRIEF_MS, type CaseSteps, type Steps } from "./case-steps.ts";
+import { Interceptor, type SentMessage } from "./intercept.ts";
+import type { SequenceFaults } from "./sequence-faults.ts";
+
+/** How long a message takes to arrive, and its receiver to start reacting. */
+const ARRIVAL_MS = 4;
+
+export class SequenceMessages {
+  /** Undefined until an action needs to follow the messages. */
+  interceptor: Interceptor | undefined;
+  private readonly run: CaseSteps;
+  private readonly faults: SequenceFaults;
+
+  constructor(run: CaseSteps, faults: SequenceFaults) {
+    this.run = run;
+    this.faults = faults;
+  }
+
+  /** Starts following the protocol's messages, unless that has begun already. */
+  follow(): Interceptor {
+    const { simulation, stage } = this.run;
+    return (this.interceptor ??= new Interceptor(simulation, stage, (effect, sent) =>
+      this.strike(effect, sent),
+    ));
+  }
+
+  /** Learns which messages a healthy cluster sends, if an action needs to know. */
+  *observe(actions: readonly Action[]): Steps {
+    const { run } = this;
+    const { cast } = this.faults;
+    if (!actions.some((each) => each.do === "intercept" || each.do === "repeat")) return;
+    const messages = this.follow();
+    yield run.atEach(run.members, "read");
+    const since = messages.sent.length;
+    yield run.atEach([cast.peer], "write");
+    yield run.sleep(run.term.lingerMs);
+    messages.learn(since, cast.peer, cast.other);
+  }
+
+  *repeat({ from, to, newestFirst }: ActionOf<"repeat">): Steps {
+    const messages = this.follow();
+    const sendCopies = (old: readonly SentMessage[]): void =>
+      (newestFirst === true ? old.toReversed() : old).forEach(({ message }) => message.deliverCopy?.());
+    if (from === undefined || to === undefined)
+      return yield* this.faults.deliver(() => sendCopies(messages.samples()));
+    const [sender, receiver] = [this.faults.machineOf(from), this.faults.machineOf(to)];
+    sendCopies(messages.sent.filter((each) => each.from === sender && each.to === receiver));
+  }
+
+  /** Applies the effects of an interception that concern a node and not only the message. */
+  private strike(effect: ActionOf<"intercept">["effect"], { from, to, kind }: SentMessage): void {
+    const { run } = this;
+    const { kernel } = run.simulation;
+    kernel.trace("fault.step", null, { kind: "term", what: `${effect}: "${kind}" from ${from} to ${to}` });
+    if (effect !== "cut-sender" && effect !== "restart-sender" && effect !== "restart-receiver") return;
+    run.stage.after(effect === "restart-sender" ? 0 : ARRIVAL_MS, () => {
+      // After a release, an operation may be under way that must succeed.
+      if (this.interceptor?.isArmed !== true) return;
+      if (effect === "cut-sender") return this.faults.cut(from);
+      const crashes = this.faults
+        .reserveRestarts([effect === "restart-sender" ? from : to])
+        .map((each) => crashOf(each));
+      this.faults.add(...crashes);
+      run.stage.after(BRIEF_MS, () => run.inject(run.active.filter((fault) => !crashes.includes(fault))));
+    });
+  }
+}
