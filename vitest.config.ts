@@ -1,4 +1,4 @@
-import { readdirSync, rmSync } from "node:fs";
+import { existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { setFlagsFromString } from "node:v8";
@@ -55,7 +55,9 @@ const LONGER = "**/*.{slow,full}.test.ts";
 
 /** These replace exports of the product, which only works with sources. */
 const PATCHING = ["test/fuzz/planted-bugs/*.full.test.ts"];
-const AS_IF_ALONE = "test/support/as-if-alone.ts";
+const AS_IF_ALONE = existsSync(new URL("test/services", import.meta.url))
+  ? "test/services/support/as-if-alone.ts"
+  : "test/support/as-if-alone.ts";
 const PATIENCE = { testTimeout: isFull ? 3_600_000 : 600_000 };
 
 /** Workspace packages resolve to their sources, and Vitest transforms all code itself. */
@@ -88,7 +90,7 @@ const longer = (name: string, include: string, ...exclude: string[]) =>
  * CI.
  */
 const INTEGRATION =
-  "{test/cli,test/services,test/docs,test/cache/{processes,server,redis-clients},test/{experiments,fuzz},examples}/**/*.slow.test.ts";
+  "{test/cli,test/services/!(conformance),test/docs,test/cache/{processes,server,redis-clients},test/{experiments,fuzz},examples}/**/*.slow.test.ts";
 
 /** Names the file to which the CPU time of each test file is written. It needs Linux. */
 const CPU_TIMES = process.env["CPU_TIMES"];

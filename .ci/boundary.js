@@ -19,8 +19,13 @@ const REGISTRATION = {
 };
 const REGISTRATION_LINES_MAX = 5;
 
-/** The other projects of `tsconfig.json` include tests and benchmarks of whole services. */
-const PROJECTS = ["sim", "scenarios/bugs", "test/fuzz", "test/mutants", "test/support/sweep"];
+/** Benchmarks, examples and fixtures include whole services, so only those that tests import count. */
+const TESTS = {
+  extends: "./tsconfig.json",
+  compilerOptions: { composite: false },
+  include: ["**/*.test.ts", "support/**/*.d.ts", "../packages/*/test"],
+  exclude: ["apps", "clients", "public-bugs"],
+};
 
 const STUDY = `name: boundary
 story: Two policies under a small load.
@@ -117,7 +122,10 @@ try {
   removeRegistration(copy);
   const npm = (...args) => execFileSync("npm", ["run", "-s", ...args], { cwd: copy, stdio: "inherit" });
   npm("build:declarations");
-  execFileSync("npx", ["tsc", "-b", ...PROJECTS], { cwd: copy, stdio: "inherit" });
+  const { references } = JSON.parse(fs.readFileSync(join(copy, "test/tsconfig.json"), "utf8"));
+  const tests = { ...TESTS, references: references.filter(({ path }) => path !== "./bench") };
+  fs.writeFileSync(join(copy, "test/core.json"), JSON.stringify(tests));
+  execFileSync("npx", ["tsc", "-b", "test/core.json"], { cwd: copy, stdio: "inherit" });
   npm("build");
   console.log("the core passes the type check, and builds");
   const [whole, core] = [root, copy].map((checkout) => resultsOf(checkout, join(folder, "project")));

@@ -11,7 +11,7 @@ import { NODE_VERSIONS, nodeBinary } from "./node-binary.js";
 const FOLDER = "test/determinism";
 const CACHE = { plans: `${FOLDER}/plans`, hashes: `${FOLDER}/golden-hashes.json` };
 const SERVICES = { plans: `${FOLDER}/service-plans`, hashes: `${FOLDER}/service-hashes.json` };
-const CONFORMANCE = ["test/conformance/node/", "test/services/nodejs/"];
+const CONFORMANCE = ["test/services/conformance/", "test/services/nodejs/"];
 
 const isFull = process.env.FULL === "1";
 const isScheduled = isFull && process.env.SEEDS_PERCENT !== "0";

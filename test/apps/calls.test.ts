@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { exchangeText, expectSameWithoutCalls } from "../support/recorded-calls.ts";
+import { exchangeText, expectSameWithoutCalls } from "../services/support/recorded-calls.ts";
 import { createServiceFiles, runCalls } from "../support/service-files.ts";
 
 const { load } = createServiceFiles();

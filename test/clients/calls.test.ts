@@ -4,7 +4,7 @@ import type { Plan } from "../../sim/engine/contract/plan.ts";
 import { optionsFor, planOf } from "../../sim/engine/registry/registry.ts";
 import { loadServices } from "../../sim/services/machine-file/bind-services.ts";
 import { replay } from "../../sim/engine/trace/replay.ts";
-import { exchangeText, expectSameWithoutCalls, sourceText } from "../support/recorded-calls.ts";
+import { exchangeText, expectSameWithoutCalls, sourceText } from "../services/support/recorded-calls.ts";
 import { loadedScenario } from "../support/scenario-files.ts";
 import { isFull } from "../support/depth.ts";
 

@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { resolve } from "node:path";
 import { expect } from "vitest";
 import { sampled } from "../support/depth.ts";
-import { describeEffects, rowIn } from "../support/effects-conformance.ts";
+import { describeEffects, rowIn } from "../services/support/effects-conformance.ts";
 import type { Observed, StoreUnderTest } from "../support/observe-effects.ts";
 
 const subjectOf = (name: string): string => `./test/clients/programs/effects/${name}.sim.mjs`;

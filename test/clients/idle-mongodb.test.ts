@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { defined } from "../support/defined.ts";
 import { isFull, sampled } from "../support/depth.ts";
-import { callTwice, outputOf } from "../support/long-call.ts";
+import { callTwice, outputOf } from "../services/support/long-call.ts";
 
 const FILE = "./test/clients/programs/databases/idle-mongodb.sim.mjs";
 

@@ -4,9 +4,9 @@ import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
 import { loadServices } from "../../sim/services/machine-file/bind-services.ts";
 import { cli } from "../support/cli.ts";
-import { outputOf } from "../support/long-call.ts";
+import { outputOf } from "../services/support/long-call.ts";
 import { isFull, sampled } from "../support/depth.ts";
-import { expectSameWithoutCalls, sourceText } from "../support/recorded-calls.ts";
+import { expectSameWithoutCalls, sourceText } from "../services/support/recorded-calls.ts";
 import { runCalls } from "../support/service-files.ts";
 
 const FOLDER = "./test/clients/programs";

@@ -3,7 +3,7 @@ import { mkdirSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { root } from "../support/cli.ts";
-import { callTwice, outputOf } from "../support/long-call.ts";
+import { callTwice, outputOf } from "../services/support/long-call.ts";
 import { projectOf } from "../support/user-project.ts";
 
 const SCHEMA = `generator client {

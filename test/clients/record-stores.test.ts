@@ -12,8 +12,8 @@ import type { Peer } from "../../sim/services/databases/live/peer.ts";
 import { copyExtension, storeMachineOf } from "../../sim/services/record/stores/store-machine.ts";
 import { defined } from "../support/defined.ts";
 import { isFull } from "../support/depth.ts";
-import { outputOf } from "../support/long-call.ts";
-import { PASSWORD as password, type RealStore, startStore } from "../support/real-stores.ts";
+import { outputOf } from "../services/support/long-call.ts";
+import { PASSWORD as password, type RealStore, startStore } from "../services/support/real-stores.ts";
 import type { DatabaseKind } from "../../sim/services/backends/needs.ts";
 
 type Job = readonly [driver: string, options: unknown, statements: readonly unknown[]];

@@ -4,7 +4,7 @@ import { dirname, join, resolve } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { bin, execute } from "../support/cli.ts";
 import { isFull } from "../support/depth.ts";
-import { PASSWORD, startStore } from "../support/real-stores.ts";
+import { PASSWORD, startStore } from "../services/support/real-stores.ts";
 import { projectOf } from "../support/user-project.ts";
 import type { DatabaseKind } from "../../sim/services/backends/needs.ts";
 

@@ -2,8 +2,8 @@ import { readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { isFull } from "../support/depth.ts";
-import { PASSWORD, startStore } from "../support/real-stores.ts";
-import { recordCommand } from "../support/record-command.ts";
+import { PASSWORD, startStore } from "../services/support/real-stores.ts";
+import { recordCommand } from "../services/support/record-command.ts";
 import { projectOf } from "../support/user-project.ts";
 
 const { nodeBinary } = (await import(resolve(".ci/node-binary.js"))) as {

@@ -17,7 +17,7 @@ import { defined } from "../support/defined.ts";
 import { projectOf } from "../support/user-project.ts";
 import { isFull } from "../support/depth.ts";
 import { freePorts } from "../support/free-ports.ts";
-import { recordCommand, type Send } from "../support/record-command.ts";
+import { recordCommand, type Send } from "../services/support/record-command.ts";
 
 const server = readFileSync(join(root, "test/clients/programs/sockets/server.mjs"), "utf8");
 const project = (): string =>

@@ -130,7 +130,7 @@ function addReaderFiles(folder: string, page: string): void {
 
 /**
  * `.ci/installs.js` tries installing, `test/cache/processes/server-command.slow.test.ts` the servers,
- * `test/cli/record.slow.test.ts` recording, and `test/cli/shop.full.test.ts` the shop.
+ * `test/services/plugin/record.slow.test.ts` recording, and `test/services/plugin/shop.full.test.ts` the shop.
  * The scripts of this repository take longer than all pages together.
  */
 const isTriedElsewhere = (command: string): boolean =>

@@ -1,12 +1,10 @@
 /**
  * Resets process-wide state before each test file. Test files share a thread, so an earlier file may have
- * moved the clock or registered secrets. A setup file could do this too, but Vitest would fetch and compile
+ * registered secrets. A setup file could do this too, but Vitest would fetch and compile
  * it again for each test file.
  */
 import { chai, TestRunner } from "vitest";
 import { givenSecrets, knownSecrets } from "../../sim/engine/text/secrets.ts";
-import { WALL_START_MS } from "../../sim/engine/world/clocks/machine-clock.ts";
-import { trialClock } from "../../sim/services/trials/trial-clock.ts";
 
 // Chai wraps each assertion in a proxy to detect typos in chains such as `.to.be.true`, which no test uses.
 // Calling a misspelt Vitest matcher still throws without the proxy.
@@ -14,7 +12,6 @@ chai.config.useProxy = false;
 
 export default class AsIfAlone extends TestRunner {
   override importFile(...[path, source]: Parameters<TestRunner["importFile"]>): unknown {
-    trialClock.startMs = WALL_START_MS;
     givenSecrets.forgetAll();
     knownSecrets.forgetAll();
     return super.importFile(path, source);

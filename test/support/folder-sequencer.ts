@@ -3,13 +3,14 @@ import { BaseSequencer, type TestSpecification } from "vitest/node";
 
 /** These tests start many processes or force garbage collections. Both cost more as the heap grows. */
 const EARLY =
-  /^test\/(?:package\/|docs\/|cli\/(?:ci-|install-|platforms|recorded-)|cache\/simulated\/shared-in-run)/;
+  /^test\/(?:package\/|docs\/|(?:cli|services\/plugin)\/(?:ci-|install-|platforms|recorded-)|cache\/simulated\/shared-in-run)/;
 
 /**
  * Some tests in these folders load a user's module. On Node.js 20, every later import then goes through the
  * thread of the module hooks.
  */
-const LATE = /^test\/(?:cache\/simulated|campaign|cli|engine\/registry|experiments|verdicts)\//;
+const LATE =
+  /^test\/(?:cache\/simulated|campaign|cli|engine\/registry|experiments|services\/plugin|verdicts)\//;
 
 function stageOf(path: string): number {
   if (EARLY.test(path)) return 0;

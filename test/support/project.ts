@@ -2,8 +2,6 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { onTestFinished } from "vitest";
-import { createMachines } from "../../sim/services/nodejs/machines.ts";
-import type { Program } from "../../sim/services/nodejs/program/program.ts";
 
 /**
  * File contents by path. A content that begins with `->` creates a symbolic link to the path that follows.
@@ -21,15 +19,4 @@ export function writeProject(files: Files): string {
     else writeFileSync(path, text);
   }
   return folder;
-}
-
-/** Runs the programs for one second of virtual time, and returns everything that they print. */
-export async function printedBy(
-  programs: Readonly<Record<string, Program>>,
-  env: Readonly<Record<string, string>> = {},
-): Promise<string> {
-  const machines = createMachines({ programs, env });
-  await machines.kernel.run(1_000_000);
-  machines.stop();
-  return machines.written.map(({ text }) => text).join("");
 }

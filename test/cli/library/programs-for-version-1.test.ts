@@ -88,9 +88,3 @@ test("a generated test plan uses the operations that a system's workload lists",
   expect(new Set(operations.map(({ f }) => f))).toEqual(new Set(["add", "read"]));
   expect(operations[0]).toMatchObject({ f: "add", key: "k1", input: 2 });
 });
-
-test("clients start after twice the startup time that a custom system reports", async () => {
-  const system: System = { ...cacheSystem, startupMs: () => Promise.resolve(3000) };
-  const { plan } = await run({ ...former, rules: ["await-startup"] }, { system });
-  expect(plan.operations[0]?.atMs).toBeCloseTo(Number(former.operations[0]?.atMs) + 6000);
-});

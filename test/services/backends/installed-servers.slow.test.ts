@@ -7,7 +7,7 @@ import { setupOf } from "../../../sim/cli/ci/setup.ts";
 import { cli } from "../../support/cli.ts";
 import { isFull, sampled } from "../../support/depth.ts";
 import { folderOf } from "../../support/folder-of.ts";
-import { callTwice, outputOf } from "../../support/long-call.ts";
+import { callTwice, outputOf } from "../support/long-call.ts";
 import { createServiceFiles } from "../../support/service-files.ts";
 
 const { fileOf, load } = createServiceFiles();

@@ -10,7 +10,7 @@ import { exportLines } from "../../../sim/campaign/report/export/index.ts";
 import { plainPage } from "../../../sim/campaign/report/text/page.ts";
 import type { Replay } from "../../../sim/engine/trace/replay.ts";
 import { cli } from "../../support/cli.ts";
-import { exchangeText, expectSameWithoutCalls, sourceText } from "../../support/recorded-calls.ts";
+import { exchangeText, expectSameWithoutCalls, sourceText } from "../support/recorded-calls.ts";
 import { createServiceFiles, runCalls } from "../../support/service-files.ts";
 
 const SYSTEM = "./test/fixtures/calls/api.sim.mjs";

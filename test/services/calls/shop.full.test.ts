@@ -7,7 +7,7 @@ import { cli } from "../../support/cli.ts";
 import { defined } from "../../support/defined.ts";
 import { hasManySeeds } from "../../support/depth.ts";
 import { createServiceFiles } from "../../support/service-files.ts";
-import { repairedLines, runsWithShopBugs, SHOP_INVARIANTS } from "../../support/shop-bugs.ts";
+import { repairedLines, runsWithShopBugs, SHOP_INVARIANTS } from "../support/shop-bugs.ts";
 
 const { fileOf, load } = createServiceFiles();
 

@@ -4,7 +4,7 @@ import type { Plan } from "../../../sim/engine/contract/plan.ts";
 import { run } from "../../../sim/engine/run/run.ts";
 import { defined } from "../../support/defined.ts";
 import { sampled } from "../../support/depth.ts";
-import { describeEffects, rowIn } from "../../support/effects-conformance.ts";
+import { describeEffects, rowIn } from "../support/effects-conformance.ts";
 import { createServiceFiles, drawn } from "../../support/service-files.ts";
 
 const subjectOf = (name: string): string => `./test/fixtures/effects/${name}.sim.mjs`;

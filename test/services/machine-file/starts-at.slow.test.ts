@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { run } from "../../../sim/engine/run/run.ts";
 import { isTime } from "../../../sim/services/trials/outcome.ts";
-import { entry } from "../../support/har.ts";
+import { entry } from "../support/har.ts";
 import { createServiceFiles, drawn, runCalls } from "../../support/service-files.ts";
 
 const { fileOf, load } = createServiceFiles();

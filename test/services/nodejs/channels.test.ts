@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { createMachines } from "../../../sim/services/nodejs/machines.ts";
-import { fixture } from "../../support/node-fixture.ts";
+import { fixture } from "../support/node-fixture.ts";
 
 const openPorts = (): number =>
   process.getActiveResourcesInfo().filter((kind) => kind === "MessagePort").length;

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { createMachines } from "../../../sim/services/nodejs/machines.ts";
 import type { World } from "../../../sim/engine/world/world.ts";
-import { fixture } from "../../support/node-fixture.ts";
+import { fixture } from "../support/node-fixture.ts";
 
 /** What a client with an idle connection sees, and in which second, of something that happens after 3 s. */
 async function seenOf(happen: (world: World) => void): Promise<string[]> {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { createMachines } from "../../../sim/services/nodejs/machines.ts";
-import { fixture } from "../../support/node-fixture.ts";
+import { fixture } from "../support/node-fixture.ts";
 
 const SECOND_US = 1_000_000;
 

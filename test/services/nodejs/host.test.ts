@@ -7,8 +7,8 @@ import { addonForHost, namesForHost } from "../../../sim/services/nodejs/host/bi
 import { linuxConstants } from "../../../sim/services/nodejs/host/constants.ts";
 import { fromWindows, toWindows } from "../../../sim/services/nodejs/host/drives.ts";
 import { fromHere, hostPath, portablePath } from "../../../sim/services/nodejs/host/paths.ts";
-import { fixture } from "../../support/node-fixture.ts";
-import { printedBy } from "../../support/project.ts";
+import { fixture } from "../support/node-fixture.ts";
+import { printedBy } from "../support/printed-by.ts";
 
 test.each([
   [String.raw`C:\shop`, String.raw`C:\My Shop\app.js`, "/My Shop/app.js"],

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { createMachines } from "../../../sim/services/nodejs/machines.ts";
 import { collectGarbage } from "../../support/collect-garbage.ts";
 import { isFull } from "../../support/depth.ts";
-import { fixture } from "../../support/node-fixture.ts";
+import { fixture } from "../support/node-fixture.ts";
 
 async function run(killed: string) {
   const program = await fixture("http2-peer.mjs");

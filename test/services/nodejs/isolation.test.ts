@@ -5,7 +5,8 @@ import { SharedObjectBaseline } from "../../../sim/services/nodejs/isolation/bas
 import { createMachines } from "../../../sim/services/nodejs/machines.ts";
 import { loadProgram } from "../../../sim/services/nodejs/program/program.ts";
 import { replaceMethod } from "../../../sim/services/nodejs/replacement.ts";
-import { printedBy, writeProject } from "../../support/project.ts";
+import { writeProject } from "../../support/project.ts";
+import { printedBy } from "../support/printed-by.ts";
 
 const program = (text: string) => loadProgram(join(writeProject({ "main.cjs": text }), "main.cjs"));
 

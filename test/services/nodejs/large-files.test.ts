@@ -3,7 +3,8 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { areUnchanged, lookAgain, withOwnInputs } from "../../../sim/services/nodejs/files/inputs.ts";
 import { loadProgram } from "../../../sim/services/nodejs/program/program.ts";
-import { printedBy, writeProject } from "../../support/project.ts";
+import { writeProject } from "../../support/project.ts";
+import { printedBy } from "../support/printed-by.ts";
 
 const FILLER = "-".repeat(2_000_000);
 const READ = `const fs = require("fs"), fd = fs.openSync(__dirname + "/large", "r+"), bytes = Buffer.alloc(4);

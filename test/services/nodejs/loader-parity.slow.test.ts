@@ -2,7 +2,8 @@ import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { loadProgram } from "../../../sim/services/nodejs/program/program.ts";
-import { type Files, printedBy, writeProject } from "../../support/project.ts";
+import { type Files, writeProject } from "../../support/project.ts";
+import { printedBy } from "../support/printed-by.ts";
 
 /** The first file is the program. */
 const PROJECTS: Readonly<Record<string, Files>> = {

@@ -7,7 +7,8 @@ import { createMachines } from "../../../sim/services/nodejs/machines.ts";
 import { ownPlace } from "../../../sim/services/nodejs/program/places.ts";
 import { loadProgram } from "../../../sim/services/nodejs/program/program.ts";
 import { machinesOf } from "../../../sim/services/machine-file/service-machines.ts";
-import { printedBy, writeProject } from "../../support/project.ts";
+import { writeProject } from "../../support/project.ts";
+import { printedBy } from "../support/printed-by.ts";
 
 function writeProgram(name: string, text: string): string {
   const file = join(mkdtempSync(join(tmpdir(), "programs-")), name);

@@ -1,7 +1,7 @@
 import http from "node:http";
 import { expect, test } from "vitest";
 import { createMachines, type Machines } from "../../../sim/services/nodejs/machines.ts";
-import { fixture } from "../../support/node-fixture.ts";
+import { fixture } from "../support/node-fixture.ts";
 
 const SECOND_US = 1_000_000;
 

@@ -8,7 +8,8 @@ import { builtinModules, createRequire } from "node:module";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { loadProgram, type Program } from "../../../sim/services/nodejs/program/program.ts";
-import { printedBy, writeProject } from "../../support/project.ts";
+import { writeProject } from "../../support/project.ts";
+import { printedBy } from "../support/printed-by.ts";
 
 type Members = Record<PropertyKey, unknown>;
 

@@ -1,7 +1,8 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { loadProgram } from "../../../sim/services/nodejs/program/program.ts";
-import { printedBy, writeProject } from "../../support/project.ts";
+import { writeProject } from "../../support/project.ts";
+import { printedBy } from "../support/printed-by.ts";
 
 test("next.config.ts is compiled without the addon of Next.js, as CommonJS", async () => {
   const compiler = "next/dist/build/next-config-ts/transpile-config.js";

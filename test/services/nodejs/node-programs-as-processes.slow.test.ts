@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import { createMachines } from "../../../sim/services/nodejs/machines.ts";
 import { sampled } from "../../support/depth.ts";
-import { fixture } from "../../support/node-fixture.ts";
+import { fixture } from "../support/node-fixture.ts";
 
 const FOLDER = fileURLToPath(new URL("../../fixtures/node/programs", import.meta.url));
 const programs = readdirSync(FOLDER).filter((name) => /\.[cm]js$/.test(name));

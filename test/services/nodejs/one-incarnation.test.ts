@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from "vitest";
 import { createMachines } from "../../../sim/services/nodejs/machines.ts";
-import { fixture } from "../../support/node-fixture.ts";
+import { fixture } from "../support/node-fixture.ts";
 
 async function linesOf(seed: number): Promise<readonly string[]> {
   const program = await fixture("secrets.mjs");

@@ -11,7 +11,8 @@ import { expect, test } from "vitest";
 import { createMachines } from "../../../sim/services/nodejs/machines.ts";
 import type { Modules } from "../../../sim/services/nodejs/program/module-access.ts";
 import { loadProgram } from "../../../sim/services/nodejs/program/program.ts";
-import { printedBy, writeProject } from "../../support/project.ts";
+import { writeProject } from "../../support/project.ts";
+import { printedBy } from "../support/printed-by.ts";
 
 type Callable = ((...args: unknown[]) => unknown) & (new (...args: unknown[]) => object);
 

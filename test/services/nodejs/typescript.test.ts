@@ -1,7 +1,8 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { loadProgram } from "../../../sim/services/nodejs/program/program.ts";
-import { type Files, printedBy, writeProject } from "../../support/project.ts";
+import { type Files, writeProject } from "../../support/project.ts";
+import { printedBy } from "../support/printed-by.ts";
 
 const run = async (files: Files): Promise<string> =>
   printedBy({ n1: await loadProgram(join(writeProject(files), "main.ts")) });

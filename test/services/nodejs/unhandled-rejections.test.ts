@@ -2,7 +2,8 @@ import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { loadProgram } from "../../../sim/services/nodejs/program/program.ts";
-import { printedBy, writeProject } from "../../support/project.ts";
+import { writeProject } from "../../support/project.ts";
+import { printedBy } from "../support/printed-by.ts";
 
 /** The first rejection has a listener, and the second has none. */
 const PROGRAM = `const seen = [];

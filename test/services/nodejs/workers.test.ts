@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { createMachines } from "../../../sim/services/nodejs/machines.ts";
-import { fixture } from "../../support/node-fixture.ts";
+import { fixture } from "../support/node-fixture.ts";
 
 async function start(WORK: string) {
   const machines = createMachines({ programs: { n1: await fixture("thread-starter.mjs") }, env: { WORK } });

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { cli, root } from "../../support/cli.ts";
 import { isFull } from "../../support/depth.ts";
-import { farFromRepairs } from "../../support/repaired-lines.ts";
+import { farFromRepairs } from "../support/repaired-lines.ts";
 
 const cwd = join(root, "test/fixtures/races");
 const reports = mkdtempSync(join(tmpdir(), "races-"));

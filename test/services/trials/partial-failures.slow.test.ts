@@ -5,7 +5,7 @@ import { afterAll, expect, test } from "vitest";
 import { readDocument } from "../../../sim/campaign/search/document/load-document.ts";
 import { cli, root } from "../../support/cli.ts";
 import { isFull } from "../../support/depth.ts";
-import { farFromRepairs } from "../../support/repaired-lines.ts";
+import { farFromRepairs } from "../support/repaired-lines.ts";
 
 const cwd = join(root, "test/fixtures/partial-failures");
 const reports = mkdtempSync(join(tmpdir(), "partial-failures-"));

@@ -1,5 +1,5 @@
 /** The fixtures that have a buggy and a repaired variant, and requests that reach their planted bugs. */
-import type { Words } from "../../support/nonsense-names.ts";
+import type { Words } from "../support/nonsense-names.ts";
 
 export type Request = readonly [route: string, body?: object | undefined, response?: object];
 

@@ -10,7 +10,7 @@ import { readDocument } from "../../../sim/campaign/search/document/load-documen
 import { cli, emptyFolder, root } from "../../support/cli.ts";
 import { defined } from "../../support/defined.ts";
 import { amount, firstSeed, isFull } from "../../support/depth.ts";
-import { withNonsenseNames } from "../../support/nonsense-names.ts";
+import { withNonsenseNames } from "../support/nonsense-names.ts";
 import { BUGS, type Bugs, type Fixture, type Request } from "./recorded-bugs.ts";
 
 /**

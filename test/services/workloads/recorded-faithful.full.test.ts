@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { prove } from "../../../sim/services/init/prove.ts";
-import { entry } from "../../support/har.ts";
+import { entry } from "../support/har.ts";
 import { createServiceFiles } from "../../support/service-files.ts";
 
 const { fileOf } = createServiceFiles();

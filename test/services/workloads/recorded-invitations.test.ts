@@ -6,7 +6,7 @@ import { afterAll, describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import { requestsFileOf } from "../../../sim/services/workloads/recorded/read-script.ts";
 import { sourcesOf } from "../../../sim/services/workloads/recorded/script/project-sources.ts";
-import { entry } from "../../support/har.ts";
+import { entry } from "../support/har.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "recorded-invitations-"));
 afterAll(() => rmSync(folder, { recursive: true }));

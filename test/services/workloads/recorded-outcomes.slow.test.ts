@@ -4,7 +4,7 @@ import { run } from "../../../sim/engine/run/run.ts";
 import { prove } from "../../../sim/services/init/prove.ts";
 import { writesOf } from "../../../sim/services/machine-file/tested/writes.ts";
 import { requestsFileOf } from "../../../sim/services/workloads/recorded/read-script.ts";
-import { entry } from "../../support/har.ts";
+import { entry } from "../support/har.ts";
 import { createServiceFiles, drawn } from "../../support/service-files.ts";
 
 const { fileOf } = createServiceFiles();

@@ -19,7 +19,7 @@ import { readSources } from "../../../sim/services/workloads/recorded/script/pro
 import { parseScript } from "../../../sim/services/workloads/recorded/script/script-file.ts";
 import type { RecordedValues } from "../../../sim/services/workloads/recorded/script/script.ts";
 import { defined } from "../../support/defined.ts";
-import { entry } from "../../support/har.ts";
+import { entry } from "../support/har.ts";
 
 const root = mkdtempSync(join(tmpdir(), "recorded-privacy-"));
 afterAll(() => rmSync(root, { recursive: true }));

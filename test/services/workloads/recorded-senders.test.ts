@@ -7,7 +7,7 @@ import { parse } from "yaml";
 import { requestsFileOf } from "../../../sim/services/workloads/recorded/read-script.ts";
 import { sourcesOf } from "../../../sim/services/workloads/recorded/script/project-sources.ts";
 import { defined } from "../../support/defined.ts";
-import { entry } from "../../support/har.ts";
+import { entry } from "../support/har.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "recorded-senders-"));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -11,7 +11,7 @@ import { parseCurl } from "../../../sim/services/workloads/recorded/formats/curl
 import { isRead } from "../../../sim/services/workloads/recorded/http-request.ts";
 import { readScript, requestsFileOf } from "../../../sim/services/workloads/recorded/read-script.ts";
 import { sourcesOf } from "../../../sim/services/workloads/recorded/script/project-sources.ts";
-import { entry, pairs } from "../../support/har.ts";
+import { entry, pairs } from "../support/har.ts";
 import { amount } from "../../support/depth.ts";
 
 const FIXTURES = "test/fixtures/recorded";

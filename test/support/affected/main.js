@@ -18,6 +18,7 @@ const SHARED = [
   "vitest.config.ts",
   "build/main.js",
   "test/support/as-if-alone.ts",
+  "test/services/support/as-if-alone.ts",
   "test/support/build-first.ts",
 ];
 
