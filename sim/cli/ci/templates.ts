@@ -1,11 +1,11 @@
 /** Generates CI files from `templates/`, replacing each `__NAME__` placeholder with a value. */
 import { readFileSync } from "node:fs";
 import { packageFile } from "../../engine/files/package-files.ts";
-import type { CiServer } from "./servers.ts";
 import type { ProjectSetup } from "./setup.ts";
 import { shellWords } from "./shell-words.ts";
 import type { Target, Targets } from "./targets.ts";
 import type { RecordedState } from "../plugin/ci-support.ts";
+import type { CiServer } from "../routes/init.ts";
 
 export interface CiFile {
   /**

@@ -1,5 +1,4 @@
 import { alternatives } from "../../engine/text/suggest.ts";
-import { ciServers } from "../ci/servers.ts";
 import { type FlagsOf, oneArgument, oneName, repeatable, type Route, text, toggle } from "../route.ts";
 import { systemFile, variant } from "./parameters.ts";
 
@@ -70,6 +69,11 @@ cache-sim init service.`,
   cache-sim init system my-system
   cache-sim run calm --system ./my-system.ts`,
 } satisfies Route;
+
+/** The CI services and schedulers for which `init ci` writes jobs. */
+export const ciServers = ["github", "gitlab", "kubernetes", "slurm"] as const;
+
+export type CiServer = (typeof ciServers)[number];
 
 export const initCi = {
   brief: "Write CI jobs that test this project",

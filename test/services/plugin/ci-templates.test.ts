@@ -3,7 +3,6 @@ import { describe, expect, test } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
 import { z } from "zod";
 import { recordedStateOf } from "../../../sim/services/plugin/ci/recorded-state.ts";
-import { type CiServer, ciServers } from "../../../sim/cli/ci/servers.ts";
 import type { ProjectSetup } from "../../../sim/cli/ci/setup.ts";
 import { shellWords } from "../../../sim/cli/ci/shell-words.ts";
 import { type CiCampaign, ciFiles } from "../../../sim/cli/ci/templates.ts";
@@ -13,6 +12,7 @@ import { folderOf } from "../../support/folder-of.ts";
 import { isFull } from "../../support/depth.ts";
 import { serverSetup } from "../../../sim/services/plugin/ci/server-setup.ts";
 import { NEEDS } from "../../../sim/services/backends/needs.ts";
+import { ciServers, type CiServer } from "../../../sim/cli/routes/init.ts";
 
 const templates = new URL("../../../templates/", import.meta.url);
 
