@@ -100,6 +100,7 @@ install_clients() {
   # Prisma would download an engine that the tests do not use, and its older clients would generate code.
   PRISMA_SCHEMA_ENGINE_BINARY=/bin/true PRISMA_SKIP_POSTINSTALL_GENERATE=1 install_packages test/clients
   install_packages test/clients/caches
+  install_packages test/clients/keyv6
 }
 
 install_programs() {

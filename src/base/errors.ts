@@ -265,6 +265,10 @@ export type ProblemCode =
   | "not-ready"
   /** The node's disk is full, fails or hangs, or the node has discarded data. */
   | "storage"
+  /** Writes are rejected, because this node or a key's replicas have reached a limit. */
+  | "store-full"
+  /** A loader's result was not stored, or a write through Keyv failed. Its caller may have seen no error. */
+  | "dropped-write"
   /** A certificate is invalid or about to expire, or the node has rejected a renewed one. */
   | "certificate"
   /** The node has stopped itself, because an internal assertion failed. */
@@ -274,10 +278,4 @@ export type ProblemCode =
 
 /** The reasons for which a frame can fail to decode. */
 export type WireErrorKind =
-  | "truncated"
-  | "too-large"
-  | "version"
-  | "type"
-  | "checksum"
-  | "malformed"
-  | "clock";
+  "truncated" | "too-large" | "version" | "type" | "checksum" | "malformed" | "clock";

@@ -49,7 +49,8 @@ export function tagKeyOf(tag: string): string {
 
 /** Whether this is the internal key that holds the generation of a namespace or a tag. */
 export function isGenerationKey(full: string): boolean {
-  return namedKeyOf(full) === null && !isLockKey(full);
+  if (!full.startsWith(RESERVED)) return false;
+  return full.startsWith(GENERATION, 1) || (!full.includes(RESERVED, 1) && !isLockKey(full));
 }
 
 export interface NamedKey {

@@ -25,7 +25,7 @@ import { type CacheState, reportStatistics } from "../base/state.ts";
 import { reportVersions } from "../operations/backup/cluster-values.ts";
 import { createClearedNamespaces } from "../operations/cleared-namespaces.ts";
 import type { ClientOperations } from "../operations/client-operations.ts";
-import { freeEndedGenerations } from "../operations/ended-generations.ts";
+import { freeClearedNamespaces, freeDeletedTags } from "../operations/ended-generations.ts";
 import type { ChangeListener } from "../operations/follow-changes.ts";
 import type { Generations } from "../operations/generations.ts";
 import type { KeyedParts } from "../operations/key-calls.ts";
@@ -226,11 +226,12 @@ export function cacheOf(parts: NodeParts, node: CacheNode, resolved: ResolvedOpt
   const latencies = new Latencies();
   const lifecycle = new Lifecycle(node, resolved);
   const { requireRunning, stop, whyNotReady, whyNotSafeToStop } = lifecycle;
-  const keyed = createKeyedParts(parts, node, resolved, latencies, requireRunning);
+  const keyed = createKeyedParts(parts, node, resolved, latencies, lifecycle);
   const { client, generations } = keyed;
   const listing = createKeyListing(node, generations, timing.deadlineMs);
   reportVersions(node);
-  freeEndedGenerations(node, generations, timing);
+  freeClearedNamespaces(node, generations, timing);
+  freeDeletedTags(node, generations, timing);
   const internals = {
     [LIFECYCLE]: lifecycle,
     [DROP_ALL]: node.dropAll,
@@ -270,13 +271,14 @@ function createKeyedParts(
   node: CacheNode,
   resolved: ResolvedOptions,
   latencies: Latencies,
-  requireRunning: () => void,
+  { requireRunning, rejected }: Lifecycle,
 ): KeyedParts {
   const { values, clock, policy, policyName, membership } = node;
   // Use a late-bound reference to break a dependency cycle: a read looks up the generations of the value's
   // tags, and each lookup is itself a read.
   const lateGenerations = new Late<Generations>("generation lookup");
-  const client = parts.createClientOperations(node, latencies, requireRunning, (...args) =>
+  const calls = { requireRunning, onFailure: rejected.noteFailure };
+  const client = parts.createClientOperations(node, latencies, calls, (...args) =>
     lateGenerations.get().now(...args),
   );
   const generations = parts.createGenerations(node, client);

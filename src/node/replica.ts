@@ -43,6 +43,8 @@ export interface Replica extends Pick<Operations, "atOnce"> {
   prefixOf(namespace: string): Promise<string>;
   /** Whether this node knows any other node. Non-members count, because they can read and write too. */
   hasPeers(): boolean;
+  /** Whether this node has no capacity for a new key. */
+  isFull(): boolean;
   groupsLed(): number;
   /** The length of the local value of a key outside any namespace, or 0 if there is none. */
   lengthOf(key: string): number;
@@ -117,6 +119,7 @@ export function createReplica(
       return prefixOf(namespace, generation === null ? "" : formatVersion(generation));
     },
     hasPeers: () => state.deref().nodes.size > 0,
+    isFull: () => store.isFull(),
     groupsLed: () => node.policy.groupsLed?.() ?? 0,
     lengthOf: (key) => recordsOf(state).get(key)?.value?.length ?? 0,
     bytes: () => recordsOf(state).bytes,

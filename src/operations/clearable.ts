@@ -1,6 +1,6 @@
 /**
  * The operations of a namespace that can be cleared. Stored keys include the namespace's current generation
- * (see `generations.ts`), so values of earlier generations are no longer found, and eventually expire.
+ * (see `generations.ts`), so values of earlier generations are no longer found, and are freed later.
  *
  * A read may be retried in a newer generation (see `clearable-reads.ts`). A write looks up the generation
  * first, because a retried write could be observed twice. This is linearizable if the policy is: an operation
@@ -9,10 +9,11 @@
  */
 import { whileRunning } from "@phyxius/clock";
 import { requireDeadline, requireKey } from "../base/arguments.ts";
-import { AbortedError, UnavailableError } from "../base/errors.ts";
+import { AbortedError, IndeterminateError, UnavailableError } from "../base/errors.ts";
 import { Aborts } from "./aborts.ts";
 import { CallTime } from "./call-time.ts";
 import { createClearableReads } from "./clearable-reads.ts";
+import { keptAfterClearMs } from "./ended-generations.ts";
 import type { KeyedOperations } from "./keyed-operations.ts";
 import type { CountEnd, KeyedParts } from "./key-calls.ts";
 import type { OperationOptions } from "./operation-options.ts";
@@ -71,6 +72,7 @@ export function createClearable(parts: KeyedParts, name: string, count: CountEnd
 
 function createClearableWrites(parts: KeyedParts, { present }: GenerationViews, count: CountEnd): Writes {
   const { clock, values } = parts;
+  const keptMs = keptAfterClearMs(parts.resolved.timing);
   const { deadlineMs: usualMs } = parts.resolved.timing;
 
   /** Looks up the current generation, and then runs the write in it with the remaining time. */
@@ -93,6 +95,25 @@ function createClearableWrites(parts: KeyedParts, { present }: GenerationViews, 
     return work(keyed, { ...(options as Options), deadlineMs: leftMs });
   }
 
+  /**
+   * Like `write`, for a write that depends on the present value. If it was so slow that a concurrent `clear`
+   * may have freed that value, it could have started over from nothing, so its result is not returned.
+   */
+  async function modify<A>(
+    options: OperationOptions | undefined,
+    work: (keyed: KeyedOperations, options: OperationOptions | undefined) => Promise<A>,
+  ): Promise<A> {
+    const { monoMs } = clock.now();
+    let used: KeyedOperations | undefined;
+    const result = await write(options, (keyed, left) => work((used = keyed), left));
+    if (clock.now().monoMs - monoMs < keptMs) return result;
+    const now = await present(options?.deadlineMs).catch(() => null);
+    if (now !== null && now.keyed === used) return result;
+    throw new IndeterminateError(
+      `the update took over ${keptMs} ms, and its namespace may have been cleared meanwhile; read the key again`,
+    );
+  }
+
   return {
     set(key, value, ttlMs, options) {
       const kept = values.keep(value);
@@ -102,14 +123,14 @@ function createClearableWrites(parts: KeyedParts, { present }: GenerationViews, 
     touch: (key, ttlMs, options) => write(options, (view, left) => view.touch(key, ttlMs, left)),
     compareAndSet(key, expected, value, ttlMs, options) {
       const kept = values.keep(value);
-      return write(options, (view, left) => view.compareAndSet(key, expected, kept, ttlMs, left));
+      return modify(options, (view, left) => view.compareAndSet(key, expected, kept, ttlMs, left));
     },
     update: (key, change, ttlMs, options) =>
-      write(options, (view, left) => view.update(key, change, ttlMs, left)),
+      modify(options, (view, left) => view.update(key, change, ttlMs, left)),
     updateEntry: (key, change, options) =>
-      write(options, (view, left) => view.updateEntry(key, change, left)),
+      modify(options, (view, left) => view.updateEntry(key, change, left)),
     increment: (key, by, ttlMs, options) =>
-      write(options, (view, left) => view.increment(key, by, ttlMs, left)),
+      modify(options, (view, left) => view.increment(key, by, ttlMs, left)),
 
     async setMany(entries, ttlMs, options): Promise<ManyWrites> {
       const time = new CallTime(parts, options?.deadlineMs);

@@ -57,16 +57,19 @@ export interface ClientOperations {
   explain(operation: PendingOperation, thrown: unknown): unknown;
 }
 
+/** Receives the error of each operation that fails, as its caller sees it. */
+type OnFailure = (error: unknown) => void;
+
 const SYNCHRONOUS_RUN_MAX = 64;
 
 export function createClientOperations(
   host: OperationHost,
   latencies: Latencies,
-  requireRunning: () => void,
+  { requireRunning, onFailure }: { readonly requireRunning: () => void; readonly onFailure: OnFailure },
   generationNow: GenerationNow,
 ): ClientOperations {
   const { state, policy, operations, counted, clock, ttl, values, near, noteHit } = host;
-  const steps = createSharedSteps(host, latencies);
+  const steps = createSharedSteps(host, latencies, onFailure);
   const reads = new ReadRunner(host, steps, generationNow);
 
   function isFresh({ value, expireAtMs }: Found): boolean {
@@ -131,6 +134,7 @@ export function createClientOperations(
 function createSharedSteps(
   { self, state, operations, emit, clock }: OperationHost,
   latencies: Latencies,
+  onFailure: OnFailure,
 ): OperationHelpers {
   /**
    * Counts the operations that completed synchronously. They are cheap, so only one in every
@@ -156,7 +160,9 @@ function createSharedSteps(
     if (isPolicyBug(thrown)) notePolicyError({ state, emit }, self, thrown);
     const { isDone } = state.deref().catchUp;
     const hint = `; this node has started with an empty memory, and answers for nothing until it has caught up`;
-    return explainEnd(operation, thrown, isDone ? "" : hint);
+    const error = explainEnd(operation, thrown, isDone ? "" : hint);
+    onFailure(error);
+    return error;
   }
 
   return { recordLatency, explain, yieldIfDue };

@@ -31,13 +31,12 @@ const NAME_LENGTH_MAX = 128;
  */
 const FORBIDDEN_CHARACTERS = /[\p{Cc}\p{Surrogate}]/u;
 
+export function isNamespaceName(name: string): boolean {
+  return name !== "" && name.length <= NAME_LENGTH_MAX && !FORBIDDEN_CHARACTERS.test(name);
+}
+
 export function createNamespace(parts: KeyedParts, name: string): Namespace {
-  if (
-    typeof name !== "string" ||
-    name === "" ||
-    name.length > NAME_LENGTH_MAX ||
-    FORBIDDEN_CHARACTERS.test(name)
-  ) {
+  if (typeof name !== "string" || !isNamespaceName(name)) {
     const expected = `a text of 1 to ${NAME_LENGTH_MAX} characters, without control characters`;
     throw new InvalidArgumentError("invalid-namespace", `the name of a namespace must be ${expected}`);
   }

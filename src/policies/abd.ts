@@ -29,7 +29,7 @@ import { HEDGE } from "../replication/quorum/hedging.ts";
 import { createRevisions, type Reason, type Revisions } from "../replication/quorum/revisions.ts";
 import { newestRecord } from "../replication/quorum/newest-answer.ts";
 import type { Operation, PendingOperation } from "../replication/operation.ts";
-import { isLarger } from "../base/records/record-bytes.ts";
+import { isDeletion, isLarger } from "../base/records/record-bytes.ts";
 import type { CacheRecord } from "../base/record.ts";
 import { isValue } from "../storage/store/stored-value.ts";
 import { compareMaybeVersions, formatVersion, type Version } from "../base/version.ts";
@@ -280,7 +280,7 @@ class AbdCoordinator implements Coordinator {
    * is indeterminate.
    */
   private requireCapacity(operation: Operation, versions: QuorumCall, value: string | null): void {
-    if (value === null) return;
+    if (isDeletion({ key: operation.key, value })) return;
     const isUseless = (reply: ReplyMessage): boolean => {
       const held = fullWith(reply);
       return held === null || (held !== undefined && isLarger({ key: operation.key, value }, held));

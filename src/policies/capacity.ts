@@ -34,3 +34,10 @@ export function fullError({ key, mayHaveHappened }: Operation, quorumCall: Quoru
     ? new IndeterminateError(`${problem}. Some may have kept the write`, quorumCall.answers())
     : new UnavailableError(problem, quorumCall.answers());
 }
+
+/** Whether full replicas caused the error, before or after the write was sent. */
+export function lacksCapacity(error: unknown): boolean {
+  if (error instanceof StoreFullError) return true;
+  const hasAnswers = error instanceof UnavailableError || error instanceof IndeterminateError;
+  return hasAnswers && error.answers?.replicas.some(({ said }) => said === "full") === true;
+}

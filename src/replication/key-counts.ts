@@ -8,12 +8,15 @@ import type { CacheRecord } from "../base/record.ts";
 import type { CacheState } from "../base/state.ts";
 import type { Steps } from "../base/steps.ts";
 import { type NoteChanges, RecordIndex, type Sums } from "../storage/store/record-index.ts";
-import { isPlain, isValue } from "../storage/store/stored-value.ts";
+import { hasTags, isPlain, isValue } from "../storage/store/stored-value.ts";
 import { isEndless } from "../storage/ttl/forever.ts";
 import type { Membership } from "./membership/membership.ts";
 
 /** The number of keys that share one sorted set of replicas. The digest is the sum of their hashes. */
 export type KeyGroup = [owners: readonly string[], count: number, digest: number];
+
+/** The two kinds of groups whose values can be deleted at once. */
+type GroupKind = "namespace" | "tag";
 
 type Ownership = Pick<Membership, "ownerSetOf" | "commonOwners">;
 
@@ -74,22 +77,27 @@ export interface KeyCounts {
   /** Returns the keys of a large store that survive a flush, or null if they are too many to track. */
   unflushable(): readonly string[] | null;
   /**
-   * Calls back once, as soon as a value in any namespace is stored. Only a large store, which keeps an index
-   * of its keys, detects this.
+   * Calls back once, as soon as the store has a value in a namespace, or a value with tags.
    */
-  onFirstNamespace(callback: () => void): void;
+  onFirst(kind: GroupKind, callback: () => void): void;
   readonly note: NoteChanges;
 }
 
 export function createKeyCounts(state: Atom<CacheState>, membership: Membership, steps: Steps): KeyCounts {
-  const index = new RecordIndex(state, steps, () => new Tallies(membership, steps.recordsMax, noteNamespace));
-  let hasNamespace = false;
-  let onNamespace: (() => void) | null = null;
+  const index = new RecordIndex(state, steps, () => new Tallies(membership, steps.recordsMax, noteGroups));
+  const hasSeen = { namespace: false, tag: false };
+  const callbacks: { [Kind in GroupKind]?: () => void } = {};
   const prefixes = (): string[] => [...(index.peek()?.byPrefix.keys() ?? [])];
 
-  function noteNamespace(): void {
-    if (!hasNamespace) onNamespace?.();
-    hasNamespace = true;
+  function noteGroups({ key, value }: CacheRecord): void {
+    if (value === null) return;
+    if (!hasSeen.namespace && prefixIn(key)) noteFirst("namespace");
+    if (!hasSeen.tag && hasTags(value)) noteFirst("tag");
+  }
+
+  function noteFirst(kind: GroupKind): void {
+    hasSeen[kind] = true;
+    callbacks[kind]?.();
   }
 
   function keepUp(): void {
@@ -100,6 +108,8 @@ export function createKeyCounts(state: Atom<CacheState>, membership: Membership,
   membership.onLeave(() => index.discard());
   membership.onMove(keepUp);
   keepUp();
+  const recovered = state.deref().records;
+  if (recovered.size <= steps.recordsMax) for (const record of recovered.values()) noteGroups(record);
   return {
     of(prefix) {
       const tallies = index.get();
@@ -118,12 +128,14 @@ export function createKeyCounts(state: Atom<CacheState>, membership: Membership,
       const keys = state.deref().records.size > steps.recordsMax ? index.peek()?.unflushable : null;
       return keys ? [...keys] : null;
     },
-    onFirstNamespace(callback) {
-      onNamespace = callback;
-      if (hasNamespace) callback();
+    onFirst(kind, callback) {
+      callbacks[kind] = callback;
+      if (hasSeen[kind]) callback();
     },
     note(changes, before, after) {
       index.note(changes, before, after);
+      // The index of a large store calls `noteGroups` itself.
+      if (before.size <= steps.recordsMax) for (const { record } of changes) if (record) noteGroups(record);
       keepUp();
     },
   };
@@ -147,11 +159,11 @@ class Tallies implements Sums {
   unflushable: Set<string> | null = new Set();
   private readonly membership: Ownership;
   private readonly reservedMax: number;
-  private readonly onNamespace: () => void;
+  private readonly onAdded: (record: CacheRecord) => void;
 
-  constructor(membership: Ownership, reservedMax: number, onNamespace: () => void) {
+  constructor(membership: Ownership, reservedMax: number, onAdded: (record: CacheRecord) => void) {
     this.reservedMax = reservedMax;
-    this.onNamespace = onNamespace;
+    this.onAdded = onAdded;
     this.membership = membership;
   }
 
@@ -173,15 +185,16 @@ class Tallies implements Sums {
     return keys;
   }
 
-  private add({ key, value, expireAtMs }: CacheRecord, hash: number, sign: 1 | -1): void {
+  private add(record: CacheRecord, hash: number, sign: 1 | -1): void {
+    const { key, value, expireAtMs } = record;
     const prefix = prefixIn(key);
     if (prefix !== "") this.unflushable = this.noted(this.unflushable, key, sign);
     if (prefix === null) {
       this.reserved = this.noted(this.reserved, key, sign);
       return;
     }
+    this.onAdded(record);
     if (!isValue(value)) return;
-    if (prefix !== "") this.onNamespace();
     let tally = this.byPrefix.get(prefix);
     if (tally === undefined) this.byPrefix.set(prefix, (tally = new KeyTally()));
     if (!isPlain(value)) tally.uncertain += sign;

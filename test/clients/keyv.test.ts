@@ -1,8 +1,15 @@
 import { createRequire } from "node:module";
+import { createCache as createManager } from "cache-manager";
 import { Keyv } from "keyv";
 import * as vitest from "vitest";
 import { simulate } from "../../sim/cli/entries/index.ts";
-import { type Cache, createCache, createInMemoryNetwork, joinCluster } from "../../src/index.ts";
+import {
+  type Cache,
+  type CacheSetup,
+  createCache,
+  createInMemoryNetwork,
+  joinCluster,
+} from "../../src/index.ts";
 import { KeyvPhyxius } from "../../src/keyv/index.ts";
 import { defined } from "../support/defined.ts";
 
@@ -11,12 +18,23 @@ const { afterAll, beforeAll, describe, expect, onTestFinished, test } = vitest;
 type Suite = (runner: typeof vitest, keyv: typeof Keyv, store: () => KeyvPhyxius) => void;
 const load = createRequire(new URL("caches/package.json", import.meta.url));
 const suites = load("@keyv/test-suite") as Record<"default" | "keyvIteratorTests", Suite>;
-const Keyv6 = (load("keyv6") as { Keyv: typeof Keyv }).Keyv;
+const Keyv6 = createRequire(new URL("keyv6/package.json", import.meta.url))("keyv").Keyv as typeof Keyv;
 
 function startNodes(count: number): Cache[] {
   const nodes = Array.from({ length: count }, (_, index) => `n${index + 1}`);
   const network = createInMemoryNetwork({ nodes });
   return nodes.map((node) => createCache({ transport: network.join(node), onProblem() {} }));
+}
+
+/** Starts a single node, and collects the problems that it reports. */
+function startNode(options: CacheSetup = {}) {
+  const problems: string[] = [];
+  const cache = createCache({
+    ...options,
+    onProblem: ({ code, message }) => problems.push(`${code}: ${message}`),
+  });
+  onTestFinished(() => cache.stop());
+  return { cache, problems };
 }
 
 async function stopAll(caches: readonly Cache[]): Promise<void> {
@@ -30,7 +48,13 @@ describe.each([1, 3])("Keyv's adapter suite on %i nodes", (count) => {
   afterAll(() => stopAll(caches));
   const store = () => new KeyvPhyxius(defined(caches[storeCount++ % count]));
   suites.default(vitest, Keyv, store);
-  suites.keyvIteratorTests(vitest, Keyv, store);
+  // One test of the suite gives two Keyv instances the same adapter, which is an error here.
+  const it = (title: string, run: (context: vitest.TestContext) => Promise<void>) =>
+    title === "iterator() doesn't yield values from other namespaces"
+      ? test(`${title}: rejects the shared adapter`, (context) =>
+          expect(run(context)).rejects.toThrow("share one"))
+      : test(title, run);
+  suites.keyvIteratorTests({ ...vitest, it } as typeof vitest, Keyv, store);
 });
 
 describe.each([
@@ -75,7 +99,7 @@ describe.each([
     const found: typeof entries = [];
     for await (const [key, value] of keyvOn(second).iterator?.(undefined) ?? []) found.push({ key, value });
     expect(found.toSorted((a, b) => a.value - b.value)).toEqual(entries);
-    expect(await keyv.deleteMany(["k:0", "absent"])).toEqual(version === 5 ? false : [true, false]);
+    expect(await keyv.deleteMany(["k:0", "absent"])).toEqual(version === 5 ? true : [true, false]);
     expect(await keyv.hasMany(["k:0", "k:1"])).toEqual([false, true]);
   });
 
@@ -92,6 +116,66 @@ describe.each([
     });
   });
 
+  test("deletes the old values that a batch cannot replace, writes the others, and reports it once", async () => {
+    const { cache, problems } = startNode({ limits: { valueBytesMax: 100 } });
+    const keyv = keyvOn(cache);
+    const keys = Array.from({ length: 50 }, (_, index) => `secret${index}`);
+    await keyv.setMany(keys.map((key) => ({ key, value: "old" })));
+    const entries = keys.map((key, index) => ({ key, value: index % 2 === 0 ? "x".repeat(100) : "new" }));
+    await expect(keyv.setMany(entries)).rejects.toMatchObject({ code: "invalid-value" });
+    expect(await keyv.get(keys)).toEqual(keys.map((_, index) => (index % 2 === 0 ? undefined : "new")));
+    expect(problems).toEqual([expect.stringMatching(/^dropped-write: .*limits.valueBytesMax/)]);
+    expect(problems[0]).not.toContain("secret");
+  });
+
+  test("on a full node, deletes a value that cannot grow, and leaves no record of a rejected new key", async () => {
+    const { cache, problems } = startNode({ limits: { bytesMax: 50 } });
+    const keyv = keyvOn(cache);
+    await keyv.set("k", "old");
+    await keyv.set("filler", "x".repeat(50));
+    for (const key of ["new", "k"])
+      await expect(keyv.set(key, "larger")).rejects.toMatchObject({ code: "store-full" });
+    expect(await keyv.get("k")).toBeUndefined();
+    expect(cache.getStateSnapshot().records.size).toBe(2);
+    expect(problems).toEqual([expect.stringMatching(/^store-full: /)]);
+  });
+
+  test("clears a full node whose reserve for deletions is used up", async () => {
+    const { cache } = startNode({ limits: { recordsMax: 2 } });
+    const keyv = keyvOn(cache);
+    for (const key of ["a", "b"]) await keyv.set(key, 1);
+    expect([await keyv.delete("c"), await keyv.delete("d")]).toEqual([false, false]);
+    await keyv.clear();
+    expect(await keyv.get(["a", "b"])).toEqual([undefined, undefined]);
+  });
+
+  test("clear reads no value of another namespace", async () => {
+    const { cache } = startNode();
+    const [small, large] = [keyvOn(cache, "small"), keyvOn(cache, "large")];
+    await small.set("k", 1);
+    for (let index = 0; index < 100; index++) await large.set("k".repeat(20 * index + 1), index);
+    const before = cache.getStats().hits;
+    await small.clear();
+    // Keyv 6 reads the key to list it, and again to delete it.
+    expect(cache.getStats().hits - before).toBe(version === 5 ? 0 : 2);
+  });
+
+  test("keeps the key names of release 0.3.0, up to the longest that it stored", async () => {
+    const { cache } = startNode();
+    const [name, prefix] = version === 5 ? ["keyv:app", "app:"] : ["keyv", "app::"];
+    const longest = "k".repeat(1024 - name.length - 2 - prefix.length);
+    for (const key of ["k", longest]) {
+      await keyvOn(cache).set(key, 1);
+      expect(await cache.namespace(name).get(prefix + key)).toBe('{"value":1}');
+    }
+  });
+
+  test(`cache-manager's wrap ${version === 5 ? "hits" : "never hits, as the manual says"}`, async () => {
+    const manager = createManager({ stores: [keyvOn(startNode().cache)] });
+    await manager.wrap("k", async () => 1);
+    expect(await manager.wrap("k", async () => 2)).toBe(version === 5 ? 1 : 2);
+  });
+
   test("rejects a cache or a namespace as its store, and names the adapter", async () => {
     function expectRejected(cache: Cache): void {
       for (const store of [cache, cache.namespace("users")])
@@ -103,6 +187,24 @@ describe.each([
     onTestFinished(() => member.stop());
     expectRejected(member);
   });
+});
+
+test("Keyv 5 instances may share an adapter only if they have the same namespace", async () => {
+  const store = new KeyvPhyxius(startNode().cache);
+  const first = new Keyv({ store });
+  first.namespace = "a";
+  await first.set("k", 1);
+  expect(await new Keyv({ store, namespace: "a" }).get("k")).toBe(1);
+  expect(() => new Keyv({ store, namespace: "b" })).toThrow('"a" and "b" would clear each other');
+  expect(await first.get("k")).toBe(1);
+});
+
+test("Keyv 6 instances may share an adapter", async () => {
+  const store = new KeyvPhyxius(startNode().cache);
+  const [first, second] = [new Keyv6({ store, namespace: "a" }), new Keyv6({ store, namespace: "b" })];
+  await first.set("k", 1);
+  await second.clear();
+  expect(await first.get("k")).toBe(1);
 });
 
 test("the adapter rejects a namespace or a promise in place of the cache", () => {

@@ -6,12 +6,14 @@ import { inBackground, ms } from "@phyxius/clock";
 import { includes } from "../../base/configuration.ts";
 import { type ProblemCode, StoppedError } from "../../base/errors.ts";
 import { type Log, logAsProblems, type Problem } from "../../base/observe/reports.ts";
+import type { Limits } from "../../base/options.ts";
 import type { LogFolder } from "../../storage/wal/log-folder.ts";
 import type { CacheNode } from "../cache-node.ts";
 import { membershipProblem, type WatchedCache, watchReadiness } from "../readiness.ts";
 import type { ResolvedOptions } from "../resolve-options.ts";
 import { DiskWatch } from "./disk-watch.ts";
 import { logStorageEvents } from "./log-storage.ts";
+import { RejectedWrites } from "./rejected-writes.ts";
 import { HEALTH_TOPIC, whyNotSafeToStop, whyUnreliable } from "./safe-to-stop.ts";
 
 export const LIFECYCLE = Symbol.for("cache-sim.lifecycle");
@@ -32,10 +34,17 @@ export function lifecycleOf(cache: WatchedCache): Lifecycle {
   return (cache as WatchedCache & { readonly [LIFECYCLE]: Lifecycle })[LIFECYCLE];
 }
 
+/** Returns undefined for an object that only forwards the public API, such as a simulated node. */
+export function findLifecycle(cache: object): Lifecycle | undefined {
+  return (cache as { readonly [LIFECYCLE]?: Lifecycle })[LIFECYCLE];
+}
+
 export class Lifecycle {
   stage: "starting" | "running" | "stopping" = "running";
   /** The outermost object of the node's API. `joinCluster` adds the state of the connections to it. */
   cache!: WatchedCache;
+  readonly limits: Limits;
+  readonly rejected: RejectedWrites;
   private readonly node: CacheNode;
   private readonly resolved: ResolvedOptions;
   private watched: WatchOptions | null = null;
@@ -47,6 +56,8 @@ export class Lifecycle {
   constructor(node: CacheNode, resolved: ResolvedOptions) {
     this.node = node;
     this.resolved = resolved;
+    this.limits = resolved.limits;
+    this.rejected = new RejectedWrites(node, resolved);
     node.questions.onAsk(
       HEALTH_TOPIC,
       async () => this.whyNotReady() ?? whyUnreliable(node, this.watched?.disk ?? null),
@@ -85,7 +96,11 @@ export class Lifecycle {
     disk?.startProbes();
     logStorageEvents(node, logOf("storage"));
     node.subscriptions.subscribe(() => this.reportFailure(logOf("failed")), { type: "cache.node.failed" });
-    this.every(this.resolved.timing.healthMs, () => this.review(logOf("not-ready")));
+    this.rejected.reportTo(logOf);
+    this.every(this.resolved.timing.healthMs, () => {
+      this.review(logOf("not-ready"));
+      this.rejected.review();
+    });
   }
 
   /** Like `watch`, for a node inside an application. */

@@ -1,5 +1,5 @@
 import { type CacheRecord, isNewer } from "../../base/record.ts";
-import { isLarger } from "../../base/records/record-bytes.ts";
+import { isDeletion, isLarger } from "../../base/records/record-bytes.ts";
 import { compareMaybeVersions, formatVersion, type Version } from "../../base/version.ts";
 import type { Operation } from "../../replication/operation.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
@@ -158,7 +158,7 @@ export class ChainCoordinator implements Coordinator {
     const answers = await this.requests.ask(operation, kind, this.nearest(key));
     const lacksCapacity = ({ isFull, record }: KeyStatus): boolean =>
       isFull && (record === null || isLarger({ key, value }, record));
-    if (value !== null && answers.some(lacksCapacity)) throw noCapacityError(operation);
+    if (answers.some(lacksCapacity) && !isDeletion({ key, value })) throw noCapacityError(operation);
     return answers;
   }
 }

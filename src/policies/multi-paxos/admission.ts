@@ -3,7 +3,7 @@
  * capacity before it appends.
  */
 import type { CacheRecord } from "../../base/record.ts";
-import { bytesOf, type Content, isLarger } from "../../base/records/record-bytes.ts";
+import { bytesOf, type Content, isDeletion, isLarger } from "../../base/records/record-bytes.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
 import type { EntryCapacity } from "../../storage/store/capacity.ts";
 import type { Command, CurrentRecords, Job } from "./commands.ts";
@@ -41,7 +41,7 @@ export function admitWrite(
   // would. Once that is used up, another replica should lead.
   if (isOnlyLeaderFull) return store.wants(record) ? "admit" : "hand-over";
   if (job.command.kind === "expire") return "admit";
-  const fits = record.value === null ? store.wants(record) : !areFollowersFull && hasCapacity(kit, record);
+  const fits = isDeletion(record) ? store.wants(record) : !areFollowersFull && hasCapacity(kit, record);
   return fits ? "admit" : "reject";
 }
 
@@ -75,7 +75,7 @@ export function admitTransaction(
 }
 
 function followersLackCapacity({ followers }: Log, record: Content, current: CacheRecord | null): boolean {
-  if (record.value === null) return false;
+  if (isDeletion(record)) return false;
   if (current === null) return followers.lackCapacityFor("new-key");
   return followers.lackCapacityFor("larger-value") && isLarger(record, current);
 }

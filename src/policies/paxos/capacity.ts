@@ -1,4 +1,4 @@
-import { type Content, isLarger } from "../../base/records/record-bytes.ts";
+import { type Content, isDeletion, isLarger } from "../../base/records/record-bytes.ts";
 import type { Operation } from "../../replication/operation.ts";
 import { noCapacityError } from "../capacity.ts";
 import type { QuorumCall } from "../../replication/quorum/quorum-call.ts";
@@ -10,7 +10,7 @@ import { readAnswer } from "./messages.ts";
  * indeterminate.
  */
 export function requireCapacity(operation: Operation, quorumCall: QuorumCall, value: Content["value"]): void {
-  if (operation.mayHaveHappened || value === null) return;
+  if (operation.mayHaveHappened || isDeletion({ key: operation.key, value })) return;
   const isUseless = (reply: ReplyMessage): boolean => {
     const answer = readAnswer(reply);
     if (answer?.outcome !== "holds" || reply.type !== "policy-reply") return false;

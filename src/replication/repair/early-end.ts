@@ -7,6 +7,7 @@
 import { sizeOf } from "../../base/hooks.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import { isGenerationKey } from "../../base/key-names.ts";
+import { prefixIn } from "../key-counts.ts";
 import { Barrier } from "./barrier.ts";
 import type { BackgroundKit } from "./background.ts";
 import type { Settled } from "./settled-records.ts";
@@ -19,6 +20,9 @@ const SPARE = 1 / 256;
  * nodes are up. Delivering a write that was kept for an unreachable replica can take a few rounds.
  */
 const LONG_MS = 8000;
+
+/** For how many rounds of `timing.expiryMs` the collection of cleared records goes on without finding one. */
+const CLEARED_ROUNDS = 4;
 
 export interface EarlyEnd {
   /** Whether capacity is short and the record is no longer needed, so that it may be collected early. */
@@ -48,6 +52,11 @@ export function createEarlyEnd(kit: BackgroundKit): EarlyEnd {
   const spareMs = 2 * clockSkewMs + timing.graceMs * SPARE;
   let barrier: Barrier | null = null;
   let settledUntilMs = Number.NEGATIVE_INFINITY;
+  /**
+   * Until this monotonic time, the remains of cleared values are collected even if capacity is no longer
+   * short. So clearing a full node frees all of its capacity, and not only enough to end the shortage.
+   */
+  let clearingUntilMs = Number.NEGATIVE_INFINITY;
 
   hooks.holds?.("barriers that are not passed for long", () =>
     barrier !== null && barrier.beganMs + LONG_MS < kit.clock.now().monoMs ? 1 : 0,
@@ -63,23 +72,35 @@ export function createEarlyEnd(kit: BackgroundKit): EarlyEnd {
     endsWithOperations &&
     (Math.min(store.freeShare(), store.freeStubShare()) < shortShare / (place + 1) || store.isHeapShort());
 
+  const isClearing = (): boolean => clearingUntilMs > -Infinity && kit.clock.now().monoMs < clearingUntilMs;
+
+  /** Without eviction, only a cleared namespace or a deleted tag frees a value before its expiry. */
+  function isCleared({ key, value, expireAtMs }: CacheRecord, nowMs: number): boolean {
+    return !store.evicts && value === null && expireAtMs > nowMs + spareMs && prefixIn(key) !== null;
+  }
+
   function giveUp(): void {
     barrier?.end();
     barrier = null;
   }
 
   return {
-    isUseless({ key, value, expireAtMs }, nowMs) {
+    isUseless(record, nowMs) {
+      const { key, value, expireAtMs } = record;
+      if (isCleared(record, nowMs) && (isShort() || isClearing())) {
+        clearingUntilMs = kit.clock.now().monoMs + CLEARED_ROUNDS * timing.expiryMs;
+        return true;
+      }
       if (!isShort()) return false;
       // The tombstone of a generation key identifies the current generation of a namespace or tag, so it is
       // never collected early.
       return value === null ? !isGenerationKey(key) : expireAtMs + spareMs <= nowMs;
     },
-    isDue: isShort,
+    isDue: (place) => isShort(place) || (place === 0 && isClearing()),
     goOn(oldest) {
       if (barrier === null) {
         if (oldest === undefined || oldest.sinceMs < settledUntilMs) return;
-        if (!isShort() && (kit.fence?.seal() ?? null) === null) return;
+        if (!isShort() && !isClearing() && (kit.fence?.seal() ?? null) === null) return;
         barrier = new Barrier(kit);
       }
       if (!barrier.isComplete()) barrier.ask();

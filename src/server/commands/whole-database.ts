@@ -12,7 +12,7 @@ import { countOf } from "./numbers.ts";
 import type { PlainCommands } from "./plain-command.ts";
 import { changeEach, failureAmong } from "./several-changes.ts";
 import { dropAllOf } from "../../node/drop-all.ts";
-import { StoreFullError } from "../../base/errors.ts";
+import { lacksCapacity } from "../../policies/capacity.ts";
 import { SIZES } from "../../base/sizes.ts";
 import { flusherOf } from "../../node/flush.ts";
 
@@ -104,17 +104,17 @@ async function randomKey(host: ServerHost, database: number): Promise<Reply> {
 async function flush(host: ServerHost, database: number): Promise<void> {
   const namespace = namespaceOf(database);
   const named = namespace === undefined ? null : host.cache.namespace(namespace);
-  // If the disk is full and the store is small, delete the keys one by one first. Clearing a namespace does
-  // not free its values in a small store, and so would free no disk space.
+  // Clearing a namespace frees its values only after some seconds, and a client expects to write right after
+  // the flush. So a full node deletes the keys one by one instead, and a small one with a full disk does so
+  // first.
   const { stats, records } = host.cache.getStateSnapshot();
   if (named !== null && stats.disk?.problem === "full" && records.size <= SIZES.recordsPerStep)
     await deleteEach(host, database, named).catch(() => {});
   try {
-    if (named !== null) return await named.clear();
+    if (named !== null && host.replica?.isFull() !== true) return await named.clear();
   } catch (error) {
-    // Clearing a namespace needs free capacity, but deleting a key does not, so fall back to deleting each
-    // key.
-    if (!(error instanceof StoreFullError)) throw error;
+    // A replica that has used up its reserve, or a full one of an earlier release, still deletes its keys.
+    if (!lacksCapacity(error)) throw error;
   }
   const flusher = named === null ? flusherOf(host.cache) : null;
   if (flusher?.isWorthwhile() === true && (await flusher.flush())) return;

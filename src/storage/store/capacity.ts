@@ -3,7 +3,7 @@
  */
 import { LOG_KEY } from "../../base/key-names.ts";
 import type { CacheRecord } from "../../base/record.ts";
-import { bytesOf, type Content, heapBytesOf, isLarger } from "../../base/records/record-bytes.ts";
+import { bytesOf, type Content, heapBytesOf, isDeletion, isLarger } from "../../base/records/record-bytes.ts";
 import type { RecordMap } from "../../base/records/record-map.ts";
 import type { Eviction } from "./eviction.ts";
 
@@ -98,10 +98,13 @@ export class Capacity {
    * entries may use the reserve.
    */
   takes(records: RecordMap, record: CacheRecord, held: CacheRecord | undefined): boolean {
-    const mayUseReserve = !this.evicts || record.value === null || record.key === LOG_KEY;
-    if (held === undefined && records.size >= this.keysMax * (mayUseReserve ? 1 + RESERVE : 1)) return false;
+    if (held === undefined && records.size >= this.keysMax) {
+      const mayUseReserve = !this.evicts || isDeletion(record) || record.key === LOG_KEY;
+      if (!mayUseReserve || records.size >= this.keysMax * (1 + RESERVE)) return false;
+    }
     if (!this.heapTakes(records, record, held)) return false;
-    return this.evicts || records.bytes < this.bytesMax * (1 + RESERVE) || !isLarger(record, held);
+    if (this.evicts || records.bytes < this.bytesMax * (1 + RESERVE)) return true;
+    return isDeletion(record) || !isLarger(record, held);
   }
 
   /** Whether the record fits within the heap budget plus reserve. No write is exempt from this bound. */

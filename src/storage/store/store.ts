@@ -3,7 +3,7 @@ import { ENTRY, isGenerationKey, LOG_KEY } from "../../base/key-names.ts";
 import type { HeldVersion } from "../../base/messages.ts";
 import { countEvictions, countExpirations } from "../../base/observe/counting.ts";
 import type { CacheRecord } from "../../base/record.ts";
-import { bytesOf, type Content, isLarger } from "../../base/records/record-bytes.ts";
+import { bytesOf, type Content, isDeletion, isLarger } from "../../base/records/record-bytes.ts";
 import { type RecordMap, VALUES } from "../../base/records/record-map.ts";
 import { type CacheState, copyOf, recordsOf, withParts } from "../../base/state.ts";
 import { compareMaybeVersions } from "../../base/version.ts";
@@ -268,7 +268,7 @@ function capacityMethods({ state, ttl, capacity, writer }: StoreParts) {
   return {
     isFull: (held) => capacity.isFull(afterFreeingExpired(), held),
     fits(record) {
-      const fits = capacity.fits(record);
+      const fits = capacity.fits(record) || isDeletion(record);
       if (!fits) writer.reportNearLimit(writer.latest(), true);
       return fits;
     },
@@ -280,12 +280,12 @@ function capacityMethods({ state, ttl, capacity, writer }: StoreParts) {
       return found === "enough" && !capacity.takes(records, ANY_ENTRY, undefined) ? "full" : found;
     },
     hasRoomFor(record) {
-      if (!capacity.fits(record)) return false;
+      if (!capacity.fits(record)) return isDeletion(record);
       const records = afterFreeingExpired();
       const held = records.get(record.key);
       return (
-        record.value === null ||
         !capacity.isFull(records, held) ||
+        isDeletion(record) ||
         (held !== undefined && !isLarger(record, held))
       );
     },

@@ -44,6 +44,11 @@ export function isStale({ value }: CacheRecord, remainingMs: number): boolean {
   return value !== null && !isPlain(value) && remainingMs <= decodeStored(value).staleMs;
 }
 
+/** Whether the record's text has tags. It parses nothing. */
+export function hasTags(text: string): boolean {
+  return !isPlain(text) && text.startsWith(TAGS, text.indexOf(":") + 1);
+}
+
 export function encodeStored({ json, staleMs, tags }: StoredValue): string {
   if (tags !== undefined) return `@${staleMs}:${TAGS}${JSON.stringify(tags)}${TAGS_END}${json ?? ""}`;
   return json !== null && staleMs === 0 ? json : `@${staleMs}:${json ?? ""}`;
