@@ -2,10 +2,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
-import { htmlPage } from "../../sim/campaign/report/html/index.ts";
 import { cli, emptyFolder } from "../support/cli.ts";
 import { defined } from "../support/defined.ts";
-import { splitPage } from "../support/failing-page.ts";
 import { lineWith, writeFaultyPolicy } from "../support/faulty-policy.ts";
 import { barriers, describeInBrowser, useBrowser } from "./chromium.ts";
 
@@ -104,23 +102,5 @@ describeInBrowser("a failure's page on a laptop", () => {
     const whole = await drawnLabels(page);
     expect(whole.filter(({ text }) => text.startsWith("audit"))).not.toEqual([]);
     expect([...overlaps(opening), ...overlaps(whole)]).toEqual([]);
-  });
-
-  test("a script's page opens with its error and the diagram, above the test's source", async () => {
-    const { replayed } = await splitPage();
-    const own = { invariant: "script", key: null, summary: "10 !== 12", operations: [], notes: [] };
-    const html = htmlPage(
-      { ...replayed, outcome: { ...replayed.outcome, violations: [own] } },
-      { command: "simulate()", whyExpected: () => null, writer: { code: "", node: "" } },
-      {
-        name: "a test",
-        file: "a.test.mjs",
-        firstLine: 1,
-        lines: Array.from({ length: 30 }, () => "step();"),
-      },
-    );
-    const { page } = await browser.open(html, LAPTOP);
-    for (const part of ["text=10 !== 12", "#diagram"])
-      expect(await isOnFirstScreen(page, part), part).toBe(true);
   });
 });

@@ -14,7 +14,7 @@ import { isDataLoss } from "../../engine/trace/data-loss.ts";
 import type { Claim, ClaimKind, ClaimsByKind } from "../../engine/world/machines/claims.ts";
 import { lastInputs, nearestCauses, originOf } from "./data-flow.ts";
 import type { ReplicaChange } from "./replica-changes.ts";
-import { callOfAction, isWholeSequence, performedAction } from "../../engine/trace/sequence-actions.ts";
+import { callOfAction, isWholeSequence, performedAction } from "../../engine/run/terms/sequence-actions.ts";
 import { isTerm } from "../../engine/world/faults/term.ts";
 
 export interface DecisiveEvent {

@@ -13,10 +13,12 @@ import { timelineLines } from "../report/run/script-timeline.ts";
 import { plainPage } from "../report/text/page.ts";
 import { type KnownFailure, knownFailuresOf } from "./known-failures.ts";
 import { faultListText, type PlacedFault, sourceText, STALL } from "./placed-fault.ts";
-import { type FinishedRun, SCRIPT, type ScriptRunner } from "./script-runner.ts";
+import { type FinishedRun, type ScriptRunner } from "./script-runner.ts";
 import type { ScriptSetup } from "./script-target.ts";
 import { blameText } from "./fault-blame.ts";
 import { thisWriter } from "../report/run/trace-lines.ts";
+import { SCRIPT } from "../report/page/payload.ts";
+import type { ScriptNotes } from "./script-gaps.ts";
 
 /** The error that `simulate()` rejects with. If the script has thrown an error, this is the same object. */
 export interface SimulationFailure extends Error {
@@ -106,12 +108,14 @@ async function regressionText<Api>(
  */
 async function writeReport<Api>(
   runner: ScriptRunner<Api>,
-  { request, outcome: first, notes: { failure, timeline } }: FinishedRun,
+  { request, outcome: first, notes: { failure } }: FinishedRun,
   faults: readonly PlacedFault[] | undefined,
   folder: string,
 ): Promise<string> {
   const { seed } = request;
-  const replayed = await replay(...runner.runArguments(request, { failure: null, unchecked: new Set() }));
+  const notes: ScriptNotes = { failure: null, unchecked: new Set() };
+  const replayed = await replay(...runner.runArguments(request, notes));
+  const timeline = notes.timeline?.rows() ?? [];
   const { outcome } = replayed;
   if (outcome.digest !== first.digest)
     throw new Error(
@@ -130,11 +134,11 @@ async function writeReport<Api>(
     },
     {
       command: `simulate({ ...options, seed: ${seed}${list} }, script)`,
-      timeline: timeline?.rows(),
+      timeline,
       whyExpected: runner.excusesOf(outcome),
       writer: thisWriter(),
     },
-    await runner.setup.testSource?.(),
+    { test: await runner.setup.testSource?.(timeline.map(({ source }) => source)), failure: own[0]?.summary },
   );
   const path = resolve(folder, `seed-${seed}-${replayed.traceHash.slice(0, 12)}.html`);
   writeFileWholeSync(path, page);

@@ -18,6 +18,7 @@ import { type Gap, scriptGaps, type ScriptNotes } from "./script-gaps.ts";
 import type { RunRequest, ScriptSetup } from "./script-target.ts";
 import { findCall, type TrackedCall } from "./tracked-call.ts";
 import { assertionFeature } from "../search/assertion-tally.ts";
+import { SCRIPT } from "../report/page/payload.ts";
 
 export interface FinishedRun {
   readonly request: RunRequest;
@@ -33,8 +34,6 @@ export interface FinishedRun {
   readonly hasFailed: boolean;
 }
 
-/** The invariant name under which a report lists the script's own error. */
-export const SCRIPT = "script";
 /**
  * How long before a call's end to start a `last-message` fault. That message arrives one microsecond before
  * the end.

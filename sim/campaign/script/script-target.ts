@@ -28,7 +28,7 @@ export interface RunRequest {
 /** A system that is ready for the runs of one script. `Api` has the members that it adds to `sim`. */
 export interface ScriptSetup<Api = unknown> {
   /** Finds the test of the script, for the report of a failure. */
-  readonly testSource?: () => Promise<TestSource | undefined>;
+  readonly testSource?: (places: readonly string[]) => Promise<TestSource | undefined>;
   readonly options: ScriptOptions;
   readonly registry: Registry;
   readonly scenario: Scenario;

@@ -37,7 +37,7 @@ export class Timeline {
     return (settled) => {
       const isOk = "value" in settled;
       const result = isOk ? valueText(settled.value) : errorText(settled.error);
-      Object.assign(entry, { endUs: this.kernel.nowUs, result, isOk });
+      Object.assign(entry, { endUs: this.kernel.nowUs, result, isOk, event: this.kernel.lastRecord });
       return result;
     };
   }

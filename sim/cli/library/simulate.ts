@@ -81,7 +81,8 @@ async function setUpAndRun(
   testEnd?: AbortSignal,
 ): Promise<SimulationCoverage | void> {
   const name = runningVitestTest()?.name;
-  const testSource = async () => (await import("./test-source.ts")).testSourceAt(caller, name);
+  const testSource = async (places: readonly string[]) =>
+    (await import("./test-source.ts")).testSourceAt(caller, name, places);
   function run(setup: ScriptSetup): Promise<SimulationCoverage | void> {
     const signal = AbortSignal.any([setup.options.signal, testEnd].filter((each) => each !== undefined));
     return runSeeds({ ...setup, testSource, options: { ...setup.options, signal } }, script);

@@ -99,6 +99,10 @@ export class EventQueue {
     return index;
   }
 
+  get lastRecord(): number {
+    return this.parent;
+  }
+
   remark(machine: string | null, text: string, fields?: object): void {
     // A sink may take a snapshot of a node, whose code may print in turn.
     if (this.isInSink) return;

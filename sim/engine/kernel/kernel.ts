@@ -28,6 +28,10 @@ export interface Kernel {
   readonly eventCount: number;
   readonly isTracing: boolean;
   /**
+   * The trace index of the running event's last record, or else of its cause. -1 unless the run is traced.
+   */
+  readonly lastRecord: number;
+  /**
    * @param dueUs a time in the past means now
    * @param tie orders events that are due at the same time; equal ties keep the order of scheduling
    */

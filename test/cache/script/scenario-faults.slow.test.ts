@@ -113,7 +113,7 @@ test("a script's timers fire late under a scenario's faults, unless the maximum 
   await simulate({ ...options, timerLateMsMax: 0 }, script);
 });
 
-test("the failure report opens with the failure, then shows the script's timeline, and has a lane for the origin", async () => {
+test("the failure report opens with the script's failure and its steps, and has a lane for the origin", async () => {
   const { report } = await failureOf(
     simulate({ seed: 1, origin: { concurrency: 2, serviceTime: "10ms" } }, async (sim) => {
       await sim.origin.set("k", "<b>");
@@ -121,7 +121,7 @@ test("the failure report opens with the failure, then shows the script's timelin
     }),
   );
   const page = readFileSync(defined(report), "utf8");
-  expect(page).toMatch(/id="violations".*id="script".*sim\.origin\.get.*slow\.test\.ts:\d+/s);
+  expect(page).toMatch(/id="script-failure".*id="script-steps".*sim\.origin\.get.*slow\.test\.ts:\d+/s);
   expect(page).not.toContain("<b>");
   const [packed] = defined(/H4sI[\w+/=]+/.exec(page));
   const { clients, operations } = JSON.parse(

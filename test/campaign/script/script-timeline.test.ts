@@ -1,5 +1,8 @@
 import { expect, test } from "vitest";
-import { timelineCells, type TimelineRow } from "../../../sim/campaign/report/run/script-timeline.ts";
+import { timelineSteps, type TimelineRow } from "../../../sim/campaign/report/run/script-timeline.ts";
+
+const timelineCells = (rows: TimelineRow[], rowsMax: number) =>
+  timelineSteps(rows, rowsMax).map(({ cells }) => cells);
 
 const call = (ms: number, what = `call ${ms}`): TimelineRow => ({
   kind: "call",

@@ -6,12 +6,14 @@ import { createEventWording } from "../run/event-text.ts";
 import type { EventColumns } from "../page/payload.ts";
 import { ownerOf } from "../../../engine/trace/causality.ts";
 import { tryOr } from "../../../engine/kernel/try-or.ts";
+import type { History } from "../../../engine/contract/history.ts";
 
 /** Converts a trace's events to columns. Each distinct message, name and payload is stored only once. */
 export function eventColumns(
   events: readonly TraceEvent[],
   machines: readonly string[],
   names: ValueNames = {},
+  history: History = [],
 ): EventColumns {
   const machinePlace = new Map(machines.map((machine, place) => [machine, place + 1]));
   const kinds = createTable<string>();
@@ -22,7 +24,7 @@ export function eventColumns(
   const keys = eventKeys(events);
   const words = createTable<string>();
   const described: [number, number][] = [];
-  const wordingOf = createEventWording();
+  const wordingOf = createEventWording(history);
   let lastDescribed = 0;
   for (const event of events) {
     if (isFrequent(event.kind)) continue;

@@ -8,7 +8,7 @@ import { withoutSecrets } from "../../../engine/trace/without-secrets.ts";
 import { runChartsSection } from "./charts/run-charts.ts";
 import { escapeHtml, htmlDocument } from "./document.ts";
 import { pagePayload, type PageOptions } from "./page-payload.ts";
-import { scriptSection, testSection, type TestSource, withOriginLanes } from "./script-section.ts";
+import { type PageScript, scriptSection, withOriginLanes } from "./script-section.ts";
 import { skeleton } from "./skeleton.ts";
 
 export { type PageOptions } from "./page-payload.ts";
@@ -17,7 +17,7 @@ export { type PageOptions } from "./page-payload.ts";
  * Renders a run as a self-contained HTML file that makes no network requests. Its Content Security Policy
  * allows only its own script and style, identified by their hashes.
  */
-export function htmlPage(replay: Replay, options: PageOptions, givenTest?: TestSource): string {
+export function htmlPage(replay: Replay, options: PageOptions, givenScript: PageScript = {}): string {
   const { scenario, policy, seed } = replay.outcome.plan;
   const explanation = replay.hideSecrets?.(options.explanation) ?? options.explanation;
   const shown = withoutSecrets(replay);
@@ -29,15 +29,15 @@ export function htmlPage(replay: Replay, options: PageOptions, givenTest?: TestS
         ["plan", "secrets in its inputs are hidden: use the command to replay it"] as const,
       ];
   const timeline = replay.hideSecrets?.(options.timeline) ?? options.timeline ?? [];
-  const test = replay.hideSecrets?.(givenTest) ?? givenTest;
+  const script = replay.hideSecrets?.(givenScript) ?? givenScript;
   const content = pagePayload(shown, { ...options, facts, explanation });
   const data = outputText(JSON.stringify(withOriginLanes(content, timeline, shown.events)));
   const payload = gzipSync(withHostPaths(data), { level: 9 }).toString("base64");
   return skeleton(
-    `${test?.name ?? scenario}, ${policy}, seed ${seed}`,
+    `${script.test?.name ?? scenario}, ${policy}, seed ${seed}`,
     payload,
     runChartsSection(shown.outcome.record),
-    (test === undefined ? "" : testSection(test)) + scriptSection(timeline),
+    scriptSection(timeline, script, shown.events),
   );
 }
 

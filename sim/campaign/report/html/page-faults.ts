@@ -2,7 +2,7 @@
 import type { Plan } from "../../../engine/contract/plan.ts";
 import { without } from "../../../engine/kernel/collections.ts";
 import type { TraceEvent } from "../../../engine/kernel/trace-sink.ts";
-import { isWholeSequence, performedAction } from "../../../engine/trace/sequence-actions.ts";
+import { isWholeSequence, performedAction } from "../../../engine/run/terms/sequence-actions.ts";
 import { type Fault, faultKind } from "../../../engine/world/faults/index.ts";
 import { holdsActions } from "../../../engine/world/faults/term.ts";
 import { plannedActions } from "../../explain/necessary-parts.ts";

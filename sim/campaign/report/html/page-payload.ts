@@ -23,6 +23,7 @@ import type { Explanation } from "../run/explanation.ts";
 import {
   PAGE_FORMAT,
   PAGE_VERSION,
+  SCRIPT,
   type PageExplanation,
   type PageOperation,
   type PagePayload,
@@ -77,6 +78,7 @@ export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
   // A script chooses its own values, so they get no names.
   const names =
     first === undefined || options.timeline !== undefined ? {} : valueNames(first, record.history);
+  const counted = violations.filter(({ invariant }) => invariant !== SCRIPT);
   const clients = clientNames(record);
   const placeOf = new Map(record.history.map(({ id }, place) => [id, place]));
   const places = (chosen: readonly Operation[]): number[] =>
@@ -105,7 +107,12 @@ export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
     operations: reporter?.withRequests(replay, operations) ?? operations,
     changes,
     absences: pageAbsences(plan, changes, record.endUs),
-    events: eventColumns(hasKeys ? events : events.map(withoutKey), machines, names),
+    events: eventColumns(
+      hasKeys ? events : events.map(withoutKey),
+      machines,
+      names,
+      options.timeline && history,
+    ),
     violations: shown.map((violation, place) => ({
       invariant: violation.invariant,
       key: hasKeys ? violation.key : null,
@@ -120,8 +127,8 @@ export function pagePayload(replay: Replay, options: PageOptions): PagePayload {
       story: reporter?.pageStory(replay, violation, shown) ?? null,
       decisive: place < FOLLOWED_MAX ? [...dataFlow(events, states, violation).decisive] : [],
     })),
-    violationCount: violations.length,
-    brokenCount: violations.filter((violation) => options.whyExpected(violation) === null).length,
+    violationCount: counted.length,
+    brokenCount: counted.filter((violation) => options.whyExpected(violation) === null).length,
     programs,
     ...(options.source && { source: pageSource(options.source, names) }),
     incarnations: incarnationNames(events),
@@ -175,7 +182,7 @@ function facts(
     ...(calls.length === 0 ? [] : [["calls", count(calls.length)] as const]),
     ...(plan.trials === undefined ? [["faults", count(outcome.record.plan.faults.length)] as const] : []),
     ...membersFacts(plan),
-    ["violations", count(violations.length)],
+    ["violations", count(violations.filter(({ invariant }) => invariant !== SCRIPT).length)],
     ["written by", `cache-sim ${writer.code}, Node ${writer.node}`],
   ];
 }

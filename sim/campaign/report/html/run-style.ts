@@ -28,7 +28,23 @@ export const RUN_STYLE = `
 .sideways{overflow-x:auto}#states{width:100%;table-layout:fixed}
 #states td,#states th{position:static;padding:1px 5px;font-size:11.5px;line-height:1.35;white-space:normal;overflow-wrap:anywhere;vertical-align:top}
 #states del,#states ins{display:block}#states .changed,#log .changed{box-shadow:inset 0 0 0 1.5px var(--accent)}
+#script-failure{margin:4px 0;padding:6px 10px;max-height:17vh;overflow:auto;border-radius:6px;background:var(--bad-soft);font-size:12.5px;line-height:1.35;white-space:pre-wrap;overflow-wrap:anywhere}
+#script h2{overflow-wrap:anywhere}
+.panes{display:grid;gap:10px;margin-top:6px;align-items:start}
+.panes>*{min-width:0;max-height:62vh;overflow-y:auto}#script:not(.violation) .panes>*{max-height:44vh}
+#script-steps{list-style:none}
+#script-steps button{display:grid;grid-template-columns:minmax(0,1fr) auto;gap:0 8px;width:100%;padding:2px 8px;text-align:left;background:none;border-color:transparent;line-height:1.3;outline-offset:-2px}
+#script-steps code{grid-column:1/3;font-size:12.5px;overflow-wrap:anywhere}#script-steps span{color:var(--soft);font-size:11.5px;overflow-wrap:anywhere}
+#script-steps button:hover,#script-steps [aria-current]{background:var(--raised)}#script-steps [aria-current]{border-color:var(--accent)}
+#script-steps .fault code,#script-steps .timer code{color:var(--fault-ink)}#script-steps .threw code{color:var(--bad)}
+#script-steps .failed{background:var(--bad-soft)}#script-steps .failed code{color:var(--bad);font-weight:600}
+#test-source{padding-top:0;background:var(--panel);border:1px solid var(--line);line-height:1.4}
+#test-source h3{padding:1px 8px;background:var(--raised);font-size:12px;overflow-wrap:anywhere}
+#test-source [data-place]{cursor:pointer}#test-source [data-place] span{color:var(--accent);text-decoration:underline}
+#test-source .here span{color:var(--ink)}
+#test-source div.failed{background:var(--bad-soft);box-shadow:inset 3px 0 0 var(--bad)}#test-source div.failed span{color:var(--bad);text-decoration:none}
 @media (min-width:641px){
+.panes:has(#test-source){grid-template-columns:minmax(0,2fr) minmax(0,3fr)}
 .decisive{--width:min(var(--lanes)*30px,16vw);margin:0 0 4px}
 .decisive p{grid-template-columns:92px minmax(0,1fr) auto;gap:0 10px;font-size:13px;line-height:1.3;padding:4px 6px 3px 0}
 #story p>:nth-child(2){display:-webkit-box;-webkit-box-orient:vertical;-webkit-line-clamp:1;overflow:hidden}

@@ -1,42 +1,93 @@
 /**
- * The parts of a run's HTML report that only scripted tests have: the test's source, its timeline, and a
- * chart of the queries to the origin (the backing data source).
+ * The parts of a run's HTML report that only scripted tests have: the script's steps beside its source, and
+ * the lanes of the queries to the origin (the backing data source).
  */
+import { outputText } from "../../../engine/files/output.ts";
 import type { TraceEvent } from "../../../engine/kernel/trace-sink.ts";
+import { shortened } from "../../../engine/text/shortened.ts";
 import type { PageOperation, PagePayload } from "../page/payload.ts";
-import { shortText, timelineCells, type TimelineRow } from "../run/script-timeline.ts";
+import { shortText, type TimelineRow, type TimelineStep, timelineSteps } from "../run/script-timeline.ts";
 import { escapeHtml } from "./document.ts";
-import { htmlTable } from "./table.ts";
 
-const ROWS_MAX = 40;
+const ROWS_MAX = 300;
 const LANES_MAX = 4;
+const FAILURE_LENGTH_MAX = 4000;
 
-/** The test that a script belongs to. Its lines are consecutive lines of `file`, without their secrets. */
-export interface TestSource {
-  readonly name: string;
+/** Consecutive lines of `file`, without their secrets. */
+export interface SourceBlock {
   readonly file: string;
   readonly firstLine: number;
   readonly lines: readonly string[];
 }
 
-export function testSection({ name, file, firstLine, lines }: TestSource): string {
-  const code = lines.map((line, at) => `${String(firstLine + at).padStart(4)}  ${line}`).join("\n");
-  const source = `<p class="quiet">${escapeHtml(file)}</p><pre id="test-source" tabindex="0">${escapeHtml(code)}</pre>`;
-  return `<section class="card" aria-labelledby="test-title"><h2 id="test-title">Test: ${escapeHtml(name)}</h2>${source}</section>`;
+/** The test that a script belongs to. */
+export interface TestSource extends SourceBlock {
+  readonly name: string;
+  /** The code around the script's steps that lie outside the test. */
+  readonly excerpts: readonly SourceBlock[];
 }
 
-export function scriptSection(timeline: readonly TimelineRow[]): string {
+export interface PageScript {
+  readonly test?: TestSource | undefined;
+  /** The error that the script threw, if it did. */
+  readonly failure?: string | undefined;
+}
+
+/** Renders the steps and the source. `createScriptView` connects them in the browser. */
+export function scriptSection(
+  timeline: readonly TimelineRow[],
+  { test, failure }: PageScript,
+  events: readonly TraceEvent[],
+): string {
   if (timeline.length === 0) return "";
-  const table = htmlTable({
-    label: "Calls and faults of the script",
-    columns: [
-      { title: "virtual ms", kind: "fact" },
-      { title: "step", kind: "text" },
-      { title: "source", kind: "fact" },
-    ],
-    rows: timelineCells(timeline, ROWS_MAX).map((cells) => cells.map(escapeHtml)),
+  const steps = timelineSteps(timeline, ROWS_MAX);
+  const failed = failure === undefined ? undefined : timeline.find(({ kind }) => kind === "end");
+  const items = steps.map((step) => stepItem(step, step.row !== undefined && step.row === failed, events));
+  const places = new Set(steps.map(({ cells }) => cells[2]));
+  const blocks = (test === undefined ? [] : [test, ...test.excerpts]).filter(({ lines }) => lines.length > 0);
+  const code = blocks.map((block) => blockHtml(block, places, failed?.source)).join("");
+  const where = failed?.source ? ` at ${failed.source}` : "";
+  const message = shortened(outputText(failure ?? "").trimEnd(), FAILURE_LENGTH_MAX);
+  return `<section id="script" class="card${failed ? " violation" : ""}" aria-labelledby="script-title">
+<h2 id="script-title">${test === undefined ? "Script" : `Test: ${escapeHtml(test.name)}`}${failed ? `<span class="badge">failed${escapeHtml(where)}</span>` : ""}</h2>
+${failed ? `<pre id="script-failure" tabindex="0">${escapeHtml(message)}</pre>` : ""}
+<div class="panes"><ol id="script-steps" aria-label="Calls and faults of the script, with times in virtual milliseconds">${items.join("")}</ol>
+${code === "" ? "" : `<div id="test-source" class="source" tabindex="0" role="group" aria-label="Source of the script">${code}</div>`}</div>
+</section>`;
+}
+
+function stepItem({ cells, row }: TimelineStep, isFailure: boolean, events: readonly TraceEvent[]): string {
+  const [time, text, place] = cells.map(escapeHtml) as [string, string, string];
+  if (row === undefined) return `<li class="quiet">${text}</li>`;
+  const look = isFailure ? "failed" : row.isOk === false ? "threw" : row.kind;
+  const data = `data-event="${eventOf(row, events)}" data-place="${place}"`;
+  const parts = `<code>${isFailure ? "✗ " : ""}${text}</code><span>${time} ms</span><span>${place.replace(/^.*\//, "")}</span>`;
+  return `<li><button type="button" class="${look}" ${data}>${parts}</button></li>`;
+}
+
+/** The event after which the nodes are as the step left them. */
+function eventOf({ kind, event = -1, startUs, endUs }: TimelineRow, events: readonly TraceEvent[]): number {
+  if (event >= 0) return event;
+  const start = events.find((each) => each.kind === "fault.start" && each.timeUs === startUs);
+  if (kind === "fault" && start !== undefined) return start.index;
+  const atUs = kind === "call" || kind === "query" ? (endUs ?? startUs) : startUs;
+  return events.findLast(({ timeUs }) => timeUs <= atUs)?.index ?? 0;
+}
+
+/** @param places the lines that have a step, as `file:line` */
+function blockHtml(
+  { file, firstLine, lines }: SourceBlock,
+  places: ReadonlySet<string>,
+  failed?: string,
+): string {
+  const indent = Math.min(...lines.map((line) => line.search(/\S/)).filter((at) => at >= 0));
+  const rows = lines.map((line, at) => {
+    const place = `${file}:${firstLine + at}`;
+    const link = places.has(place) ? ` data-place="${escapeHtml(place)}"` : "";
+    const [look, mark] = place === failed ? [' class="failed"', "✗ "] : ["", ""];
+    return `<div${look}${link}><span>${mark}${firstLine + at}</span><code>${escapeHtml(line.slice(indent))}</code></div>`;
   });
-  return `<section id="script" class="card" aria-labelledby="script-title"><h2 id="script-title">Timeline of the script</h2>${table}</section>`;
+  return `<h3>${escapeHtml(file)}</h3>${rows.join("")}`;
 }
 
 /** Adds the origin's queries as bars below those of the clients. Overlapping queries get further lanes. */

@@ -7,7 +7,7 @@ import { escapeHtml, wholePage } from "./document.ts";
  *
  * @param payload the run's data in Base64, which needs no escaping
  * @param charts the HTML of the section with charts over time
- * @param script the HTML of the section with a test script's timeline
+ * @param script the HTML of the section with a test script's steps and source
  */
 export function skeleton(title: string, payload: string, charts = "", script = ""): string {
   const body = `<a class="skip" href="#diagram">Skip to the diagram</a>
@@ -21,6 +21,7 @@ export function skeleton(title: string, payload: string, charts = "", script = "
 <p id="said" class="unseen" role="status"></p>
 <p id="problem" class="problem" role="alert" hidden></p>
 <main id="main" hidden><div class="sections">
+  ${script}
   <section id="violations" aria-label="Violations"></section>
   <section id="calls" class="card calls" aria-labelledby="calls-title" hidden>
     <div><h2 id="calls-title">What happened</h2><div id="call-story"></div></div>
@@ -61,7 +62,6 @@ export function skeleton(title: string, payload: string, charts = "", script = "
     </div>
     <details id="keys-help"><summary>Keyboard and mouse</summary><dl id="key-list"></dl></details>
   </section>
-  ${script}
   <section class="card" aria-labelledby="order-title">
     <div class="bar"><h2 id="order-title">Linearization of one key</h2><div class="tools"><label>Key <select id="order-key"></select></label></div></div>
     <div id="order" tabindex="0" role="region" aria-labelledby="order-title"></div>

@@ -132,7 +132,7 @@ kbd{font:inherit;font-family:ui-monospace,Menlo,Consolas,monospace;background:va
 ${tableStyle}
 tr[aria-selected=true] td{background:var(--raised);box-shadow:inset 3px 0 0 var(--accent)}
 td button{min-height:24px;padding:0 6px;font:inherit;font-size:12.5px;background:none;border-color:transparent;color:var(--accent);text-decoration:underline}
-#plan,#test-source{max-height:60vh;overflow:auto;white-space:pre-wrap;overflow-wrap:anywhere;background:var(--raised);padding:12px;border-radius:8px}
+#plan{max-height:60vh;overflow:auto;white-space:pre-wrap;overflow-wrap:anywhere;background:var(--raised);padding:12px;border-radius:8px}
 @media (max-width:1080px){.split{grid-template-columns:minmax(0,1fr)}#detail{height:auto;max-height:80vh;min-height:0}}
 @media (max-width:640px){
 header{position:relative;padding:14px}header .name{padding-right:44px}#theme{position:absolute;top:14px;right:14px}

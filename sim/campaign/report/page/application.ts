@@ -9,7 +9,7 @@ import { showExplanation } from "./explanation-view.ts";
 import { bindKeys } from "./keyboard.ts";
 import { showLegend } from "./legend.ts";
 import { createOrderView } from "./order-view.ts";
-import type { PageOperation, PageViolation } from "./payload.ts";
+import { type PageOperation, type PageViolation, SCRIPT } from "./payload.ts";
 import type { RunModel } from "./run-model.ts";
 import {
   chainTo,
@@ -28,6 +28,7 @@ import { createTableView, type TableView } from "./table-view.ts";
 import { bindTheme } from "./theme.ts";
 import { Timeline } from "./timeline.ts";
 import { createViolationsView } from "./violations.ts";
+import { createScriptView, type ScriptView } from "./script-view.ts";
 
 export function startApplication(model: RunModel): void {
   new RunPage(model).start();
@@ -39,6 +40,7 @@ class RunPage {
   private readonly states: StateHistory;
   private readonly timeline: Timeline;
   private readonly calls: CallsView | null;
+  private readonly script: ScriptView | null;
   private readonly table: TableView;
   private readonly orders: ReturnType<typeof createOrderView>;
   private readonly violations: ReturnType<typeof createViolationsView>;
@@ -66,6 +68,7 @@ class RunPage {
       selectTarget,
     );
     this.calls = programs && createCallsView(model, programs, selectTarget);
+    this.script = createScriptView((event) => this.select(event));
     this.table = createTableView(model, this.select);
     this.orders = createOrderView(model, (operation) => this.selectOperation(operation));
     this.violations = createViolationsView(model, {
@@ -89,6 +92,7 @@ class RunPage {
     const opening = linkedViolation(violations) ?? violations[explanation?.violation ?? -1] ?? violations[0];
     if (opening === undefined) this.timeline.redraw();
     else this.lookAt(opening);
+    if (opening?.invariant === SCRIPT) this.script?.openAtFailure();
     const [suspect] = explanation?.suspects ?? [];
     if (suspect !== undefined && opening === violations[explanation?.violation ?? -1])
       this.select(suspect.event, undefined, suspect);
@@ -155,6 +159,7 @@ class RunPage {
     this.selection = selection;
     showDetail(this.model, this.states, selection, this.select);
     this.calls?.show(selection);
+    this.script?.follow(selection.event);
     markSelectedStep(selection.event);
     this.table.show(this.shown, selection.event);
   }
@@ -233,13 +238,16 @@ function showHead({ payload }: RunModel): void {
   const { violationCount, brokenCount: broken, scenario, policy, seed } = payload;
   const verdict = byId("verdict", HTMLElement);
   const many = (count: number): string => `${count} violation${count === 1 ? "" : "s"}`;
-  verdict.className = `verdict ${broken > 0 ? "bad" : violationCount > 0 ? "notable" : "good"}`;
-  verdict.textContent =
+  const hasScriptFailed = payload.violations[0]?.invariant === SCRIPT;
+  verdict.className = `verdict ${broken > 0 || hasScriptFailed ? "bad" : violationCount > 0 ? "notable" : "good"}`;
+  const found =
     broken > 0
       ? `${many(broken)} of guarantees${violationCount > broken ? `, and ${violationCount - broken} expected` : ""}`
       : violationCount > 0
         ? `${many(violationCount)}, all expected`
-        : "No violation";
+        : undefined;
+  verdict.textContent =
+    [hasScriptFailed && "The script failed", found].filter(Boolean).join("; ") || "No violation";
   byId("name", HTMLElement).textContent = `${scenario} · ${policy} · seed ${seed}`;
   byId("command", HTMLElement).textContent = payload.command;
   const [copyLine, copyPlan] = [byId("copy", HTMLButtonElement), byId("copy-plan", HTMLButtonElement)];

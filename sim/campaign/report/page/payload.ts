@@ -9,6 +9,9 @@ import type { PageSource, PageSuspect } from "./source-payload.ts";
 export const PAGE_FORMAT = "cache-sim/page";
 export const PAGE_VERSION = 1;
 
+/** A script's own failure is listed like a violation of this invariant, but is not counted as one. */
+export const SCRIPT = "script";
+
 export interface PagePayload {
   readonly format: string;
   readonly version: number;

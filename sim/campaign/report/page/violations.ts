@@ -1,5 +1,5 @@
 import { actionButton, byId, disclosure, element, milliseconds, quiet } from "./dom.ts";
-import type { PageOperation, PageViolation } from "./payload.ts";
+import { type PageOperation, type PageViolation, SCRIPT } from "./payload.ts";
 import type { RunModel } from "./run-model.ts";
 
 const CHOICES_MAX = 60;
@@ -18,7 +18,9 @@ export function createViolationsView(
   model: RunModel,
   actions: ViolationsActions,
 ): { show(violation: PageViolation): void } {
-  const { violations, operations } = model.payload;
+  const { operations } = model.payload;
+  // A script's own failure is shown in its section.
+  const violations = model.payload.violations.filter(({ invariant }) => invariant !== SCRIPT);
   const section = byId("violations", HTMLElement);
   const choices = violations.slice(0, CHOICES_MAX).map((violation) => {
     const button = actionButton(
@@ -41,7 +43,9 @@ export function createViolationsView(
   if (violations.length > 0) section.replaceChildren(card);
 
   return {
-    show(violation) {
+    show(chosen) {
+      const violation = chosen.invariant === SCRIPT ? violations[0] : chosen;
+      if (violation === undefined) return;
       for (const choice of choices) {
         choice.button.setAttribute("aria-pressed", String(choice.violation === violation));
       }

@@ -1,12 +1,12 @@
 import type { TraceEvent } from "../../../engine/kernel/trace-sink.ts";
-import type { Operation } from "../../../engine/contract/history.ts";
+import type { History, Operation } from "../../../engine/contract/history.ts";
 import { requestText, resultText } from "./certificate.ts";
 import { faultText } from "./plan-summary.ts";
 import { programText, scalarText } from "../page/program-text.ts";
 import { time } from "../../../engine/text/time-text.ts";
 import { visible } from "../text/visible.ts";
 import { ownerOf } from "../../../engine/trace/causality.ts";
-import { isWholeSequence } from "../../../engine/trace/sequence-actions.ts";
+import { isWholeSequence } from "../../../engine/run/terms/sequence-actions.ts";
 import {
   callSentence,
   clientText,
@@ -80,14 +80,17 @@ export function responseText(request: Request, data: unknown): string {
 /**
  * Returns a function like `eventText` for the events of one run in order. It names the operations on keys by
  * what they do.
+ * @param history needed for a script, whose events do not say which calls are plain reads and writes
  */
-export function createEventWording(): (event: TraceEvent) => string {
+export function createEventWording(history: History = []): (event: TraceEvent) => string {
+  const recorded = new Map(history.filter(isOnKey).map((operation) => [operation.id, operation]));
   const requests = new Map<string, Request>();
   return (event) => {
     if (event.kind === "client.call") requests.set(event.activity, event.data as Request);
-    const request = event.kind.startsWith("client.") ? requests.get(ownerOf(event)) : undefined;
+    const id = event.kind.startsWith("client.") ? ownerOf(event) : "";
+    const request = recorded.get(id) ?? requests.get(id);
     if (request === undefined || !isOnKey(request)) return eventText(event, request?.kind);
-    if (event.kind === "client.return") return responseText(request, event.data);
+    if (event.kind === "client.return") return responseText(request, recorded.get(id) ?? event.data);
     return event.machine === null
       ? `${callSentence(request, null)}, but all nodes are down`
       : `receives ${operationName(request)} from ${clientText(request.client)}`;

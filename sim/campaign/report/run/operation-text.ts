@@ -36,7 +36,7 @@ export function operationName(request: Request): string {
 /** The clients that the simulator adds to a plan have names that mean nothing to the reader. */
 export function clientText(client: string): string {
   if (client.startsWith(PROGRESS_CLIENT) || /^t\d+c\d+$/.test(client)) return "a client";
-  return /^audit\d*-/.test(client) ? "the final check" : `client ${visible(client)}`;
+  return /^(?:audit\d*-|final$)/.test(client) ? "the final check" : `client ${visible(client)}`;
 }
 
 /** As in `client c1 writes "a" to k1 through n2`. @param machine null or "none" if all were down */

@@ -19,8 +19,8 @@ import {
   UNUSUAL,
 } from "../../../engine/world/faults/aimed.ts";
 import type { TraceEvent } from "../../../engine/kernel/trace-sink.ts";
-import { performedAction } from "../../../engine/trace/sequence-actions.ts";
-import { actionSentence } from "../../../engine/world/faults/action-sentence.ts";
+import { performedAction } from "../../../engine/run/terms/sequence-actions.ts";
+import { actionSentence } from "../../../engine/run/terms/action-sentence.ts";
 import { plannedActions } from "../../explain/necessary-parts.ts";
 import { instant } from "../../../engine/text/time-text.ts";
 import { holdsActions, isTerm, sendsOperations, type TermFault } from "../../../engine/world/faults/term.ts";

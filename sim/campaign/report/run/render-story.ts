@@ -13,7 +13,11 @@ import type { DecisiveStep } from "../page/payload.ts";
 import { shortPlace } from "./source-text.ts";
 import { DECISIVE_STEPS_MAX } from "../page/opening-steps.ts";
 import type { Violation } from "../../../engine/contract/invariant.ts";
-import { callOfAction, isWholeSequence, performedAction } from "../../../engine/trace/sequence-actions.ts";
+import {
+  callOfAction,
+  isWholeSequence,
+  performedAction,
+} from "../../../engine/run/terms/sequence-actions.ts";
 import type { FailureSteps } from "../../explain/explain.ts";
 import { valueNames as namesOfValues, withValueNames } from "../../explain/value-names.ts";
 import { callSentence, isOnKey, operationName, type Request } from "./operation-text.ts";

@@ -11,12 +11,19 @@ export interface TimelineRow {
   readonly what: string;
   readonly result?: string;
   readonly isOk?: boolean;
+  /** In a traced run: the event that ended a call or a query. */
+  readonly event?: number;
   /** The source location as `file:line`, or "" if it is unknown. */
   readonly source: string;
 }
 
 type RowGroup = { first: TimelineRow; last: TimelineRow; count: number };
-type Cells = readonly [time: string, step: string, source: string];
+
+export interface TimelineStep {
+  readonly cells: readonly [time: string, step: string, source: string];
+  /** The last of the rows that the step stands for. Absent if it only counts omitted ones. */
+  readonly row?: TimelineRow;
+}
 
 const ROWS_IN_MESSAGE = 20;
 /** A call that one line repeats this often counts as polling. */
@@ -61,7 +68,7 @@ function mergeRepeats(rows: readonly TimelineRow[], spansPolls: boolean): RowGro
  * Formats a script's timeline, merging repeated calls. If there are too many rows, it keeps the first and
  * last rows, then the faults, then the failed calls. Polls are dropped first.
  */
-export function timelineCells(rows: readonly TimelineRow[], rowsMax: number): Cells[] {
+export function timelineSteps(rows: readonly TimelineRow[], rowsMax: number): TimelineStep[] {
   const groups = mergeRepeats(rows, rows.length > rowsMax);
   const callCounts = countEach(rows.map(callKey));
   const end = groups.findIndex(({ first }) => first.kind === "end");
@@ -79,21 +86,24 @@ export function timelineCells(rows: readonly TimelineRow[], rowsMax: number): Ce
   );
   let omitted = 0;
   return groups.flatMap(
-    ({ first: { kind, startUs, what, result, source }, last: { endUs }, count }, index): Cells[] => {
+    ({ first: { kind, startUs, what, result, source }, last, count }, index): TimelineStep[] => {
+      const { endUs } = last;
       omitted = kept.has(index) ? 0 : omitted + count;
       if (omitted > 0)
-        return kept.has(index + 1) || index === groups.length - 1 ? [["", `(${omitted} more)`, ""]] : [];
+        return kept.has(index + 1) || index === groups.length - 1
+          ? [{ cells: ["", `(${omitted} more)`, ""] }]
+          : [];
       const time = millis(startUs) + (endUs === undefined ? "" : ` to ${millis(endUs)}`);
       const outcome =
         (result === undefined ? "" : ` -> ${shortText(result)}`) + (count > 1 ? ` (${count} times)` : "");
-      return [[time, LABELS[kind] + shortText(what) + outcome, source]];
+      return [{ cells: [time, LABELS[kind] + shortText(what) + outcome, source], row: last }];
     },
   );
 }
 
 export function timelineLines(rows: readonly TimelineRow[]): string[] {
   if (rows.every(({ kind }) => kind === "end")) return [];
-  const cells = timelineCells(rows, ROWS_IN_MESSAGE);
+  const cells = timelineSteps(rows, ROWS_IN_MESSAGE).map((step) => step.cells);
   const width = (column: 0 | 2): number => Math.max(...cells.map((row) => row[column].length));
   const lines = cells.map(
     ([time, step, source]) => `  ${time.padEnd(width(0))}  ${source.padEnd(width(2))}  ${step}`,

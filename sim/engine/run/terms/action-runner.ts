@@ -1,6 +1,6 @@
 /** Performs the actions of a sequence, in which any action may follow any other. */
-import type { PerformedAction } from "../../trace/sequence-actions.ts";
-import { actionSentence, type RoleNames } from "../../world/faults/action-sentence.ts";
+import type { PerformedAction } from "./sequence-actions.ts";
+import { actionSentence, type RoleNames } from "./action-sentence.ts";
 import type { Action, ActionOf } from "../../world/faults/sequence.ts";
 import { diskFaultOf, UNTIMED } from "./case-faults.ts";
 import { BRIEF_MS, type CaseSteps, LASTING_MS, type Steps } from "./case-steps.ts";

@@ -2,8 +2,8 @@
  * The events that mark the actions of a sequence. They are remarks, so the trace hash does not depend on
  * their wording.
  */
-import { REMARK, type TraceEvent } from "../kernel/trace-sink.ts";
-import { PROGRESS_CLIENT } from "../contract/history.ts";
+import { REMARK, type TraceEvent } from "../../kernel/trace-sink.ts";
+import { PROGRESS_CLIENT } from "../../contract/history.ts";
 
 export interface PerformedAction {
   /** The id of the `term` fault that holds the sequence. */

@@ -1,7 +1,6 @@
 /** Describes the actions of a sequence for reports. */
-import { counted, listed } from "../../check/wording.ts";
 import { time } from "../../text/time-text.ts";
-import { type Action, type ActionOf, numberedKey, type Role } from "./sequence.ts";
+import { type Action, type ActionOf, numberedKey, type Role } from "../../world/faults/sequence.ts";
 
 /** What a sentence calls the nodes in some roles. */
 export type RoleNames = (roles: readonly Role[] | "all") => readonly string[];
@@ -41,6 +40,10 @@ const EFFECTS = {
   "cut-sender": "cuts off its sender, once",
 };
 
+const listed = (names: readonly string[]): string => names.join(", ").replace(/, (?!.*, )/, " and ");
+
+const messagesText = (count = 1): string => (count === 1 ? "a message" : `${count} messages`);
+
 const span = (ms: number): string => (Number.isInteger(ms) ? `${ms} ms` : time(ms * 1000));
 
 /**
@@ -77,7 +80,7 @@ export function actionSentence(action: Action, ownKey: string, namesOf = planned
     case "sleep":
       return `the next action waits for ${span(action.ms)}`;
     case "await":
-      return `the next action waits for ${action.event === "messages" ? counted(action.count ?? 1, "message") : AWAITED[action.event]}`;
+      return `the next action waits for ${action.event === "messages" ? messagesText(action.count) : AWAITED[action.event]}`;
     case "intercept":
       return interceptSentence(action, name("target"));
     case "release":
