@@ -1,8 +1,9 @@
 // Packs both packages once, and runs trials on them: `node .ci/installs.js [TRIAL...]`. The default is
-// `lint`, `cache` and the newest Node.js, and with FULL=1 all of them.
+// `lint`, `cache`, `commonjs` and the newest Node.js, and with FULL=1 all of them.
 //
-//   lint     checks the manifest and the types of the tarballs
+//   lint     checks the size, the manifest and the types of the tarballs
 //   cache    installs phyxius-cache alone: its size, a program, three servers, the types; then beside cache-sim
+//   commonjs uses both packages from CommonJS: on Node.js, in Jest, in bundles of esbuild, and with TypeScript 5
 //   upgrade  replaces the servers of an earlier release by those of phyxius-cache, one at a time, on the same logs
 //   node-N   installs the tarball into an empty project on Node.js N, and uses it: commands, a program, a test, the types
 //   locked   installs the tarball into a project that has older versions of our dependencies, none of which may move
@@ -23,7 +24,10 @@ import {
 } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { delimiter, dirname, join, resolve } from "node:path";
+import { writeCommonJs } from "../build/commonjs.js";
 import { lockedPackages, stop } from "../build/install.js";
+import { pruneDependencies } from "../build/prune.js";
+import { isOfCache } from "../build/types.js";
 import { withRelease } from "./earlier-release.js";
 import { nodeBinary } from "./node-binary.js";
 import { tryServers, upgradeServers } from "./upgrade-servers.js";
@@ -51,7 +55,11 @@ const OLDER = `zod@4.1.5 ws@8.18.0 yaml@2.6.0 graphql@16.8.1 immutable@5.0.3 pro
 /** An install may not grow beyond these. */
 const PACKAGES_MAX = 64;
 const MEGABYTES_MAX = 82;
-const CACHE_BYTES_MAX = 5_000_000;
+const CACHE_BYTES_MAX = 6_000_000;
+const TARBALL_BYTES_MAX = 10_000_000;
+
+/** TypeScript 5 is the last that resolves modules as Node.js 10 did, its default under `commonjs`. */
+const COMMONJS_TOOLS = "jest@30.5.2 esbuild@0.28.2 typescript@5.9.3 @types/node@20";
 
 const LAST_RELEASE_WITH_ONE_PACKAGE = "4d51bfce";
 
@@ -60,11 +68,13 @@ const TRIALS = new Map([
   ["git", () => tryGitUrl(newest)],
   ...VERSIONS.map((version) => [`node-${version.node}`, () => tryTarball(version)]),
   ["upgrade", tryUpgrade],
+  ["commonjs", tryCommonJs],
   ["cache", tryCachePackage],
   ["locked", tryLockedProject],
   ["lint", lintTarballs],
 ]);
-const defaults = process.env.FULL === "1" ? [...TRIALS.keys()] : [`node-${newest.node}`, "cache", "lint"];
+const defaults =
+  process.env.FULL === "1" ? [...TRIALS.keys()] : [`node-${newest.node}`, "commonjs", "cache", "lint"];
 const waiting = process.argv.length > 2 ? process.argv.slice(2) : defaults;
 for (const name of waiting)
   if (!TRIALS.has(name)) stop(`no trial is called "${name}": choose from ${[...TRIALS.keys()].join(", ")}`);
@@ -82,6 +92,9 @@ function pack(...command) {
 }
 
 const cacheTarball = pack("run", "-s", "pack:cache", "--");
+// `prepack` would also replace the bundle, which tests may be running meanwhile.
+pruneDependencies();
+await writeCommonJs(".");
 const tarball = pack("pack", "--ignore-scripts");
 execFileSync("tar", ["-xzf", tarball, "-C", folder]);
 const published = hashesIn(join(folder, "package"));
@@ -107,11 +120,24 @@ function expectIn(text, part) {
   if (!text.includes(part)) throw new Error(`expected "${part}" in\n${text}`);
 }
 
+/** The entry points that both packages have, such as `./keyv`. */
+const cacheEntries = Object.entries(JSON.parse(readFileSync("package.json", "utf8")).exports)
+  .filter(([, entry]) => isOfCache(entry.types ?? ""))
+  .map(([path]) => path);
+
+const reexports = (name) =>
+  cacheEntries.map((path, at) => `export * as entry${at} from "${name}${path.slice(1)}";\n`).join("");
+
 async function lintTarballs() {
+  const { size } = statSync(tarball);
+  if (size > TARBALL_BYTES_MAX) throw new Error(`the tarball of cache-sim has grown to ${size} bytes`);
   for (const each of [cacheTarball, tarball]) {
     await execute(`${tool("publint")} run "${each}" --strict`);
-    await execute(`${tool("attw")} "${each}" --profile esm-only`);
+    await execute(`${tool("attw")} "${each}" --entrypoints ${cacheEntries.join(" ")}`);
   }
+  await execute(
+    `${tool("attw")} "${tarball}" --profile esm-only --exclude-entrypoints ${cacheEntries.join(" ")}`,
+  );
 }
 
 /** A project on the oldest Node.js that has only phyxius-cache. */
@@ -130,10 +156,9 @@ async function tryCachePackage() {
   expectIn(await run("node program.mjs"), "the program ran");
   await tryServers(installed);
 
-  const { version, exports } = JSON.parse(readFileSync(join(installed, "package.json"), "utf8"));
-  const entries = Object.keys(exports).filter((path) => exports[path].types !== undefined);
-  const lines = entries.map((path, at) => `export * as entry${at} from "phyxius-cache${path.slice(1)}";\n`);
-  for (const file of ["entries.mjs", "entries.mts"]) writeFileSync(join(project, file), lines.join(""));
+  const { version } = JSON.parse(readFileSync(join(installed, "package.json"), "utf8"));
+  for (const file of ["entries.mjs", "entries.mts"])
+    writeFileSync(join(project, file), reexports("phyxius-cache"));
   await run("node entries.mjs");
   await run("npm install --save-dev @types/node@20");
   await checkTypes(run, "--types node entries.mts");
@@ -146,6 +171,38 @@ async function tryCachePackage() {
   // An image is often built by removing the development dependencies.
   await run("npm prune --omit=dev");
   expectIn(await run("node_modules/.bin/phyxius-cache-server --version"), version);
+}
+
+async function tryCommonJs() {
+  const { project, run } = await createCacheProject("commonjs");
+  const output = await run(`npm install --save-dev "${tarball}" ${COMMONJS_TOOLS} 2>&1`);
+  if (output.includes("cache-sim@")) throw new Error(`npm warns about cache-sim:\n${output}`);
+  for (const name of ["phyxius-cache", "cache-sim"]) {
+    for (const file of ["commonjs.cjs", "commonjs.test.cjs", "both-forms.mjs"]) {
+      const text = readFileSync(join(".ci/cache-trial", file), "utf8");
+      writeFileSync(join(project, file), text.replaceAll("phyxius-cache", name));
+    }
+    // With this flag, Node.js loads the CommonJS copy beside the ES modules.
+    for (const flags of ["", "--no-experimental-require-module"])
+      expectIn(await run(`node ${flags} both-forms.mjs`), "both forms ran");
+    expectIn(await run("npx jest 2>&1"), "1 passed");
+    // With conditions of its own, esbuild bundles both copies.
+    for (const [file, flags] of [
+      ["bundle.cjs", "--minify"],
+      ["bundle.cjs", "--minify --conditions=own"],
+      ["bundle.mjs", "--format=esm"],
+    ]) {
+      await run(`npx esbuild both-forms.mjs --bundle --platform=node ${flags} --outfile=../bundles/${file}`);
+      expectIn(await run(`node ../bundles/${file}`), "both forms ran");
+    }
+  }
+  const typed = `import { type Cache, createCache } from "phyxius-cache";\nexport const cache: Cache = createCache();\n`;
+  writeFileSync(join(project, "own.ts"), reexports("phyxius-cache") + typed);
+  writeFileSync(join(project, "simulator.ts"), reexports("cache-sim"));
+  for (const module of ["commonjs", "node16"])
+    await run(
+      `npx tsc --noEmit --strict --target es2022 --module ${module} --types node own.ts simulator.ts`,
+    );
 }
 
 async function tryUpgrade() {

@@ -85,7 +85,7 @@ costly_files() {
 
 # Installs every package of the lock file, builds, and writes the declarations. `.ci/release` sets IS_BUILT, because its other
 # steps are using the build.
-step_build() { [ "${IS_BUILT-}" = 1 ] || npm run -s prepare; }
+step_build() { [ "${IS_BUILT-}" = 1 ] || npm run -s postprepare; }
 
 # Installs the packages of a folder, unless they are those of its lock file.
 install_packages() {

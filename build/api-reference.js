@@ -3,16 +3,17 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createDeclarationReader } from "./declaration-reader.js";
 import { SUPPORTING_TYPES } from "./supporting-types.js";
+import { declarationsOfEntry } from "./types.js";
 
 /** The pages by their file names, with the index as `README.md`. */
 export function apiPages(root) {
   const { name, exports } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
   const entries = Object.entries(exports)
     .filter(([, { types }]) => types !== undefined)
-    .map(([path, { types }]) => ({
+    .map(([path, entry]) => ({
       specifier: name + path.slice(1),
       page: `${path === "." ? "cache" : path.slice(2).replaceAll("/", "-")}.md`,
-      file: types,
+      file: declarationsOfEntry(entry),
     }));
   const read = (file) => readFileSync(join(root, file), "utf8");
   const reader = createDeclarationReader(read);

@@ -2,6 +2,7 @@
 // runs do, and a process and each of its threads would begin with half a second of it. No module is in two
 // files, so whoever loads it, by whatever name, has the same copy.
 import { copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
+import { relative, sep } from "node:path";
 import { build } from "rolldown";
 import { esmExternalRequirePlugin } from "rolldown/plugins";
 import { isIncluded, PG_DUMP } from "./freshness.js";
@@ -101,6 +102,21 @@ export const withoutUnusedLua = {
   load: { filter: { id: /fengari[\\/]src[\\/]l(?:os|db)lib\.js$/ }, handler: () => "module.exports = {};" },
 };
 
+/**
+ * Rolldown gives merged CommonJS code a `require` that needs `import.meta`, which is empty once a user has
+ * bundled the cache as CommonJS. That code requires only modules of Node.js.
+ */
+export const withoutImportMeta = {
+  name: "without-import-meta",
+  renderChunk: {
+    filter: { code: "var __require =" },
+    handler: (code, { name }) =>
+      name === "rolldown-runtime"
+        ? { code: code.replace("createRequire(import.meta.url)", "process.getBuiltinModule"), map: null }
+        : null,
+  },
+};
+
 /** Replaces the thread that runs pg_dump, when its package is not installed. */
 const withoutPgDump = {
   name: "without-pg-dump",
@@ -142,11 +158,22 @@ export const form = {
   },
 };
 
+const pathOf = (id) => relative(".", id).replaceAll(sep, "/");
+
+/** For the cache without the simulator. Each file costs an import about a millisecond, so it is in two. */
+export const LIBRARY_CHUNKS = [
+  {
+    name: "primitives",
+    test: (id) => pathOf(id).startsWith("packages/") && !pathOf(id).startsWith("packages/text/"),
+  },
+  { name: "cache", test: (id) => pathOf(id) === modules.index },
+];
+
 export async function bundle() {
   const hasPgDump = existsSync(PG_DUMP);
   const { output } = await bundleSources({
     input: Object.fromEntries(Object.entries(modules).filter(([, file]) => isIncluded(file))),
-    plugins: [...withoutInstalled(), ...(hasPgDump ? [] : [withoutPgDump])],
+    plugins: [...withoutInstalled(), withoutImportMeta, ...(hasPgDump ? [] : [withoutPgDump])],
     platform: "node",
     // Emscripten's loader of pg_dump has it, for libraries that it never loads.
     checks: { eval: false },

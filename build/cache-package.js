@@ -2,17 +2,28 @@
 // of `cache-sim`, and no dependencies. docs/decisions/0020-two-packages.md has the reasons.
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, resolve, sep } from "node:path";
-import { bundleSources, form, modules, withoutUnusedLua } from "./bundle.js";
+import {
+  bundleSources,
+  form,
+  LIBRARY_CHUNKS,
+  modules,
+  withoutImportMeta,
+  withoutUnusedLua,
+} from "./bundle.js";
+import { writeCommonJs } from "./commonjs.js";
 import { CACHE_SOURCE_HASH, cacheSourceHash } from "./freshness.js";
 import { noticesOf } from "./notices.js";
 import { keepOnlyLines } from "./source-maps.js";
-import { declarationsFor, isOfCache } from "./types.js";
+import { COMMONJS_MARKERS, isOfCache } from "./types.js";
+import { usedDeclarations } from "./used-declarations.js";
 
 const NAME = "phyxius-cache";
 const COPIED = ["LICENSE", "bin/phyxius-cache.js", "bin/server-flags.js", "bin/start.js"];
 
-const { version, license, type, engines, bin, exports } = JSON.parse(readFileSync("package.json", "utf8"));
-const entries = Object.entries(exports).filter(([, { types = "" }]) => isOfCache(types));
+const { version, license, type, main, types, typesVersions, engines, bin, exports } = JSON.parse(
+  readFileSync("package.json", "utf8"),
+);
+const entries = Object.entries(exports).filter(([, entry]) => isOfCache(entry.types ?? ""));
 
 const manifest = {
   name: NAME,
@@ -20,22 +31,16 @@ const manifest = {
   description: "A replicated cache for Node.js, as a library and as a server for Redis clients.",
   license,
   type,
+  main,
+  types,
+  typesVersions: {
+    "*": Object.fromEntries(Object.entries(typesVersions["*"]).filter(([, [file]]) => isOfCache(file))),
+  },
   engines,
   // Beside `cache-sim`, npm may link the first name to that package, and removes the link along with it.
   bin: { [NAME]: bin[NAME], [`${NAME}-server`]: bin[NAME] },
   exports: { ...Object.fromEntries(entries), "./package.json": "./package.json" },
 };
-
-/** Each file costs an import about a millisecond, so the library is in two. */
-const CHUNKS = [
-  {
-    name: "primitives",
-    test: (id) => pathOf(id).startsWith("packages/") && !pathOf(id).startsWith("packages/text/"),
-  },
-  { name: "cache", test: (id) => pathOf(id) === modules.index },
-];
-
-const pathOf = (id) => relative(".", id).replaceAll(sep, "/");
 
 const RUNTIME_REQUIRE = "createRequire(import.meta.url)(";
 
@@ -61,12 +66,12 @@ export async function writeCachePackage(folder) {
 
   const { output } = await bundleSources({
     input: Object.fromEntries(Object.entries(modules).filter(([, file]) => /^(?:src|packages)\//.test(file))),
-    plugins: [withoutUnusedLua, withRequiredModules(folder)],
+    plugins: [withoutUnusedLua, withoutImportMeta, withRequiredModules(folder)],
     platform: "node",
     output: {
       ...form,
       dir: join(folder, "dist/bundle"),
-      codeSplitting: { groups: CHUNKS },
+      codeSplitting: { groups: LIBRARY_CHUNKS },
       sourcemap: true,
       sourcemapExcludeSources: true,
       sourcemapPathTransform: (source, map) => sourceInPackage(folder, source, map),
@@ -79,6 +84,7 @@ export async function writeCachePackage(folder) {
     .filter((id) => !id.startsWith(resolve(folder)));
   write(join(folder, "dist/THIRD-PARTY-NOTICES.txt"), noticesOf(merged));
   write(join(folder, CACHE_SOURCE_HASH), cacheSourceHash("."));
+  await writeCommonJs(folder);
 }
 
 /** Makes a stack trace say `phyxius-cache/src/node/cache.ts`, wherever the package was built. */
@@ -89,14 +95,25 @@ function sourceInPackage(folder, source, map) {
 
 /** Copies the package's part of `dist/types`, which must be current. */
 export function writeCacheTypes(folder) {
-  const files = entries.map(([, { types }]) => types);
-  for (const [file, text] of declarationsFor(files)) write(join(folder, file), text);
+  const files = entries.map(([, entry]) => entry.types);
+  for (const [file, text] of [
+    ...usedDeclarations(files, (path) => readFileSync(path, "utf8")),
+    ...COMMONJS_MARKERS,
+  ])
+    write(join(folder, file), text);
   // TypeScript treats packages of the same name and version as one. Otherwise it would compare these types
   // with those in `cache-sim` member by member, which takes minutes and gigabytes.
   const immutable = "node_modules/immutable";
-  const { name, version, types } = JSON.parse(readFileSync(join(immutable, "package.json"), "utf8"));
-  write(join(folder, "dist/types", immutable, "package.json"), JSON.stringify({ name, version, types }));
-  cpSync(join(immutable, types), join(folder, "dist/types", immutable, types));
+  const {
+    name,
+    version,
+    types: typesFile,
+  } = JSON.parse(readFileSync(join(immutable, "package.json"), "utf8"));
+  write(
+    join(folder, "dist/types", immutable, "package.json"),
+    JSON.stringify({ name, version, types: typesFile }),
+  );
+  cpSync(join(immutable, typesFile), join(folder, "dist/types", immutable, typesFile));
 }
 
 function write(file, text) {

@@ -25,6 +25,18 @@ const PRIVATE_MEMBER =
 /** Whether a declaration file describes code that both packages contain. */
 export const isOfCache = (file) => /^\.\/dist\/types\/(?:src|packages)\//.test(file);
 
+/**
+ * The cache's declarations count as CommonJS, because an ES module can import those, but not the other way
+ * round.
+ */
+export const COMMONJS_MARKERS = ["src", "packages"].map((folder) => [
+  `./${OUT}/${folder}/package.json`,
+  '{ "type": "commonjs" }\n',
+]);
+
+/** The file with the declarations of an entry of `exports`. The cache's `.d.mts` files only re-export it. */
+export const declarationsOfEntry = ({ types }) => types?.replace(/\.d\.mts$/, ".d.ts");
+
 /** Has the compiler write declarations without checking types, and collects the public ones. */
 export function writeDeclarations() {
   const files = [...withCompiled(collectTypes)];
@@ -62,7 +74,7 @@ function collectTypes(compiled) {
   const texts = new Map();
   const { exports } = JSON.parse(readFileSync("package.json", "utf8"));
   const waiting = Object.values(exports)
-    .flatMap(({ types = [] }) => types)
+    .flatMap((entry) => declarationsOfEntry(entry) ?? [])
     .filter(isIncluded);
   const copied = new Set(waiting);
   for (const target of copied) {
@@ -94,19 +106,9 @@ function collectTypes(compiled) {
     ),
   );
   texts.set(exports["./sim"].require.types, 'import sim = require("./index.js");\nexport = sim;\n');
-  return texts;
-}
-
-/** Returns the files of `dist/types` that these entries need, by path. */
-export function declarationsFor(entries) {
-  const texts = new Map();
-  const files = new Set(entries);
-  for (const file of files) {
-    texts.set(file, readFileSync(file, "utf8"));
-    for (const [, , specifier] of texts.get(file).matchAll(SPECIFIER))
-      if (specifier?.startsWith(".")) files.add(targetOf(specifier, file));
-  }
-  return texts;
+  for (const file of waiting.filter(isOfCache))
+    texts.set(file.replace(/ts$/, "mts"), `export * from "${relativeTo(file, file)}";\n`);
+  return new Map([...texts, ...COMMONJS_MARKERS]);
 }
 
 /**

@@ -40,6 +40,25 @@ test("each entry has the exports of cache-sim, and each error class is shared", 
   expect(result.stdout).not.toContain("false");
 });
 
+test("the CommonJS copy of each entry has the same exports, and shares its error classes", async () => {
+  const result = await evaluate(
+    `import assert from "node:assert/strict";
+    import { createRequire } from "node:module";
+    const require = createRequire(process.cwd() + "/");
+    const { exports } = require("phyxius-cache/package.json");
+    for (const path of Object.keys(exports).filter((each) => exports[each].types)) {
+      const [required, imported] = [require("phyxius-cache" + path.slice(1)), await import("phyxius-cache" + path.slice(1))];
+      assert.deepEqual(Object.keys(required).sort(), Object.keys(imported));
+      for (const [name, value] of Object.entries(required))
+        if (value?.prototype instanceof Error)
+          console.log(name, value !== imported[name] && Object.create(value.prototype) instanceof imported[name]);
+    }`,
+    "--no-experimental-require-module",
+  );
+  expect(result).toMatchObject({ code: 0, stdout: expect.stringContaining("CacheError true") });
+  expect(result.stdout).not.toContain("false");
+});
+
 test("the import loads no network or TLS module", async () => {
   const { stdout } = await evaluate(
     'import "phyxius-cache"; const all = process.moduleLoadList.join(); console.log(all)',

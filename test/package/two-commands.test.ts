@@ -41,6 +41,7 @@ const lock = (version: string): string =>
       "build/bundler": { dependencies: { rolldown: version } },
       "build/short-tests": { devDependencies: { express: version } },
       "build/other-checks": { devDependencies: { knip: version } },
+      "node_modules/zod": { version, inBundle: true },
       ...Object.fromEntries(
         ["yaml", "rolldown", "typescript", "express", "knip"].map((name) => [
           `node_modules/${name}`,
@@ -62,11 +63,13 @@ function createCheckout() {
     "dist/bundle/a.js": "",
     "build/transpile.js": "export function transpile() {}",
     "build/bundle.js": loggingStep("bundle"),
+    "build/commonjs.js": loggingStep("writeCommonJs"),
     "build/types.js": loggingStep("writeDeclarations"),
   });
   for (const file of [
     "build/ready",
     "build/prepare",
+    "build/prune",
     "build/install",
     "build/main",
     "build/freshness",
@@ -100,22 +103,26 @@ describe.skipIf(process.platform === "win32")("in a new clone", () => {
     expect([await call("ready.js test"), await call("ready.js test")]).toEqual(["2 run", "2 run"]);
   });
 
-  test("installing from a git URL builds the package once, and npm pack always makes a full build", async () => {
+  test("installing from a git URL and npm pack each make a full build of the package", async () => {
     const { cwd, call } = createCheckout();
-    const asDependency = { npm_package_resolved: cwd };
-    expect(await call("prepare.js", { _PACOTE_NO_PREPARE_: cwd })).toBe("0 ci bundle writeDeclarations");
-    expect(await call("prepare.js", asDependency)).toBe("0");
-    rmSync(join(cwd, "node_modules"), { recursive: true });
-    await call("ready.js start");
-    expect(await call("prepare.js", asDependency)).toBe("0 install bundle writeDeclarations");
-    expect(await call("prepare.js", { npm_command: "pack" })).toBe("0 bundle writeDeclarations");
+    const steps = "bundle writeCommonJs writeDeclarations";
+    expect(await call("prepare.js", { _PACOTE_NO_PREPARE_: cwd })).toBe(`0 ci ${steps}`);
+    expect(await call("prepare.js", { npm_command: "pack" })).toBe(`0 ${steps}`);
   });
 
-  test("the package gets the code of a dependency without its sources", async () => {
+  test("the package gets the code and licences of a dependency, without its sources, source maps and tests", async () => {
     const { cwd, call } = createCheckout();
     const zod = join(cwd, "node_modules/zod");
-    for (const folder of ["src", "v4"]) mkdirSync(join(zod, folder), { recursive: true });
+    for (const folder of ["src", "test", "v4"]) mkdirSync(join(zod, folder), { recursive: true });
+    for (const file of ["src/a.ts", "test/LICENSE", "test/a.js", "v4/a.js", "v4/a.js.map"])
+      writeFileSync(join(zod, file), "");
     await call("prepare.js", { npm_command: "pack" });
-    expect(readdirSync(zod)).toEqual(["v4"]);
+    expect(readdirSync(zod, { recursive: true, encoding: "utf8" }).toSorted()).toEqual([
+      "src",
+      "test",
+      "test/LICENSE",
+      "v4",
+      "v4/a.js",
+    ]);
   });
 });

@@ -24,3 +24,9 @@ test("a user's subclass matches only its own instances", () => {
 test("classes of the same name in different scopes stay apart", () => {
   expect(new (loadCopy("other").Base)() instanceof loadCopy().Base).toBe(false);
 });
+
+test("a shared class gets back the name that a minifier has changed", () => {
+  class a extends Error {}
+  shareClasses("minified", { FullName: a });
+  expect(a.name).toBe("FullName");
+});

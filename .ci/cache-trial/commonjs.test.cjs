@@ -1,0 +1,1 @@
+test("Jest requires the cache", () => require("./commonjs.cjs")(), 120_000);
