@@ -42,7 +42,7 @@ export function pageFor(stream: Stream, env: NodeJS.ProcessEnv): Page {
 }
 
 /** Adds the descriptions of a registry's checks to the output settings. */
-export function withChecks(page: Page, { invariants, systems }: Registry): Page {
+export function withCheckSummaries(page: Page, { invariants, systems }: Registry): Page {
   const all = [...invariants, ...systems.flatMap((system) => system.invariants ?? [])];
   return { ...page, checkSummaries: new Map(all.map(({ name, summary }) => [name, summary])) };
 }

@@ -46,7 +46,7 @@ export function catchInterrupt(
 /**
  * Begins work that shows its progress on stderr and stops at Ctrl-C. `release` also erases the status line.
  */
-export function beginWork(
+export function beginProgress(
   { process, takeOver }: CliContext,
   logs?: Parameters<typeof createStatusLine>[1],
 ): Interrupt & StatusLine {

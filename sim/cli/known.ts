@@ -35,7 +35,7 @@ export const knownNames: KnownNames = namesOf(registry);
  * The names that a scenario may use under these policies. Names that a user's system file defines are unknown
  * until it is loaded, so `requireNames` checks those later.
  */
-export function namesWith(policies: readonly string[]): KnownNames {
+export function knownNamesFor(policies: readonly string[]): KnownNames {
   return policies.some((policy) => isSubjectFile(subjectBaseName(policy)))
     ? withoutOwn(knownNames)
     : knownNames;

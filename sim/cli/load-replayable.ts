@@ -9,7 +9,7 @@ import { type Registry, invariantsOf, planOf, sourceOf, systemOf } from "../engi
 import { type CliContext, printLines } from "./context.ts";
 import { adaptationRemarks } from "./adaptation-remarks.ts";
 import { faultRemarks } from "./fault-remarks.ts";
-import { knownNames, namesWith, subjectProblems, requireNames } from "./known.ts";
+import { knownNames, knownNamesFor, subjectProblems, requireNames } from "./known.ts";
 import { createRecordings } from "./recordings.ts";
 import { scenariosOf } from "../experiments/study/study.ts";
 import { isStudy, readStudy, scenarioUnder } from "./study-files.ts";
@@ -120,7 +120,7 @@ export async function loadJob(
 }
 
 function scenarioIn(file: string, subject: string): Scenario {
-  const read = readScenarioFile(file, namesWith([subject]));
+  const read = readScenarioFile(file, knownNamesFor([subject]));
   if (!read.ok && isStudy(file)) {
     const [only, ...others] = scenariosOf(readStudy(file)).values();
     if (only !== undefined && others.length === 0) return only;

@@ -12,7 +12,7 @@ export interface SetFacts {
 }
 
 /** The purpose and cost that `list` shows for each set of built-in scenarios. */
-export const SET_FACTS: Readonly<Record<keyof typeof SCENARIO_SETS, SetFacts>> = {
+export const SET_DESCRIPTIONS: Readonly<Record<keyof typeof SCENARIO_SETS, SetFacts>> = {
   core: { purpose: "A short tour of the common faults", cpuSeconds: 17 },
   general: { purpose: "core, plus all scenarios for any system", cpuSeconds: 48 },
   dense: { purpose: "Many faults in short runs, for Node.js services", cpuSeconds: 9 },

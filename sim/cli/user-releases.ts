@@ -6,7 +6,7 @@ import { releaseAt } from "../engine/registry/release-code.ts";
 import { movedReleases, requireReleaseNames, withReleasePaths } from "../engine/registry/releases.ts";
 import { visible } from "../campaign/report/text/visible.ts";
 import { asUsageError, UsageError } from "./usage-error.ts";
-import { pathFrom } from "./user-subjects.ts";
+import { relativePath } from "./user-subjects.ts";
 
 export type GivenReleases = readonly (readonly [name: string, path: string])[];
 
@@ -38,7 +38,7 @@ export function withMovedReleases(plan: Plan, given: GivenReleases = [], cwd: st
 }
 
 /** The build at a path. Throws a UsageError if there is none. */
-export function buildAt(path: string): Release {
+export function requireBuildAt(path: string): Release {
   return asUsageError(ReleaseError, () => releaseAt(path));
 }
 
@@ -56,5 +56,5 @@ function pathsFrom(given: GivenReleases, cwd: string): ReleasePaths {
   const names = given.map(([name]) => name);
   const twice = names.find((name, index) => names.indexOf(name) !== index);
   if (twice !== undefined) throw new UsageError(`--release ${twice}: it was given twice`);
-  return Object.fromEntries(given.map(([name, path]) => [name, pathFrom(path, cwd)]));
+  return Object.fromEntries(given.map(([name, path]) => [name, relativePath(path, cwd)]));
 }

@@ -30,7 +30,7 @@ export async function systemSubjects(
   variants: readonly string[],
   cwd: string,
 ): Promise<string[]> {
-  const file = pathFrom(system, cwd);
+  const file = relativePath(system, cwd);
   const all = await toUsageError(() => systemSubjectsOf(registry, file));
   if (all === null) {
     throw new UsageError([
@@ -92,7 +92,7 @@ export async function withSystem<Flags extends OneSystem>(flags: Flags, cwd: str
   if (system === undefined) return flags;
   const [first = "", ...others] = await systemSubjects(system, named, cwd);
   if (others.length === 0)
-    return { ...flags, system: pathFrom(system, cwd), variant: undefined, policy: first };
+    return { ...flags, system: relativePath(system, cwd), variant: undefined, policy: first };
   const names = [first, ...others].map((each) => each.slice(each.indexOf("#") + 1));
   throw new UsageError(`--system ${system} has variants: add --variant with one of ${names.join(", ")}`);
 }
@@ -175,16 +175,16 @@ async function toUsageError<T>(work: () => Promise<T>, before = ""): Promise<T> 
 export function subjectPath(subject: string, cwd: string): string {
   const name = subjectBaseName(subject);
   if (!isSubjectFile(name)) return subject;
-  return pathFrom(name, cwd) + subject.slice(name.length);
+  return relativePath(name, cwd) + subject.slice(name.length);
 }
 
 /** Normalizes an invariant name: a file path becomes relative to the current folder. */
 export function invariantPath(invariant: string, cwd: string): string {
-  return isInvariantFile(invariant) ? pathFrom(invariant, cwd) : invariant;
+  return isInvariantFile(invariant) ? relativePath(invariant, cwd) : invariant;
 }
 
 /** Makes a path relative to the current folder. A trailing `#variant` is preserved. */
-export function pathFrom(given: string, cwd: string): string {
+export function relativePath(given: string, cwd: string): string {
   const file = systemFileOf(given);
   const found = `${shippedFile(file, cwd) ?? file}${given.slice(file.length)}`;
   const path = relative(cwd, resolve(cwd, found)).split(sep).join("/");

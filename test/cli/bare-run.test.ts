@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { bareRunLines } from "../../sim/cli/commands/run/prepare/default-selection.ts";
+import { defaultRunLines } from "../../sim/cli/commands/run/prepare/default-selection.ts";
 import type { RunFlags } from "../../sim/cli/routes/run.ts";
 import type { FileJob } from "../../sim/cli/commands/run/step-types.ts";
 
@@ -10,7 +10,7 @@ test("a bare run of the built-in scenarios says how many runs it makes, and how 
     file: `${at % 150}.yaml`,
     scenario: { isShipped: true },
   }));
-  expect(bareRunLines(jobs as FileJob[], flags, 2)).toEqual([
+  expect(defaultRunLines(jobs as FileJob[], flags, 2)).toEqual([
     expect.stringMatching(
       /^Running the 150 built-in scenarios: 12,000 runs, in roughly \d+ minutes on 2 cores/,
     ),

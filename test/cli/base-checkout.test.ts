@@ -2,7 +2,7 @@ import { readFileSync, symlinkSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
-import { baseSide, campaignIn } from "../../sim/cli/ci/base-checkout.ts";
+import { baseCheckout, runCampaignIn } from "../../sim/cli/ci/base-checkout.ts";
 import { baseScenario } from "../../sim/cli/ci/base-scenario.ts";
 import { sharedPackageProblem } from "../../sim/cli/ci/shared-packages.ts";
 import { writeProject } from "../support/project.ts";
@@ -17,7 +17,7 @@ test("the base checkout runs its own installed cache-sim, never that of the chan
     "base/app/package.json": "{}",
     [`base/${BIN}`]: 'console.error("the old version");',
   });
-  const runIn = (base: string) => campaignIn(baseSide(join(folder, "head/app"), base), [], 60_000);
+  const runIn = (base: string) => runCampaignIn(baseCheckout(join(folder, "head/app"), base), [], 60_000);
   expect(await runIn("../../base")).toBe("the old version");
   expect(await runIn("../nested")).toBe("cache-sim is not installed there");
 });

@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { nodeMajorForCache } from "../../sim/cli/ci/node-version.ts";
 import { projectFiles } from "../../sim/cli/ci/project-files.ts";
-import { setupOf } from "../../sim/cli/ci/setup.ts";
+import { projectSetup } from "../../sim/cli/ci/setup.ts";
 import { emptyFolder } from "../support/cli.ts";
 
 function project(files: Readonly<Record<string, string>>): string {
@@ -65,7 +65,7 @@ describe("the install and build steps of a CI job", () => {
       ["npm ci"],
     ],
   ])("for the files %j are %j", async (files, commands) => {
-    const { steps } = await setupOf(project({ "package.json": "{}", ...files }), [], 22);
+    const { steps } = await projectSetup(project({ "package.json": "{}", ...files }), [], 22);
     expect(steps.map(({ command }) => command)).toEqual(commands);
   });
 
@@ -78,7 +78,7 @@ describe("the install and build steps of a CI job", () => {
       "apps/b/package.json": BUILT,
       "apps/b/package-lock.json": "",
     });
-    expect(await setupOf(join(root, "apps/a"), ["../b/b.sim.ts"], 22)).toMatchObject({
+    expect(await projectSetup(join(root, "apps/a"), ["../b/b.sim.ts"], 22)).toMatchObject({
       folder: "apps/a",
       steps: [
         { folder: "", command: "npm ci" },

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { exitCodeOf } from "../../sim/cli/commands/validate-command.ts";
+import { validationExitCode } from "../../sim/cli/commands/validate-command.ts";
 import { plainStyle } from "../../sim/campaign/report/text/style.ts";
 import { renderValidation, validationSummary } from "../../sim/cache/validation/validation-report.ts";
 import { type Comparison, judged } from "../../sim/cache/validation/comparison.ts";
@@ -23,12 +23,12 @@ const shown: Comparison = { ...differs, verdict: "shown", remark: "another estim
 
 test("validate exits with 1 if any published number is outside the simulated interval", () => {
   expect([agrees.verdict, differs.verdict]).toEqual(["agrees", "differs"]);
-  expect(exitCodeOf([agrees])).toBe(0);
-  expect(exitCodeOf([agrees, differs, agrees])).toBe(1);
+  expect(validationExitCode([agrees])).toBe(0);
+  expect(validationExitCode([agrees, differs, agrees])).toBe(1);
 });
 
 test("validate exits with 0 if one figure agrees and another is only shown for information", () => {
-  expect(exitCodeOf([agrees, shown])).toBe(0);
+  expect(validationExitCode([agrees, shown])).toBe(0);
 });
 
 test("a differing number is marked in the validation table and counted in the summary", () => {

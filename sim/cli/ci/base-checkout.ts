@@ -28,7 +28,7 @@ const BIN = "bin/cache-sim.js";
 const TIMEOUT_MARGIN_MS = 15_000;
 export const TIMED_OUT = "it took too long";
 
-export const ownSide = (folder: string): ComparedCheckout => ({
+export const ownCheckout = (folder: string): ComparedCheckout => ({
   folder,
   bin: fileURLToPath(packageFile(BIN)),
 });
@@ -37,7 +37,7 @@ export const ownSide = (folder: string): ComparedCheckout => ({
  * Finds the base checkout's own cache-sim. The package contains the cache, so using this checkout's copy
  * would make the bugs of a package upgrade appear in the base too.
  */
-export function baseSide(cwd: string, base: string): ComparedCheckout {
+export function baseCheckout(cwd: string, base: string): ComparedCheckout {
   const root = repositoryRoot(cwd);
   const folder = resolve(cwd, base, relative(root, cwd));
   // If the base commit's checkout is inside this repository, skip this repository's folders, so that its
@@ -47,7 +47,7 @@ export function baseSide(cwd: string, base: string): ComparedCheckout {
   );
   // If neither checkout installs cache-sim, it is installed globally, and both can use the same copy.
   return bin === undefined && installedIn(foldersAbove(cwd)) === undefined
-    ? ownSide(folder)
+    ? ownCheckout(folder)
     : { folder, bin };
 }
 
@@ -107,7 +107,7 @@ export function scenarioWord(
  * Runs cache-sim in the given checkout, and returns its standard error, or `TIMED_OUT` if it had to be
  * stopped.
  */
-export function commandIn(
+export function runCommandIn(
   { folder, bin }: ComparedCheckout,
   words: readonly string[],
   budgetMs: number,
@@ -127,7 +127,7 @@ export function commandIn(
  *
  * @returns the report, or a message that says why there is none
  */
-export async function campaignIn(
+export async function runCampaignIn(
   side: ComparedCheckout,
   words: readonly string[],
   budgetMs: number,
@@ -137,7 +137,7 @@ export async function campaignIn(
   const limits = ["--time-budget", `${Math.ceil(budgetMs)}ms`, "--shrink-budget", "1ms"];
   try {
     const files = ["--regressions", "none", "--reports", reports, "--output", `json=${report}`];
-    const stderr = await commandIn(side, ["run", ...words, ...limits, ...files], budgetMs);
+    const stderr = await runCommandIn(side, ["run", ...words, ...limits, ...files], budgetMs);
     return existsSync(report) ? readDocument(report) : stderr.trim().split("\n")[0] || TIMED_OUT;
   } catch (error) {
     if (error instanceof DocumentError) return `this version cannot read its report: ${error.message}`;

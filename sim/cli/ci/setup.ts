@@ -46,7 +46,7 @@ const manifestSchema = z.object({
 });
 
 /** @param files the system and policy files under test, which must be loadable */
-export async function setupOf(
+export async function projectSetup(
   cwd: string,
   files: readonly string[],
   nodeMajor: number,

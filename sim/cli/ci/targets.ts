@@ -78,7 +78,7 @@ const DEPLOYED_POLICIES = ["paxos", "multi-paxos"];
  *
  * @param yamls files that may be scenarios
  */
-export async function targetsOf(
+export async function ciTargets(
   tested: readonly CiSubject[],
   yamls: readonly string[],
   cwd: string,

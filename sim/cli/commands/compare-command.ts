@@ -18,15 +18,15 @@ import { policies } from "../known.ts";
 import type { CompareFlags } from "../routes/compare.ts";
 import { SEEDS_USUAL } from "../parse/parse-seeds.ts";
 import { UsageError } from "../usage-error.ts";
-import { pathFrom, registryFor } from "../user-subjects.ts";
-import { buildAt } from "../user-releases.ts";
+import { relativePath, registryFor } from "../user-subjects.ts";
+import { requireBuildAt } from "../user-releases.ts";
 import { optionsFor, planOf, type Registry } from "../../engine/registry/registry.ts";
 import { type NamedTrace, renderTraceDifference } from "../../campaign/report/run/trace-difference.ts";
 import type { Page } from "../../campaign/report/text/page.ts";
 import { replayWithinMemory } from "../watch-replay.ts";
 import { prepareCampaign } from "./run/prepare/prepare-campaign.ts";
 import { scenarioOperationCount } from "../../engine/plan/arrivals.ts";
-import { beginWork } from "../interrupt.ts";
+import { beginProgress } from "../interrupt.ts";
 import { thisWriter } from "../../campaign/report/run/trace-lines.ts";
 import type { FileJob } from "./run/step-types.ts";
 
@@ -42,8 +42,8 @@ async function compareBuilds(
 ): Promise<ExitCode> {
   const { process } = context;
   const { stdout, stderr } = process;
-  const path = pathFrom(earlier, process.cwd());
-  const before = buildAt(path);
+  const path = relativePath(earlier, process.cwd());
+  const before = requireBuildAt(path);
   const isAll = words.length === 0 && flags.system === undefined && flags.policy === undefined;
   const seeds = flags.seeds ?? (isAll ? SEEDS_OF_ALL : SEEDS_USUAL);
   const selected = isAll ? { ...flags, policy: presentSubjects(policies).map(({ name }) => name) } : flags;
@@ -59,7 +59,7 @@ async function compareBuilds(
   printText(stdout, `before: ${path}${isFile(path) ? "" : `, ${releaseText(before)}`}`);
 
   const threads = startWorkers<CompareTask, BuildDifference | null>(flags.workers);
-  const work = beginWork(context);
+  const work = beginProgress(context);
   try {
     const compared = await compareAll(jobs, {
       threads,
@@ -122,11 +122,11 @@ async function missingSubjects(
  */
 function presentBuild({ system, policy }: FileJob, before: string): Release {
   const isOwn = isSubjectFile(policy);
-  if (isOwn && isFile(before)) return buildAt(policy);
+  if (isOwn && isFile(before)) return requireBuildAt(policy);
   if (system !== undefined) {
     throw new UsageError(`${before}: expected a file that can take the place of ${system}`);
   }
-  if (!isFile(before)) return buildAt(fileURLToPath(packageFile("")));
+  if (!isFile(before)) return requireBuildAt(fileURLToPath(packageFile("")));
   throw new UsageError(
     `${before}: expected the folder of a built cache-sim; to compare with a file, name its current version with --system or --policy`,
   );

@@ -22,7 +22,7 @@ import { subjectPath, registryFor, withSystem } from "../user-subjects.ts";
 import { writeProblem } from "../write-problem.ts";
 import { configurationRemarks } from "../../engine/plan/scenario/scenario-configuration.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
-import { beginWork } from "../interrupt.ts";
+import { beginProgress } from "../interrupt.ts";
 
 /**
  * Each set of operations is first searched for at most this long, before any set is searched exhaustively,
@@ -39,7 +39,7 @@ async function runOrders(context: CliContext, flags: OrdersFlags): Promise<ExitC
   const scenario = scenarioOf(flags);
   printLines(stderr, configurationRemarks(scenario).map(visible));
   const rows = await rowsOf(flags, scenario, context.process.cwd());
-  const work = beginWork(context);
+  const work = beginProgress(context);
   const endMs = performance.now() + flags.timeBudget;
   const open = new Set(rows);
   let present = "";

@@ -8,7 +8,7 @@ import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import type { ValidateFlags } from "../routes/validate.ts";
 import { UsageError } from "../usage-error.ts";
-import { beginWork } from "../interrupt.ts";
+import { beginProgress } from "../interrupt.ts";
 import { unknownName } from "../../engine/text/suggest.ts";
 
 export interface ValidationTask {
@@ -27,7 +27,7 @@ async function validate(context: CliContext, flags: ValidateFlags, ...words: str
   if (tables.length === 0) return EXIT.ok;
   const parts = validationParts(tables);
   const pool = startWorkers<ValidationTask, Comparison[]>(flags.workers);
-  const work = beginWork(context);
+  const work = beginProgress(context);
   let doneCount = 0;
   const results = await performAll(parts, pool, work.signal, async (part) => {
     const found = await pool.perform({ kind: "validation", part, trialCount: flags.trials }, work.signal);
@@ -48,11 +48,11 @@ async function validate(context: CliContext, flags: ValidateFlags, ...words: str
       ? [JSON.stringify(findings, null, 2)]
       : [...renderValidation(findings, page), validationSummary(findings)],
   );
-  return work.exitCode ?? exitCodeOf(findings);
+  return work.exitCode ?? validationExitCode(findings);
 }
 
 /** Fails if any measured figure differs from the published one. Figures without a verdict are ignored. */
-export function exitCodeOf(findings: readonly Pick<Comparison, "verdict">[]): ExitCode {
+export function validationExitCode(findings: readonly Pick<Comparison, "verdict">[]): ExitCode {
   return findings.some(({ verdict }) => verdict === "differs") ? EXIT.violation : EXIT.ok;
 }
 

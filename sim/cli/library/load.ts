@@ -30,7 +30,7 @@ export function loadScenario(text: string, file = "scenario", known?: Partial<Kn
 
 /** Reads a scenario from a file, by its path or by its name in `scenarios/`. */
 export function readScenario(file: string, known?: Partial<KnownNames>): Loaded<Scenario> {
-  return readScenarioFile(scenarioFileOf(fileGiven(file)), namesGiven(known));
+  return readScenarioFile(scenarioFileOf(requireFilePath(file)), namesGiven(known));
 }
 
 /**
@@ -45,7 +45,7 @@ export function loadPlan(text: string, file = "plan", known?: Partial<KnownNames
 }
 
 export function readPlan(file: string, known?: Partial<KnownNames>): Loaded<Plan> {
-  return asBefore(readPlanOf(fileGiven(file), namesGiven(known)));
+  return asBefore(readPlanOf(requireFilePath(file), namesGiven(known)));
 }
 
 function asBefore(loaded: Loaded<PresentPlan>): Loaded<Plan> {
@@ -66,7 +66,7 @@ export function loadTrace(
 }
 
 export function readTrace(file: string, known?: Partial<KnownNames>): Loaded<LoadedTrace> {
-  return readTraceOf(fileGiven(file), namesGiven(known));
+  return readTraceOf(requireFilePath(file), namesGiven(known));
 }
 
 /**
@@ -81,7 +81,7 @@ function textProblem(text: unknown, file: string, what: string, reader: string):
   return failed([{ file, position: null, path: "", message }]);
 }
 
-export function fileGiven(file: unknown): string {
+export function requireFilePath(file: unknown): string {
   if (file instanceof URL) return fileURLToPath(file);
   if (typeof file === "string") return file;
   throw new RangeError(`expected the path of a file, got ${shown(file)}`);

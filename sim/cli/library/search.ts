@@ -16,7 +16,7 @@ import {
 } from "../../engine/regressions/regressions.ts";
 import { shrink as shrinkPlan, type Shrinking, type ShrinkOptions } from "../../engine/shrink/shrink.ts";
 import { type Harness, registryGiven } from "./registry.ts";
-import { fileGiven } from "./load.ts";
+import { requireFilePath } from "./load.ts";
 import { readyPlan } from "../../engine/registry/ready-plan.ts";
 
 /**
@@ -74,7 +74,7 @@ export async function shrink(plan: Plan | Loaded<Plan>, options?: Usual<ShrinkOp
 }
 
 export function readRegression(file: string, harness?: Harness): Loaded<RegressionPlan> {
-  return readRegressionOf(fileGiven(file), registryGiven(harness));
+  return readRegressionOf(requireFilePath(file), registryGiven(harness));
 }
 
 /**

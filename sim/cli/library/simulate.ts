@@ -8,7 +8,7 @@ import type { Script } from "../../cache/script/sim.ts";
 import { isSubstituting } from "../../engine/kernel/guard.ts";
 import type { ScriptSetup } from "../../campaign/script/script-target.ts";
 import { registry } from "./registry.ts";
-import { endingWith, runningVitestTest, throwingSoftFailures } from "./vitest-test.ts";
+import { stopWithTest, runningVitestTest, throwingSoftFailures } from "./vitest-test.ts";
 import { warnOnce } from "../../campaign/testing/warn-once.ts";
 import type { Opaque } from "../../engine/contract/opaque.ts";
 import { plugin } from "../plugin/registered.ts";
@@ -69,7 +69,7 @@ export async function simulate(
   if (test === undefined) return setUpAndRun(options, script, caller);
   // The wrapper shows the script's text, in which the assertions that never run are found.
   const source = { toString: () => String(script) };
-  return endingWith(test, (signal) =>
+  return stopWithTest(test, (signal) =>
     setUpAndRun(options, Object.assign(throwingSoftFailures(test, script, signal), source), caller, signal),
   );
 }

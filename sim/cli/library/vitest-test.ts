@@ -33,7 +33,7 @@ export function runningVitestTest(): VitestTest | undefined {
  * Stops the work when the test ends, so that it does not run during later tests. If the test would pass
  * without having waited for the work, it fails instead.
  */
-export function endingWith<Result>(
+export function stopWithTest<Result>(
   test: VitestTest,
   work: (signal: AbortSignal) => Promise<Result>,
 ): Promise<Result> {

@@ -7,7 +7,7 @@ import { wholeNumber } from "./whole-number.ts";
  * invalid.
  */
 export function parseTimeBudget(input: string): number {
-  const parsed = parseDuration(unambiguous(input));
+  const parsed = parseDuration(rejectAmbiguousNumber(input));
   if ("expected" in parsed) throw new Error(`expected ${parsed.expected}`);
   if (parsed.value === 0) throw new Error("expected a duration greater than 0");
   return parsed.value;
@@ -16,7 +16,7 @@ export function parseTimeBudget(input: string): number {
 export const parseRuns = wholeNumber(1, 10_000_000);
 
 /** Returns a flag's value, or throws if it has a number such as 2.000. */
-export function unambiguous(input: string): string {
+export function rejectAmbiguousNumber(input: string): string {
   const ambiguity = ambiguityOf(input);
   if (ambiguity !== null) throw new Error(ambiguity);
   return input;

@@ -1,4 +1,4 @@
-import { unambiguous } from "../parse/parse-budget.ts";
+import { rejectAmbiguousNumber } from "../parse/parse-budget.ts";
 import { wholeNumber } from "../parse/whole-number.ts";
 import { choice, type FlagsOf, manyArguments, parsed, type Route, text, toggle } from "../route.ts";
 import { json } from "./parameters.ts";
@@ -125,12 +125,13 @@ EXIT CODES
 export type CheckFlags = FlagsOf<typeof check>;
 
 function parseMillis(text: string): number {
-  const ms = Number(unambiguous(text));
+  const ms = Number(rejectAmbiguousNumber(text));
   if (text.trim() === "" || !Number.isFinite(ms) || ms < 0) throw new Error("expected milliseconds, as in 5");
   return ms;
 }
 
 /** Creates a parser for a large integer, which may be written as `1,000,000`, `1_000_000` or `1e6`. */
 function limit(max: number, unit: string): (text: string) => number {
-  return (text) => wholeNumber(1, max, unit)(String(Number(unambiguous(text).replaceAll(/[_,]/g, ""))));
+  return (text) =>
+    wholeNumber(1, max, unit)(String(Number(rejectAmbiguousNumber(text).replaceAll(/[_,]/g, ""))));
 }

@@ -57,7 +57,7 @@ EXIT CODES
 export type RecordFlags = FlagsOf<typeof record>;
 
 /** The flags with which a user supplies information that `init` is missing. */
-export const INIT_WAYS = {
+export const ANSWER_FLAGS = {
   account: text("USER:PASSWORD", "An account to sign in with"),
   header: repeatable(text("NAME: VALUE", "A header that authorizes requests")),
   curl: text("CURL", "A curl command that works"),
@@ -102,7 +102,7 @@ and the machine file is new.`,
   cache-sim init --write --json
   cache-sim run --system ./orders.sim.ts`,
   flags: {
-    ...INIT_WAYS,
+    ...ANSWER_FLAGS,
     system: text("FILE", "Machine file to write or update"),
     write: toggle("Write the changes to an existing file"),
     json: toggle("Print JSON, and never ask"),

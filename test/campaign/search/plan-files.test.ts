@@ -7,7 +7,7 @@ import { planSchema } from "../../../sim/engine/contract/plan.ts";
 import type { Finding } from "../../../sim/campaign/search/findings.ts";
 import { planFileName } from "../../../sim/campaign/search/plan-files.ts";
 import { reportStore } from "../../../sim/campaign/search/plan-store.ts";
-import { keepPlans } from "../../../sim/cli/commands/run/save/save-findings.ts";
+import { saveSeedPlans } from "../../../sim/cli/commands/run/save/save-findings.ts";
 import { planText } from "../../../sim/engine/plan/plan-text.ts";
 import { toyPlan } from "../../support/toy-plan.ts";
 import type { FindingPlans } from "../../../sim/cli/commands/run/step-types.ts";
@@ -72,7 +72,7 @@ function write(
   const registry = { systems: [], invariants: [] };
   const plans = { registry, findings, planOf, failingPlanOf: () => null, fileOf: () => "" };
   const saving = { stderr: stderr as unknown as NodeJS.WriteStream, store: reportStore(target), plans };
-  return { ...keepPlans(saving, findings), problem: String(stderr.read() ?? "") };
+  return { ...saveSeedPlans(saving, findings), problem: String(stderr.read() ?? "") };
 }
 
 describe("the plan files of findings", () => {

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { chmodSync, existsSync, readdirSync, readFileSync } from "node:fs";
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { installNative } from "../../../sim/services/backends/installed/native-build.ts";
-import { setupOf } from "../../../sim/cli/ci/setup.ts";
+import { projectSetup } from "../../../sim/cli/ci/setup.ts";
 import { cli } from "../../support/cli.ts";
 import { isFull, sampled } from "../../support/depth.ts";
 import { folderOf } from "../../support/folder-of.ts";
@@ -274,7 +274,7 @@ test("a missing server or compiler is named, with the command that installs it",
 });
 
 test("init ci installs the server and the compiler", async () => {
-  const { servers } = await setupOf(process.cwd(), [systemOf("redis", "")], 22);
+  const { servers } = await projectSetup(process.cwd(), [systemOf("redis", "")], 22);
   expect(servers?.debianPackages).toEqual(["redis-server", "gcc", "libc6-dev"]);
 });
 

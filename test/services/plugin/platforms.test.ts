@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { replayCommand } from "../../../sim/campaign/report/text/command-line.ts";
-import { environmentOf } from "../../../sim/services/plugin/container/environment.ts";
+import { containerSetup } from "../../../sim/services/plugin/container/environment.ts";
 import { hostPaths } from "../../../sim/services/plugin/container/host-paths.ts";
 import runInContainer from "../../../sim/services/plugin/container/run-in-container.ts";
 import { withHostPaths } from "../../../sim/engine/files/container.ts";
@@ -199,7 +199,7 @@ describe("--container", () => {
     vi.stubGlobal("process", Object.create(process, { platform: { value: "win32" } }));
     onTestFinished(() => void vi.unstubAllGlobals());
     const wishes = { cwd, systems: ["shop.sim.ts"], nodeVersion: "22.0.0", isX64: true, uid: 0 };
-    const { install } = environmentOf({ ...wishes, servers: "used", inside: () => "/c/Ann's shop!" });
+    const { install } = containerSetup({ ...wishes, servers: "used", inside: () => "/c/Ann's shop!" });
     expect(install).toBe(String.raw`cd '/c/Ann'\''s shop!' && npm ci`);
   });
 

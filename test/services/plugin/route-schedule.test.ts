@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { CampaignReport } from "../../../sim/campaign/search/ledger.ts";
 import { emptyTally } from "../../../sim/campaign/search/tally.ts";
 import { UNLISTED, UNSURVEYED } from "../../../sim/campaign/trials/trials.ts";
-import { restOfSearchesMs, routesFirst } from "../../../sim/services/plugin/run/route-schedule.ts";
+import { restOfSearchesMs, routeSchedule } from "../../../sim/services/plugin/run/route-schedule.ts";
 import type { Job } from "../../../sim/engine/registry/job.ts";
 import { toyScenario } from "../../campaign/search/toy-harness.ts";
 
@@ -19,7 +19,7 @@ const random: Job = { scenario: toyScenario("random"), policy: "p" };
 /** Runs a schedule in which each batch takes a second. @returns the batches, as `races 1..16` */
 function batchesOf(jobs: readonly Job[], budgetS: number): string[] {
   const batches: string[] = [];
-  const schedule = routesFirst(jobs, { first: 1, last: 3 }, () => 1000 * (budgetS - batches.length));
+  const schedule = routeSchedule(jobs, { first: 1, last: 3 }, () => 1000 * (budgetS - batches.length));
   for (let { value } = schedule.next(); value !== undefined; { value } = schedule.next()) {
     const { jobIndex, seeds } = value;
     batches.push(`${jobs[jobIndex]?.scenario.name} ${seeds.first}..${seeds.last}`);

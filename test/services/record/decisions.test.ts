@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { createUser } from "../../../sim/services/plugin/record/consent.ts";
+import { createConsent } from "../../../sim/services/plugin/record/consent.ts";
 import { withMoreCalls, withMoreRequests } from "../../../sim/services/record/additions.ts";
 import { requestOf } from "../../../sim/services/record/served.ts";
 import { withoutTls } from "../../../sim/services/record/stores/without-tls.ts";
@@ -95,7 +95,7 @@ test.each([
   async (flags, answer, size, expected) => {
     const shown: string[] = [];
     const say = (lines: readonly string[]) => void shown.push(...lines);
-    const user = createUser(flags, { say, confirm: async (lines) => (say(lines), answer) });
+    const user = createConsent(flags, { say, confirm: async (lines) => (say(lines), answer) });
     expect(await user.allow(PEER, size)).toEqual(expected);
     expect(shown[0]).toMatch(/PostgreSQL at db\.example:5432, database shop: \d+ MB in \d tables?/);
   },
@@ -107,7 +107,7 @@ test.each([
 ])("the size summary says which tables --without %s excluded", async (name, expected) => {
   const shown: string[] = [];
   const say = (lines: readonly string[]) => void shown.push(...lines);
-  const user = createUser({ yes: true, without: [name] }, { say, confirm: async () => false });
+  const user = createConsent({ yes: true, without: [name] }, { say, confirm: async () => false });
   await user.allow(PEER, sizeOf({ users: 20, mails: 30 }));
   expect(shown).toEqual([expect.stringContaining(expected)]);
 });

@@ -17,7 +17,7 @@ import { registryFor, subjectPath } from "../../user-subjects.ts";
 import { requireWritableFolder, tryWrite, writeOrThrow } from "../../write-problem.ts";
 import { readCalibration } from "../../../engine/files/read-calibration.ts";
 import { saysDiskIsFull } from "../../../engine/files/full-disk.ts";
-import { beginWork } from "../../interrupt.ts";
+import { beginProgress } from "../../interrupt.ts";
 
 const REPLICAS = 3;
 
@@ -40,7 +40,7 @@ export async function calibrateCpuCosts(
   for (const each of [dirname(path), folder])
     writeOrThrow(each, () => accessSync(`${each}/`, constants.W_OK));
 
-  const work = beginWork(context, "at once");
+  const work = beginProgress(context, "at once");
   try {
     const onProgress = (text: string): void => work.show(visible(text));
     const calibrated = await calibrateCpu(system, policies, { folder, signal: work.signal, onProgress });

@@ -20,7 +20,7 @@ import type { FailureExplanation, FailureSteps } from "../../../campaign/explain
 import { reasonOf } from "../../../engine/registry/expected-violations.ts";
 import { optionsFor } from "../../../engine/registry/registry.ts";
 import { explainWatched } from "../../../campaign/search/watched-trials.ts";
-import { type CliContext, printLines, screenFor, toAction, withChecks } from "../../context.ts";
+import { type CliContext, printLines, screenFor, toAction, withCheckSummaries } from "../../context.ts";
 import { EXIT, type ExitCode } from "../../exit-code.ts";
 import { loadReplayable } from "../../load-replayable.ts";
 import { requireInvariant } from "../../require-invariant.ts";
@@ -29,9 +29,9 @@ import { UsageError } from "../../usage-error.ts";
 import { withSystem } from "../../user-subjects.ts";
 import { describerOf } from "../../../campaign/report/run/explanation.ts";
 import { writeExplainedPage } from "./explained-page.ts";
-import { onlyAWarning } from "./warning-advice.ts";
+import { warningAdvice } from "./warning-advice.ts";
 import { substitutionText } from "../../../campaign/report/run/regressions-report.ts";
-import { beginWork } from "../../interrupt.ts";
+import { beginProgress } from "../../interrupt.ts";
 
 /** The default time budgets. A run of Node.js programs takes far longer than one of the cache. */
 const BUDGET_MS = { usual: 20_000, programs: 60_000 };
@@ -48,7 +48,7 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
   const { system } = optionsFor(registry, plan);
   const reporter = await reporterFor<CallReporter>(system);
   const describe = describerOf(system);
-  const page = withChecks(screenFor(process, flags), registry);
+  const page = withCheckSummaries(screenFor(process, flags), registry);
   const withoutSecrets = <Steps extends FailureSteps>(steps: Steps): Steps =>
     steps.callStory === undefined
       ? steps
@@ -65,7 +65,7 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
     printLines(stdout, lines);
   }
   const defaultBudgetMs = BUDGET_MS[system.host === undefined ? "usual" : "programs"];
-  const work = beginWork(context, "at once");
+  const work = beginProgress(context, "at once");
   let explanation: FailureExplanation | null;
   try {
     explanation = await explainWatched(
@@ -108,7 +108,7 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
     }
     const warned = outcome === null ? [] : warningsOf(outcome.record).map(({ invariant }) => invariant);
     if (flags.invariant === undefined && warned.length > 0)
-      throw new UsageError(onlyAWarning(word, "explain", warned));
+      throw new UsageError(warningAdvice(word, "explain", warned));
     const what = flags.invariant === undefined ? "it passes" : `${flags.invariant} holds`;
     const next = `${replayLine(word, flags)} shows the run`;
     throw new UsageError(`${word}: nothing to explain, ${what}; ${next}`);

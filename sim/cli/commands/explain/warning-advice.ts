@@ -2,7 +2,7 @@ import { visible } from "../../../campaign/report/text/visible.ts";
 import { checkSummary } from "../../../campaign/trials/built-in-checks.ts";
 
 /** Tells the user that a run has no failure to shrink or explain, but a warning that can be made one. */
-export function onlyAWarning(
+export function warningAdvice(
   word: string,
   action: "shrink" | "explain",
   warned: readonly string[],

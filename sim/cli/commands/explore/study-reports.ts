@@ -13,7 +13,7 @@ import { makeFolder } from "../../../engine/files/write-file.ts";
 import type { StudyReport } from "../../../experiments/study/explore.ts";
 import { scenariosOf, type Study } from "../../../experiments/study/study.ts";
 import { tryWrite, writeProblem } from "../../write-problem.ts";
-import { pagesOf } from "../run/report/render-pages.ts";
+import { renderPages } from "../run/report/render-pages.ts";
 import { tryOr } from "../../../engine/kernel/try-or.ts";
 
 export interface StudyReportsOptions {
@@ -75,7 +75,7 @@ export async function writeStudyReports(
       ? []
       : [[fileName(run), { plan, command: replayOf(studyFile, run), isStrict: false }] as const];
   });
-  for await (const [name, page] of pagesOf(new Map(tasks))) {
+  for await (const [name, page] of renderPages(new Map(tasks))) {
     const file = `${study.name}-runs/${name}`;
     if (page !== null && (await writeText(file, page))) fileOf.set(name, file);
   }

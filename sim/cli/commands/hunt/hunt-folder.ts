@@ -8,7 +8,7 @@ import { soundPolicies } from "../../known.ts";
 import type { ReportOutput } from "../../parse/parse-campaign-flags.ts";
 import { UsageError } from "../../usage-error.ts";
 import { requireWritableFolder } from "../../write-problem.ts";
-import { documentIn } from "../run/report/read-report.ts";
+import { readReport } from "../run/report/read-report.ts";
 import { type HuntLock, lockHunt } from "./hunt-lock.ts";
 import { requireFolder } from "../run/prepare/prepare-campaign.ts";
 
@@ -48,7 +48,7 @@ function nameOf(shard: Shard | null): string {
 export function earlierHunt(folder: string, shard: Shard | null): CampaignDocument | null {
   requireFolder("--folder", folder);
   const file = reportFile(folder, shard);
-  return existsSync(file) ? documentIn(file) : null;
+  return existsSync(file) ? readReport(file) : null;
 }
 
 /** The lists of policies that earlier releases tested by default, newest first. */

@@ -8,14 +8,14 @@ import { writeSourceWhole } from "../../../engine/files/write-file.ts";
 import { repositoryRoot } from "../../ci/checkout.ts";
 import { nodeMajorForCache } from "../../ci/node-version.ts";
 import { type ProjectFiles, projectFiles } from "../../ci/project-files.ts";
-import { hasCacheSim, setupOf } from "../../ci/setup.ts";
-import { type LoadJobs, type Target, targetsOf, type CiSubject, testsCache } from "../../ci/targets.ts";
+import { hasCacheSim, projectSetup } from "../../ci/setup.ts";
+import { type LoadJobs, type Target, ciTargets, type CiSubject, testsCache } from "../../ci/targets.ts";
 import { type CiFile, ciFiles } from "../../ci/templates.ts";
 import { type CliContext, printLines, toAction, silencing } from "../../context.ts";
 import { EXIT, type ExitCode } from "../../exit-code.ts";
 import type { InitCiFlags, CiServer } from "../../routes/init.ts";
 import { UsageError } from "../../usage-error.ts";
-import { pathFrom, subjectPath } from "../../user-subjects.ts";
+import { relativePath, subjectPath } from "../../user-subjects.ts";
 import { prepareCampaign } from "../run/prepare/prepare-campaign.ts";
 import { commandLine } from "../../../campaign/report/text/command-line.ts";
 import { writeOrThrow } from "../../write-problem.ts";
@@ -73,7 +73,7 @@ async function initCi(context: CliContext, flags: InitCiFlags, server: CiServer)
   const quiet = silencing("stderr", context);
   const load: LoadJobs = async (given, words) =>
     (await prepareCampaign(quiet, given, words, { fallsBackToTrials: true })).jobs;
-  const campaign = await targetsOf(tested, found.yamls, cwd, load).catch((error: unknown) => {
+  const campaign = await ciTargets(tested, found.yamls, cwd, load).catch((error: unknown) => {
     if (!(error instanceof UsageError) || named.length > 0) throw error;
     throw new UsageError([
       ...error.lines,
@@ -95,7 +95,7 @@ async function initCi(context: CliContext, flags: InitCiFlags, server: CiServer)
   const nodeMajor = targets.every(({ jobs }) => testsCache(jobs))
     ? nodeMajorForCache(cwd, runningMajor)
     : runningMajor;
-  const setup = { ...(await setupOf(cwd, own, nodeMajor)), state };
+  const setup = { ...(await projectSetup(cwd, own, nodeMajor)), state };
   const root = hasCheckout ? repositoryRoot(cwd) : cwd;
   const files = ciFiles(server, campaign, setup).map(({ file, text }) => {
     return { file: relative(cwd, join(root, file)), text };
@@ -142,7 +142,7 @@ function namedBy({ system = [], variant = [], policy = [] }: InitCiFlags, cwd: s
     throw new UsageError(`--variant ${variant[0]}: only a system has variants: give one --system FILE`);
   }
   return [
-    ...[...new Set(system.map((file) => pathFrom(file, cwd)))].map((file) => ({ system: file, variant })),
+    ...[...new Set(system.map((file) => relativePath(file, cwd)))].map((file) => ({ system: file, variant })),
     ...[...new Set(policy.map((name) => subjectPath(name, cwd)))].map((name) => ({ policy: [name] })),
   ];
 }

@@ -31,7 +31,7 @@ export function initSkeleton(kind: SkeletonKind) {
     }
     const file = `${name}.${kind === "study" ? "yaml" : "ts"}`;
     const text = kind === "study" ? studySkeleton(name) : exampleSkeleton(kind, name);
-    writeNew(context, file, text, "choose another name, or move the file");
+    writeNewFile(context, file, text, "choose another name, or move the file");
     printLines(context.process.stdout, [
       `${file} is ${kind === "invariant" ? "an" : "a"} ${kind} that works: read it, change it, and run`,
       `  npx cache-sim ${before}${file}${after}`,
@@ -41,7 +41,7 @@ export function initSkeleton(kind: SkeletonKind) {
 }
 
 /** Creates a file in the current folder. Throws a UsageError if it already exists. */
-export function writeNew(
+export function writeNewFile(
   { process }: CliContext,
   file: string,
   text: string,

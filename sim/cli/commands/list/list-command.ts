@@ -10,7 +10,7 @@ import { type CliContext, pageFor, printLines, toAction } from "../../context.ts
 import { EXIT, type ExitCode } from "../../exit-code.ts";
 import type { ListFlags } from "../../routes/list.ts";
 import { namedFiles } from "../../scenario-files.ts";
-import { SET_FACTS, TIMED_FLAGS } from "../../scenario-sets.ts";
+import { SET_DESCRIPTIONS, TIMED_FLAGS } from "../../scenario-sets.ts";
 
 async function list(context: CliContext, flags: ListFlags): Promise<ExitCode> {
   const isFull = flags.full || (flags.policy ?? []).length + (flags.invariant ?? []).length > 0;
@@ -30,7 +30,7 @@ async function listOverview({ process }: CliContext): Promise<string[]> {
     own.length > 0 ? (await import("./list-in-full.ts")).readScenarios(own) : { scenarios: [], problems: [] };
   const tags = shipped.flatMap(tagsOfShippedScenario);
   const overview = {
-    sets: Object.entries(SET_FACTS).map(([name, facts]) => {
+    sets: Object.entries(SET_DESCRIPTIONS).map(([name, facts]) => {
       return { name, ...facts, scenarioCount: tags.filter((tag) => tag === name).length };
     }),
     timedFlags: TIMED_FLAGS,

@@ -14,12 +14,12 @@ import { trialCountsOf } from "../../../campaign/trials/trial-tally.ts";
 import { groupBy, sumOf } from "../../../engine/kernel/collections.ts";
 import { countSeeds, overridesOf, type SeedRange } from "../../../engine/registry/job.ts";
 import {
-  baseSide,
-  campaignIn,
-  commandIn,
+  baseCheckout,
+  runCampaignIn,
+  runCommandIn,
   jobFlags,
   copyMachineFileToBase,
-  ownSide,
+  ownCheckout,
   scenarioWord,
   TIMED_OUT,
   type ComparedCheckout,
@@ -66,7 +66,7 @@ interface Session extends Omit<ExperimentOptions, "base"> {
   leftMs(): number;
 }
 
-export async function runExperiment(
+export async function compareWithBase(
   document: CampaignDocument,
   options: ExperimentOptions,
 ): Promise<ExtraRuns> {
@@ -74,13 +74,13 @@ export async function runExperiment(
   if (!existsSync(resolve(cwd, options.base)))
     throw new UsageError(`--base ${options.base}: no such folder; expected a checkout`);
   const endMs = performance.now() + budgetMs;
-  const found = baseSide(cwd, options.base);
+  const found = baseCheckout(cwd, options.base);
   const lent = [...new Set(document.rows.flatMap(({ system }) => system ?? []))]
     .filter((file) => isServiceFile(file) && !existsSync(resolve(found.folder, file)))
     .flatMap((file) => copyMachineFileToBase(file, cwd, found));
   // If the base commit has neither the file that describes the service nor cache-sim, run it with this
   // checkout's cache-sim. A single change usually adds both.
-  const base = lent.length > 0 && found.bin === undefined ? ownSide(found.folder) : found;
+  const base = lent.length > 0 && found.bin === undefined ? ownCheckout(found.folder) : found;
   const session: Session = {
     ...options,
     document,
@@ -159,7 +159,11 @@ async function repeatCampaign(
     // Let the base examine the service's requests first, and cache the result. Under a time budget, `run`
     // would skip some of them.
     if (row.system !== undefined && isServiceFile(row.system))
-      await commandIn(base, ["plan", scenarioWord(row, cwd), ...subjectFlags(row), "--seed", "1"], shareMs());
+      await runCommandIn(
+        base,
+        ["plan", scenarioWord(row, cwd), ...subjectFlags(row), "--seed", "1"],
+        shareMs(),
+      );
     const count = Math.min(countSeeds(seeds), Math.max(1, ...batch.map(({ tally }) => tally.seedCount)));
     const firstSeeds = { first: seeds.first, last: seeds.first + count - 1 };
     experiment.repeated.push(...(await runBatch(session, base, batch, firstSeeds, shareMs())));
@@ -218,7 +222,7 @@ async function addSeeds(session: Session): Promise<void> {
       if (shareMs < COMMAND_MS_MIN) return;
       const seeds = { first, last: first + count - 1 };
       experiment.added.before.push(...(await runBatch(session, base, batch, seeds, shareMs)));
-      experiment.added.now.push(...(await runBatch(session, ownSide(cwd), batch, seeds, shareMs)));
+      experiment.added.now.push(...(await runBatch(session, ownCheckout(cwd), batch, seeds, shareMs)));
     }
     slowdown = (leftMs - session.leftMs()) / (count * pairMs);
     sizes.push(count);
@@ -243,7 +247,7 @@ async function examineSuspects(session: Session): Promise<void> {
     const timer = setTimeout(() => done.abort(), session.leftMs());
     const sides = {
       base: startPlanProcess(base, done.signal),
-      change: startPlanProcess(ownSide(cwd), done.signal),
+      change: startPlanProcess(ownCheckout(cwd), done.signal),
     };
     const proof = await examineSuspect(suspect, invariant, sides, session.leftMs()).finally(() => {
       clearTimeout(timer);
@@ -292,7 +296,7 @@ async function runBatch(
     ...(document.campaign.isStrict ? ["--strict"] : []),
     ...(document.timings.workers === 1 ? ["--workers", "1"] : []),
   ];
-  const report = await campaignIn(side, words, budgetMs);
+  const report = await runCampaignIn(side, words, budgetMs);
   if (typeof report === "string" ? report === TIMED_OUT : !report.isComplete)
     for (const row of batch) experiment.cutShort.add(jobName(row));
   if (report === TIMED_OUT) return [];

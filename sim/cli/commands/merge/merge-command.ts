@@ -18,7 +18,7 @@ import { type CliContext, printLines, screenFor, toAction } from "../../context.
 import { EXIT, type ExitCode } from "../../exit-code.ts";
 import type { MergeFlags } from "../../routes/merge.ts";
 import { asUsageError, UsageError } from "../../usage-error.ts";
-import { documentIn } from "../run/report/read-report.ts";
+import { readReport } from "../run/report/read-report.ts";
 import { repeatShardLines } from "../run/report/repeat-shards.ts";
 import { writeOutputs } from "../run/report/write-outputs.ts";
 import { plugin } from "../../plugin/registered.ts";
@@ -74,19 +74,19 @@ async function compare(
 ): Promise<{ document: CampaignDocument; comparison: BaselineComparison }> {
   const { base, timeBudget: budgetMs = BASE_BUDGET_MS } = flags;
   const { seeds, isStrict } = campaign.campaign;
-  const hunt = flags.hunt === undefined ? null : documentIn(flags.hunt);
+  const hunt = flags.hunt === undefined ? null : readReport(flags.hunt);
   if (hunt !== null && hunt.campaign.isStrict !== isStrict)
     throw new UsageError(
       `--hunt ${flags.hunt}: give --strict to both the campaign and the hunt, or to neither`,
     );
   const document = hunt === null ? campaign : withHunt(campaign, hunt);
-  const baseline = flags.baseline === undefined ? null : documentIn(flags.baseline);
+  const baseline = flags.baseline === undefined ? null : readReport(flags.baseline);
   const experiment =
     base === undefined
       ? undefined
       : await (
           await import("./base-experiment.ts")
-        ).runExperiment(document, { cwd: process.cwd(), process, base, baseline, seeds, budgetMs });
+        ).compareWithBase(document, { cwd: process.cwd(), process, base, baseline, seeds, budgetMs });
   const comparison = compareWith(document, baseline, experiment);
   // Leave out the runs of the `--hunt` report when comparing costs, because that comparison needs the same
   // seeds on both sides.

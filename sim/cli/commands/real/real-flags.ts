@@ -1,7 +1,7 @@
 import { UsageError } from "../../usage-error.ts";
 
 /** Rejects flags that are only valid together with `--real`. */
-export function requireReal(flags: {
+export function rejectRealOnlyFlags(flags: {
   readonly times?: number;
   readonly programs?: string;
   readonly compare?: boolean;
@@ -31,6 +31,6 @@ export function rejectFlagsWithReal<Flags extends object>(
 }
 
 /** The command-line flags that repeat a real run with the same programs. */
-export function realWords(programs: string | undefined): string[] {
+export function realArguments(programs: string | undefined): string[] {
   return ["--real", ...(programs === undefined ? [] : ["--programs", programs])];
 }

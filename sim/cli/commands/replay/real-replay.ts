@@ -7,10 +7,10 @@ import type { ExitCode } from "../../exit-code.ts";
 import { loadReplayable } from "../../load-replayable.ts";
 import { openInBrowser } from "../../open-in-browser.ts";
 import type { ReplayFlags } from "../../routes/replay.ts";
-import { realWords, rejectFlagsWithReal } from "../real/real-flags.ts";
+import { realArguments, rejectFlagsWithReal } from "../real/real-flags.ts";
 import { realPageName, runReal } from "../real/real-runs.ts";
-import { writeOutputs } from "./replay-files.ts";
-import { filesOf } from "./replay-flags.ts";
+import { writeReplayFiles } from "./replay-files.ts";
+import { replayFiles } from "./replay-flags.ts";
 
 const REPORTS = "reports";
 const VIEWS = ["until", "around", "state", "print", "json", "step"] as const;
@@ -23,10 +23,10 @@ export async function replayReal(
   rejectFlagsWithReal(flags, [...VIEWS, "diff", "twice", "trace", "runLimit"]);
   rejectFlagsWithReal(flags, ["inspect", "inspectPort", "breakAt"]);
   const { process } = context;
-  const { source, other } = filesOf(words, flags);
+  const { source, other } = replayFiles(words, flags);
   const found = await loadReplayable(source, flags, process);
   const html = flags.html ?? (flags.open ? join(REPORTS, realPageName(found)) : undefined);
-  const command = `${replayLine(source, flags)} ${commandLine(realWords(flags.programs))}`;
+  const command = `${replayLine(source, flags)} ${commandLine(realArguments(flags.programs))}`;
   const real = { ...found, plan: withFixedPhases(found.plan), command, html };
   const { exitCode, runs } = await runReal(context, [real], { ...flags, reports: REPORTS });
   const replayed = runs[0]?.shown ?? null;
@@ -37,7 +37,7 @@ export async function replayReal(
   }
   if (flags.export !== undefined) {
     const outputs = { exportKind: flags.export, exportFile: other, command, whyExpected: () => null };
-    printLines(process.stderr, await writeOutputs(replayed, outputs));
+    printLines(process.stderr, await writeReplayFiles(replayed, outputs));
   }
   if (flags.open && html !== undefined && !(await openInBrowser(html, process))) {
     printText(process.stdout, `open ${html} in a browser`);

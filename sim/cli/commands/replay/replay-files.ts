@@ -20,7 +20,7 @@ export interface ReplayOutputs extends Pick<PageOptions, "command" | "whyExpecte
  * Writes the trace, HTML page and export that the flags request. Returns an error message for each file that
  * could not be written.
  */
-export async function writeOutputs(replayed: Replay, outputs: ReplayOutputs): Promise<string[]> {
+export async function writeReplayFiles(replayed: Replay, outputs: ReplayOutputs): Promise<string[]> {
   const { trace, html, exportKind: kind, exportFile, command, whyExpected, ran } = outputs;
   const writer = thisWriter();
   const problems: string[] = [];

@@ -16,7 +16,7 @@ export interface ReplayFiles {
   readonly other: string | null;
 }
 
-export function filesOf(words: readonly string[], flags: ReplayFlags): ReplayFiles {
+export function replayFiles(words: readonly string[], flags: ReplayFlags): ReplayFiles {
   const [source, other = null] = words;
   if (source === undefined) throw new UsageError("give the plan, scenario or trace to replay");
   const { diff, step, open, until, around, state, print } = flags;

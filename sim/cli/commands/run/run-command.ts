@@ -7,7 +7,7 @@ import type { ExitCode } from "../../exit-code.ts";
 import { SEEDS_USUAL } from "../../parse/parse-seeds.ts";
 import type { GivenRunFlags, RunFlags } from "../../routes/run.ts";
 import { UsageError } from "../../usage-error.ts";
-import { requireReal } from "../real/real-flags.ts";
+import { rejectRealOnlyFlags } from "../real/real-flags.ts";
 import { startBudget } from "./search/time-budget.ts";
 import { plugin } from "../../plugin/registered.ts";
 
@@ -42,7 +42,7 @@ async function run(context: CliContext, given: GivenRunFlags, ...words: string[]
     const { runRealScenarios } = await import("./run-real-scenarios.ts");
     return runRealScenarios(context, given, seeds, words);
   }
-  requireReal(given);
+  rejectRealOnlyFlags(given);
   const flags: RunFlags =
     seeds === undefined && words.every((word) => word === "*") && isPolicySearch(given)
       ? { ...given, seeds: { first: 1, last: SEEDS_MAX }, fillsBudget: true }

@@ -18,7 +18,7 @@ import { UsageError } from "../../usage-error.ts";
 import { namedVariants, registryFor, systemSubjects } from "../../user-subjects.ts";
 import type { Outcome } from "../../../engine/run/outcome.ts";
 import { campaignJobs } from "./prepare/campaign-jobs.ts";
-import { realWords, rejectFlagsWithReal } from "../real/real-flags.ts";
+import { realArguments, rejectFlagsWithReal } from "../real/real-flags.ts";
 import { realPageName, type RealPlan, runReal, type RealOutcomes } from "../real/real-runs.ts";
 import { oneSeedRemark } from "../../parse/parse-seeds.ts";
 import { withFixedPhases } from "../../../engine/contract/plan.ts";
@@ -95,7 +95,7 @@ function planned(
   return {
     plan,
     registry,
-    command: replayCommand(file, { policy, system }, seed, realWords(programs)),
+    command: replayCommand(file, { policy, system }, seed, realArguments(programs)),
     html: html ? join(useReportFolder(reports), realPageName({ plan })) : undefined,
   };
 }

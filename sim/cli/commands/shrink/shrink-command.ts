@@ -8,7 +8,7 @@ import { nextLines } from "../../../campaign/report/text/screen.ts";
 import { partTexts, renderShrunk, shrinkProgressText } from "../../../campaign/report/run/shrink-report.ts";
 import { renderFailedReplay } from "../../../campaign/report/run/replay-report.ts";
 import { visible } from "../../../campaign/report/text/visible.ts";
-import { onlyAWarning } from "../explain/warning-advice.ts";
+import { warningAdvice } from "../explain/warning-advice.ts";
 import { reasonOf } from "../../../engine/registry/expected-violations.ts";
 import type { Registry } from "../../../engine/registry/registry.ts";
 import { planText } from "../../../engine/plan/plan-text.ts";
@@ -20,7 +20,14 @@ import {
   shrinkWatched,
 } from "../../../campaign/search/watched-trials.ts";
 import type { Shrinking, ShrinkOptions, Shrunk } from "../../../engine/shrink/shrink.ts";
-import { type CliContext, printLines, screenFor, toAction, printText, withChecks } from "../../context.ts";
+import {
+  type CliContext,
+  printLines,
+  screenFor,
+  toAction,
+  printText,
+  withCheckSummaries,
+} from "../../context.ts";
 import { EXIT, type ExitCode } from "../../exit-code.ts";
 import { loadReplayable, type Replayable } from "../../load-replayable.ts";
 import { requireInvariant } from "../../require-invariant.ts";
@@ -33,7 +40,7 @@ import { UsageError } from "../../usage-error.ts";
 import { withSystem } from "../../user-subjects.ts";
 import { tryWrite } from "../../write-problem.ts";
 import { substitutionText } from "../../../campaign/report/run/regressions-report.ts";
-import { beginWork } from "../../interrupt.ts";
+import { beginProgress } from "../../interrupt.ts";
 
 async function shrinkPlan(context: CliContext, given: ShrinkFlags, word: string): Promise<ExitCode> {
   const { process } = context;
@@ -43,9 +50,9 @@ async function shrinkPlan(context: CliContext, given: ShrinkFlags, word: string)
   const { plan, registry } = replayable;
   const wanted = requireInvariant(flags.invariant, process.cwd(), replayable);
   const file = targetFile(flags, plan);
-  const page = withChecks(screenFor(process, flags), registry);
+  const page = withCheckSummaries(screenFor(process, flags), registry);
   const whyExpected = reasonOf(registry, plan, false);
-  const work = beginWork(context, "at once");
+  const work = beginProgress(context, "at once");
   const shrinking = await shrinkEnding(plan, {
     registry,
     isMeant: ({ invariant }) => wanted === undefined || invariant === wanted,
@@ -61,7 +68,7 @@ async function shrinkPlan(context: CliContext, given: ShrinkFlags, word: string)
   switch (shrinking.kind) {
     case "passes":
       if (shrinking.warned !== undefined && shrinking.broken.length === 0)
-        throw new UsageError(onlyAWarning(word, "shrink", shrinking.warned));
+        throw new UsageError(warningAdvice(word, "shrink", shrinking.warned));
       throw new UsageError(nothingToShrink(word, flags.invariant, shrinking.broken));
     case "nondeterministic":
       printLines(stdout, [
@@ -115,7 +122,7 @@ async function writePage(
   file: string,
 ): Promise<ExitCode> {
   const { stdout, stderr } = context.process;
-  const work = beginWork(context, "at once");
+  const work = beginProgress(context, "at once");
   let problems: string[];
   try {
     const explanation = await explainWatched(plan, {

@@ -33,7 +33,7 @@ import { filesIn, newRegressionFile, scenarioCalled, scenarioFile } from "../../
 import { unknownName, UsageError } from "../../usage-error.ts";
 import { tryWrite } from "../../write-problem.ts";
 import type { Verified, VerifyTask } from "./verify-task.ts";
-import { beginWork } from "../../interrupt.ts";
+import { beginProgress } from "../../interrupt.ts";
 
 interface Saved {
   readonly id: string;
@@ -69,7 +69,7 @@ async function verifyFindings(
 
   const page = screenFor(process, flags);
   const pool = startWorkers<VerifyTask, Verified>(1);
-  const work = beginWork(context, "when slow");
+  const work = beginProgress(context, "when slow");
   const findings: VerifiedFinding[] = [];
   const problems: string[] = [];
   try {

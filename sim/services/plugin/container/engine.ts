@@ -65,7 +65,7 @@ export function findEngine(computer: Computer): Engine {
 }
 
 /** Formats the value of `--mount`, which the engine parses as a line of CSV. */
-export function mountOf(type: "bind" | "volume", source: string, target: string): string {
+export function mountArgument(type: "bind" | "volume", source: string, target: string): string {
   return [`type=${type}`, `source=${source}`, `target=${target}`]
     .map((field) => (/[",\n]/.test(field) ? `"${field.replaceAll('"', '""')}"` : field))
     .join(",");

@@ -71,7 +71,7 @@ export interface ContainerSetup {
  * @throws UsageError if the project does not depend on cache-sim, or its system definition files cannot run
  * in the container
  */
-export function environmentOf(wishes: ContainerOptions): ContainerSetup {
+export function containerSetup(wishes: ContainerOptions): ContainerSetup {
   const { cwd, systems, inside } = wishes;
   if (!hasCacheSim(cwd))
     throw new UsageError("the container runs the project's own cache-sim: npm install --save-dev cache-sim");

@@ -8,8 +8,8 @@ import { visible } from "../../../campaign/report/text/visible.ts";
 import { hashOf } from "../../../engine/files/disk-cache.ts";
 import { makeFolder, writeSourceWhole } from "../../../engine/files/write-file.ts";
 import { repositoryRoot } from "../../../cli/ci/checkout.ts";
-import { mountOf } from "./engine.ts";
-import { environmentOf, HOME } from "./environment.ts";
+import { mountArgument } from "./engine.ts";
+import { containerSetup, HOME } from "./environment.ts";
 import { type CliContext, printLines, toAction } from "../../../cli/context.ts";
 import { EXIT, type ExitCode } from "../../../cli/exit-code.ts";
 import { UsageError } from "../../../cli/usage-error.ts";
@@ -25,7 +25,7 @@ async function initDevcontainer(
   const cwd = process.cwd();
   const root = repositoryRoot(cwd);
   const inside = (path: string): string => posix.join(WORKSPACE, ...relative(root, path).split(sep));
-  const { dockerfile, covered, install } = environmentOf({
+  const { dockerfile, covered, install } = containerSetup({
     cwd,
     systems: system,
     servers: "used",
@@ -35,10 +35,10 @@ async function initDevcontainer(
   });
   const settings = {
     build: { dockerfile: "Dockerfile" },
-    workspaceMount: mountOf("bind", "${localWorkspaceFolder}", WORKSPACE),
+    workspaceMount: mountArgument("bind", "${localWorkspaceFolder}", WORKSPACE),
     workspaceFolder: WORKSPACE,
     mounts: [HOME, ...covered.map(inside)].map((target) =>
-      mountOf("volume", `cache-sim-\${devcontainerId}-${hashOf(target).slice(0, 8)}`, target),
+      mountArgument("volume", `cache-sim-\${devcontainerId}-${hashOf(target).slice(0, 8)}`, target),
     ),
     containerEnv: { CACHE_SIM_CACHE: HOME },
     remoteUser: "node",

@@ -14,8 +14,8 @@ import { repositoryRoot } from "../../../cli/ci/checkout.ts";
 import { type CliContext, type CliProcess, printLines, toAction } from "../../../cli/context.ts";
 import type { ExitCode } from "../../../cli/exit-code.ts";
 import { UsageError } from "../../../cli/usage-error.ts";
-import { callEngine, type EngineExit, type Engine, findEngine, mountOf } from "./engine.ts";
-import { environmentOf, HOME } from "./environment.ts";
+import { callEngine, type EngineExit, type Engine, findEngine, mountArgument } from "./engine.ts";
+import { containerSetup, HOME } from "./environment.ts";
 import { hostPaths } from "./host-paths.ts";
 
 /**
@@ -51,7 +51,7 @@ async function runInContainer({ process, takeOver }: CliContext, args: readonly 
   const engine = findEngine(process);
   const [uid = 0, gid = 0] = engine.isRootless ? [] : [process.getuid?.(), process.getgid?.()];
   const isInit = args[0] === "init";
-  const { dockerfile, covered, update } = environmentOf({
+  const { dockerfile, covered, update } = containerSetup({
     cwd,
     // With `init`, the file that `--system` names may not exist yet, so do not read it.
     systems: isInit ? [] : valuesOf("--system", args),
@@ -65,9 +65,9 @@ async function runInContainer({ process, takeOver }: CliContext, args: readonly 
   const volume = (path: string): string =>
     `cache-sim-${hashOf(JSON.stringify([path, uid, process.versions.modules]))}`;
   const mounts = [
-    mountOf("bind", root, inside(root)),
-    mountOf("volume", volume(root), HOME),
-    ...covered.map((folder) => mountOf("volume", volume(folder), inside(folder))),
+    mountArgument("bind", root, inside(root)),
+    mountArgument("volume", volume(root), HOME),
+    ...covered.map((folder) => mountArgument("volume", volume(folder), inside(folder))),
   ];
   const runArgs = (flags: readonly string[], variables: readonly string[], script: string): string[] => [
     "run",

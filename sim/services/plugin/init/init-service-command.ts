@@ -37,15 +37,15 @@ import {
   proposalLines,
   questionLines,
   shownLine,
-  summaryOf,
+  proposalSummary,
   trialLines,
 } from "./init-text.ts";
-import { answersOf, type Terminal, terminalOf } from "./read-answers.ts";
-import { writeNew } from "../../../cli/commands/init/write-skeleton.ts";
+import { parseAnswers, type Terminal, interactiveTerminal } from "./read-answers.ts";
+import { writeNewFile } from "../../../cli/commands/init/write-skeleton.ts";
 import { basename, dirname, extname, hostPath, join, relative, resolve } from "../../nodejs/host/paths.ts";
 import { commandLine } from "../../../campaign/report/text/command-line.ts";
 import { rewrite } from "../../init/existing/rewrite.ts";
-import { INIT_WAYS, type InitServiceFlags } from "../routes.ts";
+import { ANSWER_FLAGS, type InitServiceFlags } from "../routes.ts";
 
 const BUILD_LINES_MAX = 30;
 
@@ -79,8 +79,8 @@ async function initService(
   const plain = (text: string): string => plainText(text, root);
   const shown = (line: string): string => shownLine(line, root);
   const print = (lines: readonly string[]): void => printLines(stdout, flags.json ? [] : lines.map(shown));
-  const terminal = flags.json ? undefined : terminalOf(context.process);
-  let answers = answersOf(flags);
+  const terminal = flags.json ? undefined : interactiveTerminal(context.process);
+  let answers = parseAnswers(flags);
   let written: string | undefined;
   const onWrite = (path: string): void => void (written = path);
   const interrupt = catchInterrupt(context.process, context.takeOver);
@@ -180,7 +180,7 @@ async function goOn(conversation: Conversation, answers: Answers): Promise<Round
     file: path,
     status: verdict.status,
     isWritten: (isChanged && isAllowed) || noted.length > 0,
-    summary: summaryOf(proposal),
+    summary: proposalSummary(proposal),
     changes: [...proposal.changes, ...noted],
     notes: [...discovery.draft.notes],
     trial: [...proof.lines],
@@ -255,7 +255,7 @@ async function write(
   } catch (error) {
     throw error instanceof InitError ? error : new UsageError(writeProblem(file, error));
   }
-  if (before === undefined) writeNew(context, relative(context.process.cwd(), path), text);
+  if (before === undefined) writeNewFile(context, relative(context.process.cwd(), path), text);
 }
 
 /**
@@ -293,7 +293,7 @@ function questionOf({ problem, ways, choices = [] }: Question, command: string):
   return {
     problem,
     ways: ways.map((way, at) => {
-      const { placeholder, brief } = INIT_WAYS[way];
+      const { placeholder, brief } = ANSWER_FLAGS[way];
       const value = at === 0 && choices.length === 1 ? choices.join() : placeholder;
       return { flag: `--${way}`, command: `${command} ${commandLine([`--${way}`, value])}`, meaning: brief };
     }),

@@ -28,9 +28,9 @@ export const plainText = (text: string, root: string): string =>
 export const shownLine = (line: string, root: string): string =>
   visible(shortened(plainText(line, root).replaceAll(/\s*\n\s*/g, " "), LINE_LENGTH_MAX));
 
-export const items = (lines: readonly string[]): string[] => lines.map((line) => `  - ${line}`);
+export const bulletLines = (lines: readonly string[]): string[] => lines.map((line) => `  - ${line}`);
 
-export function summaryOf({ file, read, discovery: { draft, api } }: Proposal): string[] {
+export function proposalSummary({ file, read, discovery: { draft, api } }: Proposal): string[] {
   const [first, ...others] = draft.apps;
   const machines = [
     ...others.map((app) => `${app.name} (${programOf(draft, app).program})`),
@@ -69,9 +69,9 @@ export function proposalLines(proposal: Proposal, willWrite: boolean): string[] 
       ? `Nothing to add to ${file}.`
       : `${willWrite ? "Changes" : "It would make these changes"} to ${file}${byHand}:`;
   return [
-    ...summaryOf(proposal),
+    ...proposalSummary(proposal),
     ...(before === undefined ? [] : ["", heading, ...changes.flatMap(changeLines)]),
-    ...(notes.size === 0 ? [] : ["", "To check:", ...items([...notes])]),
+    ...(notes.size === 0 ? [] : ["", "To check:", ...bulletLines([...notes])]),
     "",
   ];
 }
@@ -98,15 +98,15 @@ export function trialLines({
   const notes = results.length === 0 ? [] : trial.filter((line) => !results.includes(line));
   return [
     HEADINGS[status],
-    ...items(trial.filter((line) => !notes.includes(line))),
-    ...(notes.length === 0 ? [] : ["", "Notes:", ...items(notes)]),
+    ...bulletLines(trial.filter((line) => !notes.includes(line))),
+    ...(notes.length === 0 ? [] : ["", "Notes:", ...bulletLines(notes)]),
     "",
-    ...(count === 0 ? [] : [heading, ...items(groups), ""]),
+    ...(count === 0 ? [] : [heading, ...bulletLines(groups), ""]),
     ...(needs.length === 0
       ? []
       : [
           "This machine file depends on things that are not in git. A new checkout, as in CI, needs:",
-          ...items(needs),
+          ...bulletLines(needs),
           "",
         ]),
   ];

@@ -7,19 +7,19 @@ import { Writable } from "node:stream";
 import type { Answers, Question, Way } from "../../init/questions.ts";
 import type { CliProcess } from "../../../cli/context.ts";
 import { UsageError } from "../../../cli/usage-error.ts";
-import { INIT_WAYS, type InitServiceFlags } from "../routes.ts";
+import { ANSWER_FLAGS, type InitServiceFlags } from "../routes.ts";
 
 const PORT_MAX = 65_535;
 
 function pairOf(way: Way, input: string, pattern: RegExp): [string, string] {
   const [, name, value] = pattern.exec(input) ?? [];
   if (name === undefined || value === undefined)
-    throw new UsageError(`--${way}: expected ${INIT_WAYS[way].placeholder}`);
+    throw new UsageError(`--${way}: expected ${ANSWER_FLAGS[way].placeholder}`);
   return [name, value];
 }
 
 /** Parses the answers that were given as flags. @throws UsageError if one is malformed */
-export function answersOf({
+export function parseAnswers({
   account,
   header,
   env,
@@ -57,7 +57,7 @@ export interface Terminal {
 }
 
 /** Returns a way to ask the user questions, or undefined unless the terminal is interactive. */
-export function terminalOf({ stdin, stdout, env }: CliProcess): Terminal | undefined {
+export function interactiveTerminal({ stdin, stdout, env }: CliProcess): Terminal | undefined {
   if (!stdout.isTTY || !stdin.isTTY || (env["CI"] ?? "") !== "") return undefined;
 
   /**
@@ -90,16 +90,18 @@ export function terminalOf({ stdin, stdout, env }: CliProcess): Terminal | undef
       return user && password ? { account: { user, password } } : undefined;
     }
     for (const [at, choice] of choices.entries()) stdout.write(`  ${at + 1}. ${choice}\n`);
-    const given = await read(`${INIT_WAYS[way].placeholder}${choices.length === 0 ? "" : ", or a number"}: `);
+    const given = await read(
+      `${ANSWER_FLAGS[way].placeholder}${choices.length === 0 ? "" : ", or a number"}: `,
+    );
     if (!given) return undefined;
     const value = choices[Number(given) - 1] ?? given;
-    return answersOf({ [way]: ["env", "header", "setup"].includes(way) ? [value] : value });
+    return parseAnswers({ [way]: ["env", "header", "setup"].includes(way) ? [value] : value });
   }
 
   return {
     confirm: async (text) => /^(?:y|yes|)$/i.test((await read(`${text} [Y/n] `)) ?? "no"),
     async ask({ ways, choices = [] }) {
-      for (const [at, way] of ways.entries()) stdout.write(`  ${at + 1}. ${INIT_WAYS[way].brief}\n`);
+      for (const [at, way] of ways.entries()) stdout.write(`  ${at + 1}. ${ANSWER_FLAGS[way].brief}\n`);
       for (;;) {
         const chosen = await read("Which can you give? (Enter stops) ");
         if (!chosen) return undefined;

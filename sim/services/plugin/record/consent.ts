@@ -37,7 +37,7 @@ export const storeText = (peer: Peer): string =>
  * Returns a store's size without the excluded tables, and the fewest additional tables to exclude to get
  * below the size limit.
  */
-export function excessOf(
+export function excessTables(
   { bytes, tables }: StoreSize,
   without: readonly string[],
 ): { bytes: number; largest: StoreSize["tables"]; leftOut: string[] } {
@@ -54,13 +54,13 @@ export function excessOf(
   return { bytes: kept, largest, leftOut: tables.map(({ name }) => name).filter(isLeftOut) };
 }
 
-export function createUser(
+export function createConsent(
   { yes, without = [] }: Pick<RecordFlags, "yes" | "without">,
   dialog: Dialog,
 ): User {
   return {
     async allow(peer, size) {
-      const { bytes, largest, leftOut } = excessOf(size, without);
+      const { bytes, largest, leftOut } = excessTables(size, without);
       // Show which tables `--without` matched, so that the user notices a misspelled name. Skip this for
       // Redis, whose key names are not known yet.
       const omitted =

@@ -28,7 +28,7 @@ import { onSignals } from "./watch-command.ts";
 import { createStatusLine } from "../../../cli/status-line.ts";
 import { UsageError } from "../../../cli/usage-error.ts";
 import { countSearchedWrites, suggestedBudget } from "../init/count-searched-writes.ts";
-import { changeLines, items, shownLine, trialLines } from "../init/init-text.ts";
+import { changeLines, bulletLines, shownLine, trialLines } from "../init/init-text.ts";
 import { replayTests } from "./replay-tests.ts";
 import { withEntry } from "../../record/tests/test-recording.ts";
 import type { RecordFlags } from "../routes.ts";
@@ -93,10 +93,10 @@ async function writeTests(
   const lines = [
     "",
     ...wroteLines(written),
-    ...(written.notes.length === 0 ? [] : ["", "To check:", ...items(written.notes)]),
+    ...(written.notes.length === 0 ? [] : ["", "To check:", ...bulletLines(written.notes)]),
     "",
     "In the simulator:",
-    ...items(tried.notes),
+    ...bulletLines(tried.notes),
     "",
     ...(advice?.lines ?? [
       works
@@ -126,7 +126,7 @@ async function writeAndReplay(
     "",
     ...(sent === undefined ? wroteLines({ files, machines }) : [`Recreated the recorded state of ${file}.`]),
     ...(changes.length === 0 ? [] : ["", `Changes to ${file}:`, ...changes.flatMap(changeLines)]),
-    ...(notes.length === 0 ? [] : ["", "To check:", ...items(notes)]),
+    ...(notes.length === 0 ? [] : ["", "To check:", ...bulletLines(notes)]),
     "",
   ]);
   const status = createStatusLine(stderr);
@@ -144,7 +144,7 @@ async function writeAndReplay(
     if (uncalled.length > 0)
       print([
         `These writing routes are not tested, since ${files[1]} has no request for them:`,
-        ...items(uncalled),
+        ...bulletLines(uncalled),
         "",
       ]);
     // Untested routes are no reason to fail here, because the bug search that runs next fails if fewer
@@ -159,7 +159,7 @@ async function writeAndReplay(
   const advice =
     isBlocked && !hasNoWrite ? await containerAdvice(path, ["run", "--time-budget", "2m"]) : undefined;
   if (advice !== undefined) {
-    print(["In the simulator:", ...items(proof.lines), "", ...advice.lines]);
+    print(["In the simulator:", ...bulletLines(proof.lines), "", ...advice.lines]);
     return advice.code;
   }
   const usageBefore = process.cpuUsage();

@@ -26,7 +26,7 @@ import { readScript } from "../../workloads/recorded/read-script.ts";
 import { readSources, type Sources } from "../../workloads/recorded/script/project-sources.ts";
 import { type CliContext, printLines } from "../../../cli/context.ts";
 import { UsageError } from "../../../cli/usage-error.ts";
-import { createUser, storeText } from "./consent.ts";
+import { createConsent, storeText } from "./consent.ts";
 import { startCommand } from "./user-command.ts";
 import { watchCommand, type WatchedCommand } from "./watch-command.ts";
 import { testRecordingOf, withEntry } from "../../record/tests/test-recording.ts";
@@ -204,7 +204,7 @@ export async function recordSession({ process }: CliContext, task: Task): Promis
   const session = new Session(
     hostPath(join(root, ".cache-sim")),
     shell,
-    createUser(flags, {
+    createConsent(flags, {
       say: (lines) => command.say(lines),
       confirm: (lines, question) => command.confirm(lines, question, stop.signal),
     }),

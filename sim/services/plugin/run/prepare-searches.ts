@@ -12,7 +12,7 @@ import { asksForCases } from "../../../engine/world/faults/term.ts";
 import type { ProgramSystem } from "../../machine-file/fit-plan.ts";
 import { printNote } from "../../../cli/notes.ts";
 import type { Preparer } from "./prepare-in-worker.ts";
-import { skippingUnchanged } from "./skip-unchanged.ts";
+import { markUnchangedPairs } from "./skip-unchanged.ts";
 import { RACES, SCALE_OUT, TRIAL_SCENARIOS, type TrialScenario } from "../../../campaign/trials/trials.ts";
 
 const NO_LEADER =
@@ -159,7 +159,7 @@ async function firstStage(
       if (typeof job === "string") continue;
       for (const note of notes) printed.add(subject + note);
       trialJobs.push({
-        ...skippingUnchanged(context, job, unchanged?.get(name)),
+        ...markUnchangedPairs(context, job, unchanged?.get(name)),
         file: name,
         ...(request.reportsCode && { reportsCode: true }),
       });

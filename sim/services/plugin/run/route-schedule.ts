@@ -9,12 +9,12 @@ import type { Job, SeedRange } from "../../../engine/registry/job.ts";
 const NO_SEEDS: SeedRange = { first: 1, last: 0 };
 
 /** Whether a survey was cut short, or is not over. */
-export const isIncomplete = (trials: Job["trials"]): boolean =>
+export const isSurveyUnfinished = (trials: Job["trials"]): boolean =>
   trials?.isCut === true || trials?.isPartial === true;
 
 /** Whether the time ran out before a search had listed a trial for each route. */
 function lacksRoutes({ trials }: Job): boolean {
-  if (trials === undefined || !isIncomplete(trials)) return false;
+  if (trials === undefined || !isSurveyUnfinished(trials)) return false;
   const listed = new Set(trials.pairs.flatMap(({ routes = [] }) => routes));
   return (trials.skipped ?? []).some(
     ({ request, why }) => (why === UNSURVEYED || why === UNLISTED) && !listed.has(request),
@@ -46,7 +46,7 @@ function routesEndOf({ trials }: Job, { first, last }: SeedRange): number {
  * Only random faults check a system's own model or invariants. If it has any, they wait for the races alone.
  * @param leftMs the remaining budget, summed over the workers
  */
-export function routesFirst(jobs: readonly Job[], usual: SeedRange, leftMs: () => number): Schedule {
+export function routeSchedule(jobs: readonly Job[], usual: SeedRange, leftMs: () => number): Schedule {
   const hasOwnChecks = jobs.some((job) => job.hasOwnChecks === true);
   const urgent: readonly string[] = hasOwnChecks ? [RACES] : [RACES, PARTIAL_FAILURES];
   const isWithheld = !hasOwnChecks && jobs.some(lacksRoutes);
@@ -100,7 +100,7 @@ export function restOfSearchesMs(jobs: readonly Job[], { rows, timings }: Campai
   const listed = new Set(
     jobs.flatMap(({ trials }) => trials?.pairs.flatMap(({ routes = [] }) => routes) ?? []),
   );
-  const cut = jobs.flatMap(({ trials }) => (isIncomplete(trials) ? (trials ?? []) : []));
+  const cut = jobs.flatMap(({ trials }) => (isSurveyUnfinished(trials) ? (trials ?? []) : []));
   const unlisted = new Set(
     cut.flatMap(({ requests, skipped = [] }) => {
       const unfinished = new Set(skipped.flatMap(({ request, why }) => (why === UNLISTED ? request : [])));

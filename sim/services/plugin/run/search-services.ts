@@ -14,7 +14,7 @@ import { counted, span } from "../../../campaign/report/text/units.ts";
 import type { CampaignReport } from "../../../campaign/search/ledger.ts";
 import { UsageError } from "../../../cli/usage-error.ts";
 import { catchInterrupt } from "../../../cli/interrupt.ts";
-import { isIncomplete, restOfSearchesMs, routesFirst } from "./route-schedule.ts";
+import { isSurveyUnfinished, restOfSearchesMs, routeSchedule } from "./route-schedule.ts";
 import { forgetFinishedSearches, withSearchIds } from "./search-ids.ts";
 import { isTrialScenario } from "../../../campaign/trials/trials.ts";
 import { PAIRS_PER_RUN } from "../../../campaign/search/batches.ts";
@@ -49,7 +49,7 @@ export async function searchServices(
       mustEnd: () => hasPrograms && budget.leftMs() <= reservedMs,
       scheduleOf: (slice) =>
         budget.leftMs() < Infinity && jobs.some(({ trials }) => trials !== undefined)
-          ? routesFirst(jobs, slice, () => workers.slotCount * budget.leftMs())
+          ? routeSchedule(jobs, slice, () => workers.slotCount * budget.leftMs())
           : undefined,
       onResults(jobIndex, { isReused = false, seeds, tally }, budgetMs) {
         // The results of this command's earlier stages come from the disk cache too.
@@ -118,7 +118,7 @@ function withCutSurveys(
   jobs: readonly FileJob[],
   isAtLimit: boolean,
 ): CampaignReport {
-  const cut = jobs.filter(({ trials }) => isIncomplete(trials));
+  const cut = jobs.filter(({ trials }) => isSurveyUnfinished(trials));
   if (cut.length === 0) return report;
   const rows = report.rows.map((row) =>
     cut.some(({ scenario, policy }) => scenario.name === row.scenario && policy === row.policy)
@@ -147,7 +147,7 @@ function adviceOn(
   const restMs = stoppedBy === "time" && shard === undefined ? restOfSearchesMs(jobs, report) : null;
   if (restMs !== null) {
     // The next command continues the search, but repeats a survey that was cut short.
-    const repeatedMs = jobs.some(({ trials }) => isIncomplete(trials)) ? timeBudget : 0;
+    const repeatedMs = jobs.some(({ trials }) => isSurveyUnfinished(trials)) ? timeBudget : 0;
     const timeBudgetMs = 2 * (repeatedMs + restMs);
     const budget = `${Math.ceil(timeBudgetMs / 60_000)}m`;
     lines.push(

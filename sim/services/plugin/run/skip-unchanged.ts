@@ -8,7 +8,7 @@ import { type CliContext, printText } from "../../../cli/context.ts";
  * Implements `--changed`: marks the pairs of requests that need no new search for races because their code is
  * unchanged, and prints why the other pairs are still searched.
  */
-export function skippingUnchanged({ process }: CliContext, job: Job, unchanged: Unchanged | undefined): Job {
+export function markUnchangedPairs({ process }: CliContext, job: Job, unchanged: Unchanged | undefined): Job {
   const { trials, policy } = job;
   if (trials === undefined || unchanged === undefined) return job;
   const seeds = new Set(unchanged.seeds);

@@ -2,7 +2,7 @@ import { readOneOfMany, readScenarioFile } from "../../../../engine/files/scenar
 import { isSameSubject } from "../../../../engine/contract/subject-text.ts";
 import { visible } from "../../../../campaign/report/text/visible.ts";
 import { didYouMean } from "../../../../engine/text/suggest.ts";
-import { namesWith, subjectProblems } from "../../../known.ts";
+import { knownNamesFor, subjectProblems } from "../../../known.ts";
 import { problemLines, UsageError } from "../../../usage-error.ts";
 import { subjectPath } from "../../../user-subjects.ts";
 import type { FileJob } from "../step-types.ts";
@@ -35,7 +35,7 @@ export function campaignJobs(
   const fileByName = new Map<string, string>();
   const read = files.length >= MANY_FILES ? readOneOfMany : readScenarioFile;
   const jobs = files.flatMap((file): FileJob[] => {
-    const loaded = read(file, namesWith(subjects));
+    const loaded = read(file, knownNamesFor(subjects));
     // This happens when a shell expands `--system *.sim.ts` to several files.
     if (!loaded.ok && /\.[cm]?[jt]s$/.test(file))
       problems.push(visible(`${file}: not a scenario; give each machine file with its own --system`));

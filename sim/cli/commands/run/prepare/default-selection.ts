@@ -19,7 +19,7 @@ const RUN_MS = 400;
 /**
  * Adds the scenario files of the current folder to those of `scenarios/`, unless a flag selects what to test.
  */
-export async function prepareBareRun(
+export async function prepareDefaultRun(
   context: CliContext,
   flags: RunFlags,
   usual: CampaignDefaults,
@@ -34,7 +34,7 @@ export async function prepareBareRun(
   if (found.length === 0 && remarks.length > 0) throw new UsageError(remarks);
   const files = found.every(({ isUsual }) => isUsual) ? [] : found.map(({ file }) => normalize(file));
   const prepared = await prepareCampaign(context, flags, files, usual);
-  const lines = bareRunLines(prepared.jobs, flags, usual.workers?.workerCount ?? 1);
+  const lines = defaultRunLines(prepared.jobs, flags, usual.workers?.workerCount ?? 1);
   printLines(context.process.stderr, [...remarks, ...lines]);
   return prepared;
 }
@@ -42,7 +42,7 @@ export async function prepareBareRun(
 /**
  * Says which scenarios will run. For the built-in ones, it also says how long they take and how to run less.
  */
-export function bareRunLines(jobs: readonly FileJob[], flags: RunFlags, workerCount: number): string[] {
+export function defaultRunLines(jobs: readonly FileJob[], flags: RunFlags, workerCount: number): string[] {
   const files = [...new Set(jobs.map(({ file }) => file))];
   if (!jobs.every(({ scenario }) => scenario.isShipped === true)) {
     const which =

@@ -14,7 +14,13 @@ import { createRecordings } from "../../../recordings.ts";
 import { requireInvariantFiles } from "../../../require-invariant.ts";
 import { scenarioFiles, trialScenarioCalled } from "../../../scenario-files.ts";
 import { UsageError } from "../../../usage-error.ts";
-import { namedVariants, pathFrom, registryFor, subjectPath, systemSubjects } from "../../../user-subjects.ts";
+import {
+  namedVariants,
+  relativePath,
+  registryFor,
+  subjectPath,
+  systemSubjects,
+} from "../../../user-subjects.ts";
 import { type GivenReleases, releaseRemarks, withGivenReleases } from "../../../user-releases.ts";
 import { scheduleBuiltInJobs } from "./built-in-jobs.ts";
 import { campaignJobs } from "./campaign-jobs.ts";
@@ -107,7 +113,7 @@ class JobSelection implements CampaignRequest {
 
   get systemFile(): string | undefined {
     const { system } = this.flags;
-    return system === undefined ? undefined : pathFrom(system, this.context.process.cwd());
+    return system === undefined ? undefined : relativePath(system, this.context.process.cwd());
   }
 
   pathOf(subject: string): string {

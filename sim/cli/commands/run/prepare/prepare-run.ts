@@ -6,8 +6,8 @@ import { useReportFolder } from "../../../../engine/files/report-folders.ts";
 import type { Page } from "../../../../campaign/report/text/page.ts";
 import { seedsOfShard } from "../../../../engine/registry/job.ts";
 import type { CampaignDocument } from "../../../../campaign/search/document/document.ts";
-import { screenFor, silencing, withChecks } from "../../../context.ts";
-import { documentIn } from "../report/read-report.ts";
+import { screenFor, silencing, withCheckSummaries } from "../../../context.ts";
+import { readReport } from "../report/read-report.ts";
 import { prepareCampaign, requireFolder } from "./prepare-campaign.ts";
 import type { RunFlags } from "../../../routes/run.ts";
 
@@ -28,15 +28,15 @@ export async function prepareRun(
   const defaults = { hasTrials: true, workers, budget };
   const campaign = await (words.length > 0
     ? prepareCampaign(context, flags, words, defaults)
-    : (await import("./default-selection.ts")).prepareBareRun(context, flags, defaults));
+    : (await import("./default-selection.ts")).prepareDefaultRun(context, flags, defaults));
   prepareFolders(flags);
   return {
     ...settings,
     context,
     campaign,
-    baseline: flags.baseline === undefined ? null : documentIn(flags.baseline),
+    baseline: flags.baseline === undefined ? null : readReport(flags.baseline),
     slice: flags.shard === undefined ? flags.seeds : seedsOfShard(flags.seeds, flags.shard),
-    page: withChecks(screenFor(context.process, flags), campaign.registry),
+    page: withCheckSummaries(screenFor(context.process, flags), campaign.registry),
     regressions: await regressionsFor(campaign.outline ?? campaign.jobs, flags, words, context.process.cwd()),
   };
 }

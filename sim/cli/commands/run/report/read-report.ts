@@ -3,6 +3,6 @@ import { DocumentError, readDocument } from "../../../../campaign/search/documen
 import { asUsageError } from "../../../usage-error.ts";
 
 /** Reads a report. Throws a UsageError if the file is not a report. */
-export function documentIn(file: string): CampaignDocument {
+export function readReport(file: string): CampaignDocument {
   return asUsageError(DocumentError, () => readDocument(file));
 }

@@ -19,7 +19,7 @@ export interface PageTask {
  * Renders the HTML pages of runs in a worker thread, within the limits of a replay. Yields null for a run
  * that exceeds them.
  */
-export async function* pagesOf(
+export async function* renderPages(
   tasks: ReadonlyMap<string, Omit<PageTask, "kind" | "slot">>,
   runLimitMs?: number,
 ): AsyncIterable<[name: string, page: string | null]> {

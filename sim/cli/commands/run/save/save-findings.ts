@@ -37,7 +37,7 @@ import { type CliContext, pageFor, printLines } from "../../../context.ts";
 import { catchInterrupt } from "../../../interrupt.ts";
 import { writeProblem } from "../../../write-problem.ts";
 import { type CampaignSettings, withFinding } from "./keep-findings.ts";
-import { pagesOf } from "../report/render-pages.ts";
+import { renderPages } from "../report/render-pages.ts";
 import type { RunFlags } from "../../../routes/run.ts";
 import { tryOr } from "../../../../engine/kernel/try-or.ts";
 import type { FileJob, CorpusFailure, FindingPlans } from "../step-types.ts";
@@ -92,7 +92,7 @@ export async function saveFindings(
   const { findings } = plans;
   const lines: string[] = [];
   const advice = "the commands above work without the report files; --reports DIR writes them elsewhere";
-  const { count } = keepPlans(
+  const { count } = saveSeedPlans(
     saving,
     findings.filter(({ isExpected }) => wantsAll || html || !isExpected),
     advice,
@@ -140,7 +140,7 @@ export function addToCorpus(
   );
   const lacking = replayable.filter((finding) => isFailing(finding) && !kept.has(findingIdentity(finding)));
   const examples = [...groupBy(lacking, findingIdentity).values()].flatMap(failuresIn);
-  keepPlans({ stderr, store: corpusStore(folder, isStrict), plans }, examples);
+  saveSeedPlans({ stderr, store: corpusStore(folder, isStrict), plans }, examples);
 }
 
 const isFailing = ({ isExpected, kind }: Finding): boolean => !isExpected && kind !== "untested";
@@ -157,8 +157,8 @@ export interface CauseOptions {
   readonly invariantFiles: readonly string[];
   readonly signal: AbortSignal;
   /**
-   * The ids of the failures already printed, and the names of the files already attempted. `keepCauses` adds
-   * to it to avoid repeats.
+   * The ids of the failures already printed, and the names of the files already attempted. `saveHuntFindings`
+   * adds to it to avoid repeats.
    */
   readonly done: Set<string>;
 }
@@ -173,7 +173,7 @@ const SHRUNK_AT_ONCE = 3;
  * Saves a plan, an HTML page and a shrunk plan for each distinct failure of a long search (`hunt`), and
  * prints the new failures. Existing files are kept, so an interrupted search continues where it stopped.
  */
-export async function keepCauses(
+export async function saveHuntFindings(
   { process: { stdout, stderr, env } }: CliContext,
   plans: FindingPlans,
   { folder, isStrict, runLimit, invariantFiles, signal, done }: CauseOptions,
@@ -194,7 +194,8 @@ export async function keepCauses(
     findingCommand(finding, plans.fileOf(finding), invariantFiles);
   printLines(stdout, renderFailures(fresh, commandOf, pageFor(stdout, env)));
   const examples = fresh.map(({ finding }) => finding);
-  if (!keepPlans(saving, examples, "the hunt continues, and tries to save again later").isComplete) return;
+  if (!saveSeedPlans(saving, examples, "the hunt continues, and tries to save again later").isComplete)
+    return;
   for (const { id } of fresh) done.add(id);
 
   const withoutPage = groups
@@ -229,7 +230,7 @@ function* plansOf(
 }
 
 /** Writes the plan of each finding's seed. @param advice appended to the error message if a write fails */
-export function keepPlans(
+export function saveSeedPlans(
   { stderr, store, plans }: SaveContext,
   findings: readonly Finding[],
   advice?: string,
@@ -264,7 +265,7 @@ async function keepPages(
   let madeCount = 0;
   let triedCount = 0;
   try {
-    for await (const [name, page] of pagesOf(new Map(tasks), runLimit)) {
+    for await (const [name, page] of renderPages(new Map(tasks), runLimit)) {
       keepPage(join(store.folder, name), page);
       if (page !== null) madeCount++;
       triedCount++;

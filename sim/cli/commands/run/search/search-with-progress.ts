@@ -9,7 +9,7 @@ import { knownIn } from "../../../../campaign/search/document/baseline.ts";
 import { printLines } from "../../../context.ts";
 import { runCampaign } from "../../../../campaign/search/campaign.ts";
 import { progressText, slowRunText } from "../../../progress.ts";
-import { beginWork } from "../../../interrupt.ts";
+import { beginProgress } from "../../../interrupt.ts";
 
 export interface SearchListeners extends Pick<SearchSteps, "checkpoint"> {
   /** Saves the plans of the failures among the results of a job. */
@@ -34,7 +34,7 @@ export async function searchWithProgress(
   const { context, flags, campaign, regressions, workers, budget } = run;
   const { earlier } = options;
   const { seeds } = flags;
-  const work = beginWork(context, "when slow");
+  const work = beginProgress(context, "when slow");
   const replay = { workers, limitMs: flags.runLimit, signal: work.signal };
   const announced = new Set<FileJob>();
   const failuresMax = flags.failFast ? 1 : flags.maxFailures;
