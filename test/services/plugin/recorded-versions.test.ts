@@ -1,9 +1,9 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { recordedVersionsOf, versionCommands } from "../../../sim/services/plugin/ci/recorded-versions.ts";
 import { headLine } from "../../../sim/services/backends/copies.ts";
 import { folderOf } from "../../support/folder-of.ts";
+import { recordedVersionsOf, versionCommands } from "../../../sim/services/plugin/ci/server-setup.ts";
 
 test.each([
   ["postgres", "PostgreSQL", "17.2", "15+248", 0, /postgresql=17\n$/],

@@ -16,7 +16,7 @@ export {
   type ServiceSystem,
   type ServiceVariant,
 } from "../../machine-file/service-system.ts";
-export { program } from "./program-machine.ts";
+export { program } from "./sim.ts";
 export { cache, type CacheSettings } from "./cache-machine.ts";
 export { objectsOf, s3 } from "../../backends/s3/s3-machine.ts";
 export type {

@@ -1,5 +1,5 @@
 /** What service testing adds to `cache-sim/sim`. */
-export { program } from "./program-machine.ts";
+import type { ServiceProgram } from "../../machine-file/service-system.ts";
 export type { HookedSystem } from "../system-hooks.ts";
 export type {
   InlineSystem,
@@ -7,3 +7,8 @@ export type {
   SimulateSystemOptions,
   SystemSim,
 } from "../../script/system-sim.ts";
+
+/** Declares a machine that runs a file or an npm package's command, with the given settings. */
+export function program(file: string, settings: Omit<ServiceProgram, "program"> = {}): ServiceProgram {
+  return { program: file, ...settings };
+}
