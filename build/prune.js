@@ -12,13 +12,17 @@ const UNUSED = [
   /^[^/]+\/(?:tests?|specs|coverage)\//,
   // Builds for browsers and their bundlers.
   /^bson\/(?:lib\/bson\.(?:bundle|rn)\.|vendor\/)/,
-  /^(?:engine|socket)\.io-client\/dist\//,
+  /^(?:engine|socket)\.io-client\/(?:dist\/|build\/esm\/.*\.js$)/,
   /^fflate\/(?:umd\/|\w+\/browser\.)/,
   /^graphql\/.*\.mjs$/,
   /^immutable\/dist\/.*\.(?:min\.js|flow)$/,
+  // Pictures, and entry points and types that nothing imports.
   /^fengari\/logo\./,
+  /^zod\/(?:v3\/|.*\.d\.cts$)/,
+  /^@opentelemetry\/api\/.*\.d\.[cm]ts$/,
 ];
 
+const MANUAL = /^(?:readme|changelog)\.md$/i;
 const LICENCE = /^(?:licen[cs]e|copying|notice)/i;
 
 export function pruneDependencies() {
@@ -26,9 +30,12 @@ export function pruneDependencies() {
     const folder = join(root, path);
     if (inBundle !== true || !existsSync(folder)) continue;
     const name = path.split("node_modules/").at(-1);
+    // A package without a licence file has its licence in the README.
+    const hasLicence = readdirSync(folder).some((file) => LICENCE.test(file));
     for (const entry of readdirSync(folder, { recursive: true, withFileTypes: true })) {
       const file = relative(folder, join(entry.parentPath, entry.name)).replaceAll(sep, "/");
-      const isUnused = UNUSED.some((pattern) => pattern.test(`${name}/${file}`));
+      const isUnused =
+        (hasLicence && MANUAL.test(file)) || UNUSED.some((pattern) => pattern.test(`${name}/${file}`));
       if (isUnused && entry.isFile() && !LICENCE.test(entry.name)) rmSync(join(folder, file));
     }
   }
