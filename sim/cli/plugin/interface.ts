@@ -44,7 +44,7 @@ export interface Plugin {
   /** Prepares `simulate()` for a system. */
   readonly setUpScript?: (registry: Registry, options: object, caller: object) => Promise<ScriptSetup>;
 
-  checkRunFlags?(flags: GivenRunFlags): void;
+  runFlagsProblem?(flags: GivenRunFlags): string | undefined;
   /** Called before a campaign reads the file that `--system` names. */
   loadSystem?(request: CampaignRequest): Promise<void>;
   /** The tags of the built-in scenarios that test a system of programs by default. */

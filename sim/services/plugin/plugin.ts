@@ -8,7 +8,6 @@ import type { DiagnoseTask } from "./run/diagnose-task.ts";
 import type { PrepareTask } from "./run/prepare-task.ts";
 import type { Plugin } from "../../cli/plugin/interface.ts";
 import { serviceFlags } from "./run/service-flags.ts";
-import { UsageError } from "../../cli/usage-error.ts";
 import { isTrialScenario } from "../../campaign/trials/trials.ts";
 import { trialCountsOf } from "../../campaign/trials/trial-tally.ts";
 
@@ -21,10 +20,10 @@ export const servicePlugin: Plugin = {
     return setUpSystemScript(registry, options as SimulateSystemOptions, caller);
   },
 
-  checkRunFlags(flags) {
-    if (flags.real && serviceFlags(flags).changed === true)
-      throw new UsageError("--changed is for simulated runs: leave out --real");
-  },
+  runFlagsProblem: (flags) =>
+    flags.real && serviceFlags(flags).changed
+      ? "--changed is for simulated runs: leave out --real"
+      : undefined,
   loadSystem: async (request) => (await import("./run/prepare-searches.ts")).loadSystem(request),
   usualSets: async (...system) => (await import("./run/prepare-searches.ts")).usualSets(...system),
   async selectSearches(request, loaded) {

@@ -37,7 +37,8 @@ async function run(context: CliContext, given: GivenRunFlags, ...words: string[]
         : "--json already uses standard output: give --output a file",
     );
   }
-  plugin.checkRunFlags?.(given);
+  const problem = plugin.runFlagsProblem?.(given);
+  if (problem !== undefined) throw new UsageError(problem);
   if (given.real) {
     const { runRealScenarios } = await import("./run-real-scenarios.ts");
     return runRealScenarios(context, given, seeds, words);
