@@ -1,5 +1,5 @@
-// Goes through docs/services/tutorial.md as its reader does, with the shell of this computer, and fails unless each
-// command prints what the page shows. It needs Node.js 22.18 or later, which reads TypeScript.
+// Goes through docs/services/tutorial.md as its reader does, with the shell of this computer, and fails
+// unless each command prints what the page shows. It needs Node.js 22.18 or later, which reads TypeScript.
 //
 //   node .ci/platforms/tutorial.js TARBALL FOLDER
 //

@@ -14,6 +14,7 @@ import { withFilesOf, withFilesOfPlan } from "../engine/registry/with-files.ts";
 import { subjectBaseName } from "../engine/contract/subject-text.ts";
 import type { Job } from "../engine/registry/job.ts";
 import { isOfPolicyFile } from "../engine/registry/policy-scenarios.ts";
+import type { Instrument } from "../engine/registry/record-policy.ts";
 import { runKept } from "../engine/regressions/run-kept.ts";
 import { openControl } from "../engine/threads/control.ts";
 import { sendSecrets } from "../engine/threads/thread-secrets.ts";
@@ -57,7 +58,6 @@ async function work(task: Task): Promise<unknown> {
       limitHeapGrowth(scenarioOperationCount(task.job.scenario));
       return runBatch(task, registry, control, plugin.runBatch);
     case "load":
-      if (task.isRecorded === true) registry = await withRecorder(registry, task.plan);
       registry = await withFilesOfPlan(registry, task.plan);
       return null;
     case "kept": {
@@ -81,6 +81,12 @@ async function work(task: Task): Promise<unknown> {
       const { traceSource } = await import("../engine/registry/trace-source.ts");
       registry = await withRecorder(registry, task.request.plan);
       return traceSource(await withFilesOfPlan(registry, task.request.plan), task.request);
+    }
+    case "causes": {
+      const { findCauses } = await import("../campaign/explain/causes/find-causes.ts");
+      const { withProbes } = await import("../engine/registry/probe-policy.ts");
+      registry = await withRecorder(registry, task.request.plan, withProbes);
+      return findCauses(await withFilesOfPlan(registry, task.request.plan), task.request);
     }
     case "trial": {
       const { runExperiment } = await import("../campaign/explain/experiment.ts");
@@ -124,11 +130,15 @@ async function work(task: Task): Promise<unknown> {
 }
 
 /** Loads a user's policy with instrumentation, for the reports that name its lines. */
-async function withRecorder(own: Registry, subject: Pick<Job, "policy" | "system">): Promise<Registry> {
+async function withRecorder(
+  own: Registry,
+  subject: Pick<Job, "policy" | "system">,
+  instrument?: Instrument,
+): Promise<Registry> {
   const file = subjectBaseName(subject.policy);
   if (!isOfPolicyFile(subject) || own.recorders?.has(file)) return own;
   const { recordPolicy } = await import("../engine/registry/record-policy.ts");
-  return { ...own, recorders: new Map(own.recorders).set(file, await recordPolicy(file)) };
+  return { ...own, recorders: new Map(own.recorders).set(file, await recordPolicy(file, instrument)) };
 }
 
 async function pageOf(

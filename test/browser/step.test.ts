@@ -56,7 +56,7 @@ describeInBrowser("a failure's page on a laptop", () => {
   test("a step shows its code as text, the states of all nodes, the log and its --break-at command", async () => {
     const html = await pageOf("explain stale.plan.json --runs 1", writeFaultyPolicy());
     const { page, complaints } = await browser.open(html, LAPTOP);
-    for (const part of ["#legal-order", "#suspects", "#story li", "#code", "#break-at"])
+    for (const part of ["#legal-order", "#causes", "#story li", "#code", "#break-at"])
       expect(await isOnFirstScreen(page, part), part).toBe(true);
     expect(await page.locator("#legal-order").textContent()).toBe(
       "Longest legal order: set k = old → set k = new. ✗ get k: read old does not fit.",

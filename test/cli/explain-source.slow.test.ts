@@ -53,10 +53,16 @@ test("compared values and source text lose their secrets, in the terminal and on
   for (const secret of [PASSWORD, token.slice(0, 12)]) expect(stdout + page).not.toContain(secret);
 });
 
-test("the first suspect is the comparison that few passing variations evaluate", async () => {
+test("the comparison under which a node ignored the value is a fact, and the first suspect", async () => {
   const { stdout } = await cli([...EXPLAIN, "--json"], { cwd: writeFaultyPolicy() });
-  const suspects = defined((JSON.parse(stdout) as FailureExplanation).suspects);
-  expect(suspects[0]).toMatchObject({ file: "stamps.ts", line: 2, function: "isNewer" });
+  const { facts, suspects } = JSON.parse(stdout) as FailureExplanation;
+  expect(facts).toMatchObject([
+    { kind: "ignored", machine: "n2", value: "new", condition: "`stamp < held` was false (2 < 1)" },
+  ]);
+  expect(suspects).toMatchObject([
+    { file: "stamps.ts", line: 2, function: "isNewer" },
+    { ...lineWith("isNewer(record"), function: "store" },
+  ]);
 });
 
 test("an uncaught error has its own step, and its line is the first suspect", async () => {

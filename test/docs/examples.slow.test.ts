@@ -130,8 +130,8 @@ function addReaderFiles(folder: string, page: string): void {
 
 /**
  * `.ci/installs.js` tries installing, `test/cache/processes/server-command.slow.test.ts` the servers,
- * `test/services/plugin/record.slow.test.ts` recording, and `test/services/plugin/shop.full.test.ts` the shop.
- * The scripts of this repository take longer than all pages together.
+ * `test/services/plugin/record.slow.test.ts` recording, and `test/services/plugin/shop.full.test.ts` the
+ * shop. The scripts of this repository take longer than all pages together.
  */
 const isTriedElsewhere = (command: string): boolean =>
   /^(?:npm|npx phyxius-cache|npx cache-sim record|redis-cli)\b/.test(command) ||

@@ -6,6 +6,7 @@ import {
   DEFAULT_LIMITS,
   type Disk,
   type Policy,
+  type PolicyKit,
   type PolicyNode,
 } from "../../../src/index.ts";
 import type { ClusterCache } from "../../../src/cluster/member.ts";
@@ -42,6 +43,8 @@ import {
   JOURNAL_ENTRIES_MAX,
   LOG_SLACK_BYTES,
 } from "./incarnation.ts";
+import { storedIn } from "./kit-storage.ts";
+import { storedKeyOf } from "./protocols.ts";
 import { withLargeStore } from "./large-store.ts";
 import { knownFaults } from "./uses.ts";
 import { unmetered } from "./work-meter.ts";
@@ -54,6 +57,7 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
   const machine = withProcessClock(env, plan, holdings);
   const incarnation = incarnationOf(machine, plan, policy);
   let policyNode: PolicyNode | undefined;
+  let policyKit: PolicyKit | undefined;
   const watches = watchIncarnation(incarnation, holdings, () => policyNode?.fill !== undefined);
   const { monitor, journal } = watches;
   const ending = createEnding(machine, plan.cluster.transport === "connections");
@@ -63,6 +67,7 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
   const observed: Policy = {
     ...watches.policy,
     create(kit) {
+      policyKit = kit;
       try {
         return (policyNode = notingWrites(watches.policy.create(kit), plan));
       } catch (error) {
@@ -76,7 +81,10 @@ export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts
   const { options, contents, metered } = withLargeStore(
     incarnation,
     given,
-    contentsOf(incarnation, watches, ending, starts.serializer ?? given.serializer, () => policyNode),
+    contentsOf(incarnation, watches, ending, starts.serializer ?? given.serializer, {
+      policyNode: () => policyNode,
+      stored: (key) => (policyKit === undefined ? {} : storedIn(policyKit, storedKeyOf(plan, key))),
+    }),
   );
   const performerFor = createPerformers(machine, plan, policy, {
     // Other releases may support only the real file system, so they get no simulated files.
@@ -184,7 +192,7 @@ function contentsOf(
   watches: Watches,
   ending: Ending,
   serializer: CacheOptions["serializer"],
-  policyNode: Contents["policyNode"],
+  { policyNode, stored }: Pick<Contents, "policyNode" | "stored">,
 ): Contents {
   const { plan, policy, ttlMode, graceMs, nowMs } = incarnation;
   const { changes, gauges, leftovers, cutOff, mayStartOver, status = () => null } = watches;
@@ -215,6 +223,7 @@ function contentsOf(
     mayStartOver,
     status,
     policyNode,
+    stored,
   };
 }
 

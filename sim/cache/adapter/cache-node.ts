@@ -36,6 +36,7 @@ export interface Contents {
   readonly cutOff: () => void;
   readonly status: () => NodeStatus | null;
   readonly policyNode: () => PolicyNode | undefined;
+  readonly stored: NonNullable<SystemNode["stored"]>;
 }
 
 /**
@@ -162,6 +163,7 @@ export function nodeOf(
     leave: () => ask<Promise<void> | null>(end, null),
     cutOff,
     status,
+    stored: contents.stored,
     snapshot: createSnapshots(() => present()?.getStateSnapshot() ?? null, policyNode, plan),
   };
 }

@@ -10,6 +10,10 @@ export interface SkippedReruns {
   readonly partCount: number;
   /** True if the search for the deciding moment did not end. `noReturn` then has at most the first rate. */
   readonly isTimingSkipped: boolean;
+  /**
+   * True if some experiments with the policy's code did not run. `facts` then has only those of the others.
+   */
+  readonly areFactsSkipped?: boolean;
 }
 
 interface Reruns {

@@ -4,12 +4,11 @@
  */
 import type { Violation } from "../../engine/contract/invariant.ts";
 import type { HandlerRun, SourcePlace, SourceTrace } from "../../engine/contract/source-trace.ts";
-import { decisionKey } from "../../engine/instrument/coverage-keys.ts";
-import { functionOf, handlerOf } from "../../engine/instrument/source-lookup.ts";
+import { decisionKey, functionOf, handlerOf } from "../../engine/instrument/source-lookup.ts";
 import { countEach, sumOf } from "../../engine/kernel/collections.ts";
 import { placeIn } from "../../engine/kernel/user-lines.ts";
 
-export interface Thrown {
+interface Thrown {
   readonly place: SourcePlace;
   readonly run: HandlerRun;
 }

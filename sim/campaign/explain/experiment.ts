@@ -1,7 +1,5 @@
-import { coverageKeys } from "../../engine/instrument/coverage-keys.ts";
 import { createSeededChooser } from "../../engine/kernel/choices.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
-import { recordedPolicy } from "../../engine/registry/trace-source.ts";
 import {
   runCandidate,
   type CandidateTask,
@@ -17,15 +15,11 @@ import { listingChoices, type MadeChoice, redrawnAfter } from "./taken-choices.t
 export interface Experiment extends CandidateTask {
   /** Keeps the first `choiceCount` choices, and draws all later ones from `seed`. */
   readonly redraw?: { readonly choiceCount: number; readonly seed: number } | undefined;
-  /** Whether the result should say which lines of the policy ran. */
-  readonly needsCoverage?: boolean | undefined;
   /** Whether the result of a run with `redraw` should list its random choices. */
   readonly needsChoices?: boolean | undefined;
 }
 
 export type ExperimentResult = CandidateResult & {
-  /** The keys of the policy's lines and decisions, if this thread could record them. */
-  readonly coverage?: ReadonlySet<string>;
   /** All random choices of the run in order, unless there were too many. */
   readonly choices?: readonly MadeChoice[];
 };
@@ -36,19 +30,16 @@ export type ExperimentRunner = (experiment: Experiment, limits: CandidateLimits)
 /** Runs an experiment in the current thread. @throws AbortedError if it is stopped */
 export async function runExperiment(
   registry: Registry,
-  { redraw, needsCoverage, needsChoices, ...trial }: Experiment,
+  { redraw, needsChoices, ...trial }: Experiment,
   isAborted?: () => boolean,
 ): Promise<ExperimentResult> {
   const redrawn = redraw && redrawnAfter(redraw.choiceCount, createSeededChooser(redraw.seed));
   const listing = redrawn !== undefined && needsChoices === true ? listingChoices(redrawn) : undefined;
-  const recorded = needsCoverage === true ? await recordedPolicy(registry, trial.candidate) : null;
-  for (const { recording } of recorded?.code.files ?? []) recording.start(null);
   const chooser = listing?.chooser ?? redrawn;
-  const result = await runCandidate(recorded?.registry ?? registry, trial, isAborted, chooser);
+  const result = await runCandidate(registry, trial, isAborted, chooser);
   const choices = listing?.made();
   return {
     ...result,
-    ...(recorded && { coverage: coverageKeys(recorded.code.files) }),
     ...(choices && { choices }),
   };
 }

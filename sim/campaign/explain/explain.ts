@@ -29,15 +29,17 @@ import {
 } from "../../engine/shrink/failure.ts";
 import type { Fingerprint } from "../../engine/shrink/signature.ts";
 import { type Registry, optionsFor, systemOf } from "../../engine/registry/registry.ts";
+import { reasonOf } from "../../engine/registry/expected-violations.ts";
 import { isExcusedUnlike } from "../../engine/shrink/attempts.ts";
 import { equivalentChoices } from "../../engine/shrink/equivalent-choices.ts";
 import { limitMsAfter } from "../../engine/shrink/trial.ts";
 import type { CallAnalysis, CallStory } from "./story-of-calls.ts";
 import type { SourceTrace } from "../../engine/contract/source-trace.ts";
-import { traceSource, type TraceSource } from "../../engine/registry/trace-source.ts";
-import { thrownIn } from "./code-steps.ts";
-import { isSmall, presumedParts, runsBeforeFailure, sourceRequestOf, storyOf } from "./story.ts";
-import { calmVariations, Spectrum, type Suspect, suspectsOf } from "./suspects.ts";
+import type { TraceSource } from "../../engine/registry/trace-source.ts";
+import type { Fact } from "./causes/fact.ts";
+import type { Causes, FindCauses } from "./causes/find-causes.ts";
+import { isSmall, presumedParts, sourceRequestOf, storyOf } from "./story.ts";
+import { type Suspect, suspectsOf } from "./suspects.ts";
 
 /**
  * Explains why a plan fails: the events that led to the failure, when it became inevitable, and which parts
@@ -81,8 +83,11 @@ export interface FailureExplanation {
    */
   readonly parts: readonly PlanPart[];
   /**
-   * The lines of a policy that most likely have the bug, best first. Absent if its source is not available.
+   * What experiments with the policy's code have shown, the most telling first. Empty if they showed nothing,
+   * and absent if the source is not available.
    */
+  readonly facts?: readonly Fact[];
+  /** The first line that `facts` name in each function. There are at most three. */
   readonly suspects?: readonly Suspect[];
   /** Set if `timeMsMax` ended the reruns early. */
   readonly skipped?: SkippedReruns;
@@ -115,6 +120,14 @@ export interface ExplainOptions {
   readonly onProgress?: ((runsDone: number) => void) | undefined;
 }
 
+/** The ways to run a policy's instrumented code, which may need other threads. */
+export interface CodeAccess {
+  readonly traceSource: TraceSource;
+  readonly findCauses: FindCauses;
+}
+
+/** The share of the time limit that the experiments with a policy's code may take. */
+const CAUSES_SHARE = 0.6;
 const RUNS = 50;
 const PROBES = 10;
 /**
@@ -130,7 +143,7 @@ const EVENTS_MIN = 10_000;
  * Explains why a plan fails. Returns null if it does not fail.
  *
  * @param runner runs the modified plans; by default in this thread, with no wall-clock limit
- * @param tracer records the policy's source lines; by default in this thread
+ * @param code traces the policy's source lines, and experiments with them
  * @throws AbortedError if it is stopped; the RunawayError or NondeterminismError of the plan's own run
  */
 export async function explain(
@@ -138,8 +151,7 @@ export async function explain(
   options: ExplainOptions,
   runner: ExperimentRunner = (experiment, { isAborted }) =>
     runExperiment(options.registry, experiment, isAborted),
-  tracer: TraceSource = (request) =>
-    traceSource(options.registry, request, () => options.signal?.aborted === true),
+  code?: CodeAccess,
 ): Promise<FailureExplanation | null> {
   const { registry, signal, timeMsMax = Infinity } = options;
   const isAborted = (): boolean => signal?.aborted === true;
@@ -148,16 +160,20 @@ export async function explain(
   if (traced === null) return null;
   const limitMs = limitMsAfter(performance.now() - startedMs);
   const { plan, outcome, kind, violation, fingerprint, events, taken } = traced;
-  const source = traced.system.host === undefined ? await tracer(sourceRequestOf(traced, given)) : null;
+  const causesMsMax = timeMsMax * CAUSES_SHARE - (performance.now() - startedMs);
+  options.onProgress?.(0);
+  const inCode =
+    code && traced.system.host === undefined
+      ? await examineCode(traced, given, code, registry, causesMsMax)
+      : { source: null };
   if (options.onSteps !== undefined) {
-    const steps = await stepsOf(traced, source, presumedParts(plan), null);
+    const steps = await stepsOf(traced, inCode, presumedParts(plan), null);
     options.onSteps(steps);
     if (options.skipsReruns === true) return { ...steps, noReturn: { odds: [], jump: null }, parts: [] };
   }
 
   const eventsMax = outcome === null ? undefined : outcome.statistics.eventCount * EVENTS_FACTOR + EVENTS_MIN;
   let runsDone = 0;
-  const spectrum = new Spectrum();
   const lowest = equivalentChoices(plan, traced.system);
   const known = lowest && new KnownReruns(taken, lowest);
   const perform = (experiment: Experiment) => runner(experiment, { isAborted, limitMs });
@@ -170,18 +186,14 @@ export async function explain(
       eventsMax,
       redraw,
       endsEarly: kind === "violation",
-      needsCoverage: source !== null,
     };
     const result = await (known?.resultOf(experiment, perform) ?? perform(experiment));
     if (result.kind !== "ran") return false;
-    const hasFailed = result.found !== null && !isExcusedUnlike(result.found, violation);
-    if (result.coverage && (hasFailed || result.hasPassed))
-      spectrum.add(hasFailed ? "failing" : "passing", result.coverage);
-    return hasFailed;
+    return result.found !== null && !isExcusedUnlike(result.found, violation);
   };
-  const usedShare = (): number => (performance.now() - startedMs) / timeMsMax;
-  for (const calm of source === null ? [] : calmVariations(plan, traced.system))
-    if (usedShare() < 1) await fails(calm);
+  const rerunsFromMs = performance.now();
+  const rerunsMsMax = timeMsMax - (rerunsFromMs - startedMs);
+  const usedShare = (): number => (rerunsMsMax > 0 ? (performance.now() - rerunsFromMs) / rerunsMsMax : 1);
 
   const { runs, probing } = effortOf(traced, options.runs);
   const {
@@ -202,12 +214,17 @@ export async function explain(
   };
   const identities = Object.keys(plan.choices ?? {});
   return {
-    ...(await stepsOf(traced, source, needed, jumpEventOf(events, found))),
+    ...(await stepsOf(traced, inCode, needed, jumpEventOf(events, found))),
     noReturn: found,
-    ...(source && {
-      suspects: suspectsOf(source, runsBeforeFailure(traced, source), spectrum, thrownIn(source, violation)),
+    ...(inCode.facts && { suspects: suspectsOf(inCode.facts) }),
+    ...((skipped || inCode.isPartial) && {
+      skipped: {
+        partCount: 0,
+        isTimingSkipped: false,
+        ...skipped,
+        ...(inCode.isPartial && { areFactsSkipped: true }),
+      },
     }),
-    ...(skipped && { skipped }),
     ...(found.jump?.decisive && { jumpEffect: choiceEffect(events, found.jump.decisive) }),
     parts: parts.map((part) => {
       if (part.part !== "choice" || !part.isNecessary) return part;
@@ -266,6 +283,30 @@ async function runTraced(
   };
 }
 
+interface CodeFindings extends Partial<Causes> {
+  readonly source: SourceTrace | null;
+}
+
+/** The facts come first, because the source trace must keep the code of their steps. */
+async function examineCode(
+  traced: TracedRun,
+  given: Plan,
+  code: CodeAccess,
+  registry: Registry,
+  timeMsMax: number,
+): Promise<CodeFindings> {
+  const { kind, violation, plan } = traced;
+  const isExpected =
+    kind === "bound" || (kind === "violation" && reasonOf(registry, plan, false)(violation) !== null);
+  const causes = await code.findCauses({
+    ...sourceRequestOf(traced, given),
+    violation,
+    isExpected,
+    timeMsMax: Math.max(0, timeMsMax),
+  });
+  return { ...causes, source: await code.traceSource(sourceRequestOf({ ...traced, ...causes }, given)) };
+}
+
 /** How many reruns each moment gets. If the user names a number, every moment gets that many. */
 function effortOf(
   { system, plan }: TracedRun,
@@ -295,7 +336,7 @@ async function openChoices(
  */
 async function stepsOf(
   traced: TracedRun,
-  source: SourceTrace | null,
+  { source, facts }: CodeFindings,
   needed: Pick<Plan, "operations" | "faults">,
   jumpEvent: StoryStep | null,
 ): Promise<FailureSteps> {
@@ -305,7 +346,8 @@ async function stepsOf(
     ...(kind !== "violation" && { kind }),
     violation,
     fingerprint,
-    ...storyOf({ ...traced, source }, needed),
+    ...storyOf({ ...traced, source, facts }, needed),
+    ...(facts && { facts }),
     incarnations: incarnationNames(events),
     valueNames: valueNames(violation, traced.outcome?.record.history),
     jumpEvent,

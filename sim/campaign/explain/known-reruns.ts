@@ -18,7 +18,7 @@ interface Branch {
   readonly byQuantile: Map<number, Branch>;
 }
 
-/** Bounds the memory, since each result has its coverage. */
+/** Bounds the memory. */
 const RUNS_MAX = 400;
 
 export class KnownReruns {

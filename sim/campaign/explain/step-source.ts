@@ -1,7 +1,7 @@
 /** Connects the steps of an explanation to the policy's source lines. */
 import type { Decision, HandlerRun, SourcePlace, SourceTrace } from "../../engine/contract/source-trace.ts";
-import { decisionKey } from "../../engine/instrument/coverage-keys.ts";
 import {
+  decisionKey,
   decisionText,
   functionOf,
   handlerOf,

@@ -13,9 +13,12 @@ import { ownerOf } from "../../engine/trace/causality.ts";
 import type { States } from "../../engine/trace/state-recording.ts";
 import { causalPast, type StoryStep } from "./causal-past.ts";
 import { stepsWithOtherCode, thrownIn } from "./code-steps.ts";
+import type { Fact } from "./causes/fact.ts";
 import { dataFlow } from "./data-flow.ts";
 import { type DecisiveEvent, decisiveEvents } from "./decisive-events.ts";
+import { eventsOfFacts, withFactSteps } from "./fact-steps.ts";
 import type { ReplicaChange } from "./replica-changes.ts";
+import { causedByCall, stalledOperation } from "./stalled-operation.ts";
 import { withSource } from "./step-source.ts";
 
 export interface ViolatingRun {
@@ -25,6 +28,7 @@ export interface ViolatingRun {
   readonly outcome: Outcome | null;
   readonly violation: Violation;
   readonly source?: SourceTrace | null | undefined;
+  readonly facts?: readonly Fact[] | undefined;
 }
 
 export interface Story {
@@ -53,11 +57,13 @@ export function sourceRequestOf(run: ViolatingRun, plan: Plan): SourceRequest {
   const wantedEvents = storyOf(run, presumedParts(plan))
     .story.filter((step) => step.priority !== undefined || step.isRequired === true)
     .map(({ event }) => event);
+  const stalled = stalledOperation(run.violation);
+  if (stalled !== undefined) wantedEvents.push(...causedByCall(run.events, stalled));
   return { plan, eventsKey: eventsKey(run.events), wantedEvents, untilEvent: lastEventOf(run) };
 }
 
 /** The handler runs that may have caused the failure, because they came before it. */
-export function runsBeforeFailure(run: ViolatingRun, source: SourceTrace): readonly HandlerRun[] {
+function runsBeforeFailure(run: ViolatingRun, source: SourceTrace): readonly HandlerRun[] {
   const thrown = thrownIn(source, run.violation)?.run;
   if (thrown !== undefined) return source.handlers.slice(0, source.handlers.indexOf(thrown) + 1);
   const last = lastEventOf(run) ?? Infinity;
@@ -70,12 +76,14 @@ export function runsBeforeFailure(run: ViolatingRun, source: SourceTrace): reado
 const LEADING_STEPS = 4;
 
 /**
- * Adds the step that threw the error. For a user's policy, also adds steps that ran other code than the
- * leading ones. The built-in policies report their elections and recoveries, so their steps have those
- * already.
+ * Adds the steps of the facts. If no fact has a line, adds the step that threw the error. For a user's
+ * policy, also adds steps that ran other code than the leading ones. The built-in policies report their
+ * elections and recoveries, so their steps have those already.
  */
 function withCodeSteps(decisive: readonly DecisiveEvent[], run: ViolatingRun): readonly DecisiveEvent[] {
   const { source, events, outcome, violation } = run;
+  if (run.facts !== undefined && run.facts.some(({ lines }) => lines.length > 0))
+    return [...eventsOfFacts(run.facts), ...decisive];
   if (!source) return decisive;
   const thrown = thrownIn(source, violation)?.run;
   const errors = thrown?.eventCount ? [{ event: thrown.firstEvent, label: "error" }] : [];
@@ -127,7 +135,7 @@ export function storyOf(
   });
   const story = causalPast(events, violation, necessaryIds, flow, withCodeSteps(decisive, run));
   return {
-    story: source ? withSource(story, source) : story,
+    story: withFactSteps(source ? withSource(story, source) : story, run.facts ?? []),
     replicaChanges: flow.changes,
     ...(flow.changes.length > 0 && { followedKey: key }),
   };

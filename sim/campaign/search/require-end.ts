@@ -4,6 +4,7 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import type { SourceRequest } from "../../engine/registry/trace-source.ts";
 import type { KeptRun } from "../../engine/regressions/run-kept.ts";
+import type { CauseRequest } from "../explain/causes/failing-run.ts";
 import type { Experiment } from "../explain/experiment.ts";
 import { runWatched, type WatchedRunOptions } from "./watched-runs.ts";
 import { type KeptTask, startWorkers, type WorkerPool } from "./worker-pool.ts";
@@ -23,7 +24,8 @@ export async function requireEnd(plan: Plan, options: RequireEndOptions): Promis
 /** A task for the trial thread. `load` only loads a plan's files, in preparation for later tasks. */
 export type TrialTask =
   | KeptTask
-  | { readonly kind: "load"; readonly plan: Plan; readonly isRecorded?: boolean | undefined }
+  | { readonly kind: "load"; readonly plan: Plan }
+  | { readonly kind: "causes"; readonly request: CauseRequest }
   | { readonly kind: "source"; readonly request: SourceRequest }
   | { readonly kind: "trial"; readonly experiment: Experiment };
 

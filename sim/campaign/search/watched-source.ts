@@ -3,7 +3,9 @@ import type { SourceTrace } from "../../engine/contract/source-trace.ts";
 import { isOfPolicyFile } from "../../engine/registry/policy-scenarios.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
 import { traceSource, type TraceSource } from "../../engine/registry/trace-source.ts";
+import type { CodeAccess } from "../explain/explain.ts";
 import { type TrialThread, withTrialThread } from "./require-end.ts";
+import { causeFinderOf } from "./watched-causes.ts";
 
 /**
  * Traces the source of a built-in policy in this thread. A user's file is traced in another, because a thread
@@ -27,3 +29,8 @@ export function sourceTracerOf(registry: Registry, signal?: AbortSignal, thread?
     }
   };
 }
+
+export const codeAccessOf = (registry: Registry, signal?: AbortSignal, thread?: TrialThread): CodeAccess => ({
+  traceSource: sourceTracerOf(registry, signal, thread),
+  findCauses: causeFinderOf(registry, signal),
+});

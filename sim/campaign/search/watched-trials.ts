@@ -47,9 +47,9 @@ export async function explainWatched(
 ): Promise<FailureExplanation | null> {
   // Imported lazily, because campaigns use this file only for shrinking.
   const { explain } = await import("../explain/explain.ts");
-  const { sourceTracerOf } = await import("./watched-source.ts");
+  const { codeAccessOf } = await import("./watched-source.ts");
   return watched(plan, options.registry, ending, (failing, runner, thread) =>
-    explain(failing, options, runner, sourceTracerOf(options.registry, options.signal, thread)),
+    explain(failing, options, runner, codeAccessOf(options.registry, options.signal, thread)),
   );
 }
 
@@ -93,8 +93,7 @@ async function runIn(
   let limit: NodeJS.Timeout | undefined;
   try {
     // Load the code first, so that loading does not count towards the time limit.
-    const { candidate: plan, needsCoverage: isRecorded } = experiment;
-    await thread.perform({ kind: "load", plan, isRecorded }, stop.signal);
+    await thread.perform({ kind: "load", plan: experiment.candidate }, stop.signal);
     limit = setTimeout(() => stop.abort(), limitMs);
     return (await thread.perform({ kind: "trial", experiment }, stop.signal)) as ExperimentResult;
   } catch (error) {

@@ -6,7 +6,7 @@ import {
   type ExplainOptions,
   type FailureExplanation,
 } from "../../campaign/explain/explain.ts";
-import { sourceTracerOf } from "../../campaign/search/watched-source.ts";
+import { codeAccessOf } from "../../campaign/search/watched-source.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
 import {
   readRegression as readRegressionOf,
@@ -47,8 +47,8 @@ export async function explain(
     onProgress: true,
   });
   const found = await readyPlan(plan, {}, registryGiven(choice.harness));
-  const tracer = sourceTracerOf(found.registry, choice.signal);
-  return explainPlan(found.plan, { ...choice, registry: found.registry }, undefined, tracer);
+  const code = codeAccessOf(found.registry, choice.signal);
+  return explainPlan(found.plan, { ...choice, registry: found.registry }, undefined, code);
 }
 
 /**

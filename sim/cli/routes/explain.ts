@@ -13,8 +13,10 @@ export const explain = {
                        after a given moment are redrawn
   what it needs        the parts of the plan without which it passes
 
-For a policy, each step names its source line, and a hint names three suspect
-lines. --full adds the conditions that each step evaluated, with their values.
+For a policy, explain first experiments with the code. It follows the lost
+value, undoes what a restart changed, switches single conditions, and restores
+settings. It prints each result as a fact with its source line, or nothing.
+--full adds the conditions that each step evaluated, with their values.
 
 For a race or a partial failure of a service, the default output has only the
 first part: the calls that led to it, as replay shows them.

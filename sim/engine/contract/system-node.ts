@@ -55,6 +55,12 @@ export interface SystemNode {
    */
   snapshot?(): Snapshot | null;
   /**
+   * What the node has put into its storage, by the name of each place. It need not be synced yet, and may
+   * leave out the data of other keys. Failure explanations look for a lost value in it. It must have no side
+   * effects.
+   */
+  stored?(key: string): Readonly<Record<string, unknown>>;
+  /**
    * The status that monitoring sees (see `System.reportsStatus`), or null while the node starts. It must have
    * no side effects.
    */

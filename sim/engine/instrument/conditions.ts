@@ -12,10 +12,14 @@ type Logical = Extract<Node, { type: "LogicalExpression" }>;
 const COMPARISON = /^(?:[<>]=?|[!=]==?)$/;
 const ASSERTION = /^(?:assert\w*(?:\.\w+)?|always\w*|sometimes\w*|unreachable)$/;
 
-/** @param text the file's text as reports may show it, with all positions unchanged */
+/**
+ * @param text the file's text as reports may show it, with all positions unchanged
+ * @param outerWrappers further instrumentation of a node
+ */
 export function instrumentConditions(
   context: PureContext,
   text = maskedSource(context.tree.file, context.tree.text),
+  outerWrappers: (node: Node) => readonly Wrapper[] = () => [],
 ): { code: string; outline: SourceOutline } {
   const { tree, runtime } = context;
   const shown = ({ start, end }: Node): string => text.slice(start, end).replaceAll(/\s+/g, " ");
@@ -108,7 +112,7 @@ export function instrumentConditions(
   const { code, points } = instrument(tree.text, tree.program, {
     runtime,
     statementName,
-    wrappersOf: (node) => [...implicitWrappers(node), ...wrappersOf(node)],
+    wrappersOf: (node) => [...outerWrappers(node), ...implicitWrappers(node), ...wrappersOf(node)],
   });
   return { code, outline: { text, points, conditions } };
 }

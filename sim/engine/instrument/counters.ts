@@ -127,5 +127,10 @@ export function functionName(node: Node, parent: Node | undefined): string {
   const names = [node, parent].map(
     (each) => each && ("key" in each ? each.key : "id" in each ? each.id : null),
   );
-  return names.find((each) => each?.type === "Identifier")?.name ?? "anonymous";
+  for (const name of names) {
+    if (name?.type === "Identifier") return name.name;
+    if (name?.type === "PrivateIdentifier") return `#${name.name}`;
+    if (name?.type === "Literal" && typeof name.value === "string") return name.value;
+  }
+  return "anonymous";
 }

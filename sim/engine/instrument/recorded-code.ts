@@ -1,5 +1,6 @@
 import type { SourceOutline } from "../contract/source-tally.ts";
 import type { FunctionExtent, SourcePlace } from "../contract/source-trace.ts";
+import type { ProbeOutline } from "./probes.ts";
 import type { FileRecording } from "./recording.ts";
 
 /** A source file that was loaded with instrumentation. */
@@ -8,6 +9,8 @@ export interface RecordedFile {
   readonly outline: SourceOutline;
   readonly functions: readonly FunctionExtent[];
   readonly recording: FileRecording;
+  /** Set if the file was loaded for experiments. `recording` is then a `ProbedRecording`. */
+  readonly probes?: ProbeOutline | undefined;
   /** The text of a user's file as it is written, to learn its secrets from. */
   readonly written?: string;
 }

@@ -23,6 +23,7 @@ const OPERATORS = {
   "%": (a, b) => a % b,
 } satisfies Record<string, (a: number, b: number) => unknown>;
 
+export type Operator = keyof typeof OPERATORS;
 type Slicing = "slice" | "splice";
 
 const BUILT_IN = new Set<unknown>([Map.prototype, Set.prototype, Array.prototype, String.prototype]);
@@ -109,7 +110,7 @@ export class FileRecording {
     return value;
   }
 
-  apply(id: number, operator: keyof typeof OPERATORS, left: number, right: number): unknown {
+  apply(id: number, operator: Operator, left: number, right: number): unknown {
     this.compare(id, left, right);
     return OPERATORS[operator](left, right);
   }

@@ -30,6 +30,9 @@ export const placeOfDecision = ({ files }: Files, [file, condition]: Decision): 
   files[file]?.conditions[condition]?.[0] ?? 0,
 ];
 
+/** Equal for all evaluations of one condition with one result. */
+export const decisionKey = ([file, condition, result]: Decision): string => `${file} ${condition} ${result}`;
+
 /** Describes a decision, as in "`vote.zxid > last` was true (9 > 7)". */
 export function decisionText({ files }: Files, [file, condition, result, left, right]: Decision): string {
   const [, code, operator] = files[file]?.conditions[condition] ?? [];

@@ -2,9 +2,9 @@
 import type { Condition } from "../contract/source-tally.ts";
 import type { HandlerRun, SourceEffect, SourcePlace, SourceTrace } from "../contract/source-trace.ts";
 import type { Mutable } from "../kernel/collections.ts";
-import { unguarded } from "../kernel/guard.ts";
 import { type KernelStep, REMARK, type TraceEvent, type TraceSink } from "../kernel/trace-sink.ts";
 import { machinesByLane } from "../world/machines/lanes.ts";
+import { policyFrames } from "./policy-frames.ts";
 import type { RecordedCode, RecordedFile } from "./recorded-code.ts";
 import type { CodeListener } from "./recording.ts";
 import { functionAt } from "./source-lookup.ts";
@@ -20,9 +20,8 @@ const HALF = ENTRIES_MAX / 2;
 /** A handler run keeps this many evaluations of one condition with one result, and this many effects. */
 const REPEATS_MAX = 3;
 const EFFECTS_MAX = 50;
-const FRAMES_MAX = 40;
 /** The simulator calls these members of a policy to look at it. They are no part of any step. */
-const OBSERVER = /^(?:variables|copyOf|termLed|ownersLost|clockBounds)$/;
+export const OBSERVER = /^(?:variables|copyOf|termLed|ownersLost|clockBounds)$/;
 
 /** Which handler runs to keep, if not all of them fit. */
 export interface SourceFocus {
@@ -134,7 +133,7 @@ export class SourceTracer implements TraceSink {
     return {
       reached: (point) => {
         if (isObserver[point] === true) this.isObserved = true;
-        else this.isObserved &&= this.frames().some((place) => this.isInObserver(place));
+        else this.isObserved &&= policyFrames(this.code).some((place) => this.isInObserver(place));
         if (this.isObserved) return;
         const place = places[point] as SourcePlace;
         if (points[point]?.[0] === "statement") this.open.lastLine = place;
@@ -169,20 +168,10 @@ export class SourceTracer implements TraceSink {
     return OBSERVER.test(functionAt(this.code.files[file]?.functions ?? [], line)?.[2] ?? "");
   }
 
-  /** The policy's frames on the stack, innermost first. */
-  private frames(): SourcePlace[] {
-    return callSites()
-      .filter((site) => !site.isAsync())
-      .map((site) =>
-        this.code.placeOf(site.getFileName() ?? "", site.getLineNumber() ?? 0, site.getColumnNumber() ?? 0),
-      )
-      .filter((place) => place !== undefined);
-  }
-
   private stackNow(event: number | null): readonly SourcePlace[] {
     const { lastLine } = this.open;
     if (lastLine === undefined) return [];
-    const stack = this.frames();
+    const stack = policyFrames(this.code);
     // The node has timers and writes of its own. A message or a reply without a frame follows from the last
     // statement, which returned it or resolved a promise.
     return stack.length > 0 || event === null ? stack : [lastLine];
@@ -214,16 +203,4 @@ function effectText({ kind, data }: TraceEvent): string | null {
   if (kind === "net.send") return `sends to ${to}`;
   if (kind === "client.return") return "responds to the client";
   return kind === REMARK ? (text ?? "") : null;
-}
-
-function callSites(): readonly NodeJS.CallSite[] {
-  return unguarded(() => {
-    const { stackTraceLimit } = Error;
-    const prepare = Reflect.get(Error, "prepareStackTrace");
-    Error.stackTraceLimit = FRAMES_MAX;
-    Error.prepareStackTrace = (_error, sites) => sites;
-    const sites = new Error("only for its stack").stack as unknown as NodeJS.CallSite[];
-    Object.assign(Error, { prepareStackTrace: prepare, stackTraceLimit });
-    return sites;
-  });
 }

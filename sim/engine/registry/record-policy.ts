@@ -5,7 +5,7 @@ import type { SourceRecorder } from "../contract/source-tally.ts";
 import { shortHash } from "../files/short-hash.ts";
 import { instrumentConditions } from "../instrument/conditions.ts";
 import { functionsOf } from "../instrument/functions.ts";
-import { getterNames } from "../instrument/pure-code.ts";
+import { getterNames, type PureContext } from "../instrument/pure-code.ts";
 import type { RecordedCode, RecordedFile } from "../instrument/recorded-code.ts";
 import { FileRecording } from "../instrument/recording.ts";
 import { parseSource, type SourceTree } from "../instrument/source-tree.ts";
@@ -25,19 +25,31 @@ const recorders = new Map<string, Promise<Recorder>>();
 /**
  * Files that this thread has already loaded without instrumentation are not recorded.
  *
+ * @param instrument by default, the instrumentation of campaigns
  * @throws SubjectFileError
  */
-export function recordPolicy(entry: string): Promise<Recorder> {
-  return memoized(recorders, resolve(entry), () => loadRecorded(entry));
+export function recordPolicy(entry: string, instrument: Instrument = forCampaigns): Promise<Recorder> {
+  return memoized(recorders, resolve(entry), () => loadRecorded(entry, instrument));
 }
 
-async function loadRecorded(entry: string): Promise<Recorder> {
+/** Returns a file's instrumented code, and the object that this code reports to. */
+export type Instrument = (
+  context: PureContext,
+) => { readonly code: string } & Pick<RecordedFile, "outline" | "recording" | "probes">;
+
+const forCampaigns: Instrument = (context) => {
+  const { code, outline } = instrumentConditions(context);
+  return { code, outline, recording: new FileRecording(outline) };
+};
+
+async function loadRecorded(entry: string, instrument: Instrument): Promise<Recorder> {
   const trees = [...importedSources(entry)]
     .filter(([file]) => isOwnCode(pathToFileURL(file).href))
     .flatMap(([file, text]) => parseSource(file, text) ?? []);
   const getters = new Set(trees.flatMap(getterNames));
   const files: OwnFile[] = [];
-  for (const tree of trees) files.push(recordedFiles.get(tree.file) ?? (await recordFile(tree, getters)));
+  for (const tree of trees)
+    files.push(recordedFiles.get(tree.file) ?? (await recordFile(tree, getters, instrument)));
   for (const { recording } of files) recording.start(recording.countsAtLoad);
   await loadSubjectModule(entry);
   // Every run depends on the code that ran while the policy was loaded.
@@ -60,17 +72,20 @@ async function loadRecorded(entry: string): Promise<Recorder> {
   };
 }
 
-async function recordFile(tree: SourceTree, getters: ReadonlySet<string>): Promise<OwnFile> {
+async function recordFile(
+  tree: SourceTree,
+  getters: ReadonlySet<string>,
+  instrument: Instrument,
+): Promise<OwnFile> {
   const file = relative(process.cwd(), tree.file).replaceAll(sep, "/");
   const runtime = `$recording${recordedFiles.size}`;
-  const { code, outline } = instrumentConditions({ tree, runtime, getters });
+  const { code, ...instrumented } = instrument({ tree, runtime, getters });
   const recorded = {
     file,
-    digest: shortHash(JSON.stringify(outline), 16),
-    outline,
+    digest: shortHash(JSON.stringify(instrumented.outline), 16),
+    ...instrumented,
     functions: functionsOf(tree),
     written: tree.text,
-    recording: new FileRecording(outline),
   };
   // A global needs no import, and is defined even in an import cycle.
   Object.defineProperty(globalThis, runtime, { value: recorded.recording });

@@ -93,8 +93,7 @@ describe("the explanation of a failing plan", () => {
     const redrawn = odds.slice(0, -1).reduce((sum, { runs }) => sum + runs, 0) + explanation.parts.length;
     // Besides those of the curve, the ones within the moment of the jump, 4 a place.
     expect(runsDone + 1).toBeGreaterThan(redrawn);
-    const calmRuns = 1;
-    expect((runsDone + 1 - calmRuns - redrawn) % 4).toBe(0);
+    expect((runsDone + 1 - redrawn) % 4).toBe(0);
   });
 
   test("names the deciding random choice, its event, and how to override it", () => {

@@ -36,9 +36,7 @@ export async function withDetails(
   );
   const run = violation && { ...replayed, violation };
   const request = run ? sourceRequestOf(run, plan) : { plan, eventsKey: eventsKey(events) };
-  const shown = [...(explanation?.decisive ?? []), ...(explanation?.suspects ?? [])].map(
-    ({ event }) => event,
-  );
+  const shown = [...(explanation?.decisive ?? []), ...(explanation?.facts ?? [])].map(({ event }) => event);
   const source = await tracer(explanation ? { ...request, wantedEvents: shown } : request);
   if (explanation !== undefined || run === undefined) return { ...options, source };
   const story = storyOf({ ...run, source }, presumedParts(plan));

@@ -9,8 +9,8 @@ export const RUN_STYLE = `
 #certificate .certificate{gap:3px 8px;margin:4px 0}#certificate .certificate button{min-height:24px;padding:1px 10px;font-size:12.5px}
 #certificate #legal-order{font-size:13px}#legal-order a{color:var(--accent)}#legal-order strong{color:var(--bad)}
 #certificate summary{padding:0}
-#explanation:has(#suspects) h2{float:left;margin-right:16px}.decisive{clear:left}
-#suspects{align-items:center;margin:2px 0}#suspects button{min-height:24px;padding:0 8px;font-size:12.5px;overflow-wrap:anywhere}
+#causes{list-style:none;margin:2px 0 8px;padding:0;display:grid;grid-template-columns:auto minmax(0,1fr);gap:2px 8px;align-items:baseline}
+#causes li{display:contents}#causes p{margin:0;font-size:13px;overflow-wrap:anywhere}#causes button{min-height:24px;padding:0 8px;font-size:12.5px}
 #story li.selected{background:var(--raised);border-radius:6px}#story p{cursor:pointer}
 #story code{color:var(--accent);font-size:12px}
 #found:empty{min-height:0}#facts{margin-bottom:6px}

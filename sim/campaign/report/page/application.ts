@@ -93,9 +93,9 @@ class RunPage {
     if (opening === undefined) this.timeline.redraw();
     else this.lookAt(opening);
     if (opening?.invariant === SCRIPT) this.script?.openAtFailure();
-    const [suspect] = explanation?.suspects ?? [];
-    if (suspect !== undefined && opening === violations[explanation?.violation ?? -1])
-      this.select(suspect.event, undefined, suspect);
+    const damage = explanation?.facts?.find(({ place }) => place !== undefined);
+    if (damage !== undefined && opening === violations[explanation?.violation ?? -1])
+      this.select(damage.event, undefined, damage);
   }
 
   private bindControls(): void {

@@ -29,7 +29,7 @@ export function showExplanation(model: RunModel, select: (event: number) => void
   const goTo = (moment: Moment): void => (look(moment), reveal());
   fill(
     byId("explanation-body", HTMLElement),
-    suspectView(explanation, goTo),
+    factView(explanation, goTo),
     // Runs of Node.js programs show their steps in the calls section instead.
     ...(programs === null ? storyView(model, explanation, go, goTo) : []),
     ...replicaView(explanation.replicas ?? null, go),
@@ -53,16 +53,22 @@ export function showExplanation(model: RunModel, select: (event: number) => void
   );
 }
 
-function suspectView({ suspects = [] }: PageExplanation, look: SelectMoment): Node | false {
-  const buttons = suspects.map((each) =>
-    actionButton(
-      () => look(each),
-      { title: `${each.name}: ${each.text}, ${each.evidence}` },
-      each.place ?? each.name,
-    ),
+function factView({ facts = [] }: PageExplanation, look: SelectMoment): Node | false {
+  const items = facts.map((fact) => {
+    // The odd parts were between backticks.
+    const parts = fact.text.split("`").map((part, at) => (at % 2 === 0 ? part : element("code", {}, part)));
+    const name = fact.place ?? `#${fact.event}`;
+    return element(
+      "li",
+      {},
+      actionButton(() => look(fact), { "aria-label": `${name}: show this step` }, name),
+      element("p", {}, ...parts),
+    );
+  });
+  return (
+    items.length > 0 &&
+    element("ul", { id: "causes", "aria-label": "What experiments with the code show" }, ...items)
   );
-  const title = element("span", { class: "quiet" }, "Hint, not proof. Suspect lines:");
-  return buttons.length > 0 && element("div", { class: "row", id: "suspects" }, title, ...buttons);
 }
 
 function storyView(

@@ -1,5 +1,5 @@
 import type { PagePrograms, PageStory } from "./calls/payload.ts";
-import type { PageSource, PageSuspect } from "./source-payload.ts";
+import type { PageFact, PageSource } from "./source-payload.ts";
 
 /**
  * The data embedded in a run's page, written by `sim/campaign/report/html` and read in the browser. It is
@@ -197,7 +197,7 @@ export interface PageExplanation {
   readonly storyLeftOut: number;
   readonly decisive?: readonly DecisiveStep[] | undefined;
   readonly replicas?: ReplicaTable | null;
-  readonly suspects?: readonly PageSuspect[] | undefined;
+  readonly facts?: readonly PageFact[] | undefined;
   readonly odds: readonly PageOdds[];
   /** Empty if the plan was not rerun, so that only its steps are known. */
   readonly decision: string;

@@ -36,8 +36,7 @@ export interface Moment {
   readonly place?: string | undefined;
 }
 
-export interface PageSuspect extends Moment {
-  readonly name: string;
+/** The result of an experiment with the policy's code, as a sentence. */
+export interface PageFact extends Moment {
   readonly text: string;
-  readonly evidence: string;
 }

@@ -8,9 +8,10 @@ import type { Page } from "../text/page.ts";
 import { renderReplicaTable, explainedReplicas } from "./replica-table.ts";
 import { cuttable, SCREEN, screenLines, section } from "../text/screen.ts";
 import { listedParts, partText } from "./part-text.ts";
+import { factTexts } from "./fact-text.ts";
 import { describeDecision } from "./render-jump.ts";
 import { type DescribedStep, type DescribedStory, describeStory } from "./render-story.ts";
-import { shortPlace, shortSuspectLines, stepCodeLines, suspectLines } from "./source-text.ts";
+import { shortPlace, stepCodeLines } from "./source-text.ts";
 import { instant } from "../../../engine/text/time-text.ts";
 import { count, counted, percent } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
@@ -26,11 +27,14 @@ const PARTS_SHOWN_MAX = 20;
 const BAR_WIDTH = 40;
 /** The two halves of an explanation are printed separately, so each has its own part of the screen. */
 const STEP_LINES_MAX = 30;
+/** Facts may take this many lines from the second half. */
+const FACT_LINES_EXTRA = 3;
 /** The part of those lines that the diagram and its steps may take. */
 const DIAGRAM_LINES_MAX = 16;
 /** These first lines of a violation have its summary, and usually all of its operations. */
 const VIOLATION_LINES_MIN = 9;
 const CLOSING_LINES = 4;
+const FACTS_SKIPPED = "Skipped: some experiments with the code. Shrink the plan, or raise --time-budget.";
 
 /** The legend of the steps. Each sentence is printed if the steps match its pattern. */
 const NOTATION = [
@@ -40,8 +44,8 @@ const NOTATION = [
 ] as const;
 
 /**
- * Renders the first half of an explanation: the violation, and the steps that led to it. @param describe
- * formats the tested system's own events
+ * Renders the first half of an explanation: the violation, the steps that led to it, and the facts. @param
+ * describe formats the tested system's own events
  */
 export function renderSteps(
   steps: FailureSteps,
@@ -60,6 +64,7 @@ export function renderSteps(
   const shown = shownViolation(violation, steps.plan, !isFull && callStory !== undefined);
   // The steps of `storyLines` already fit. Cutting their end would remove the wrong result.
   const keptCount = callStory === undefined ? Infinity : 2;
+  const facts = factLines(steps, page);
   const sections = [
     cuttable(
       renderViolation(shown, whyExpected, page, steps.valueNames),
@@ -68,8 +73,16 @@ export function renderSteps(
     ),
     // A violation that lists its own steps needs no second list on one screen.
     cuttable(isFull || violation.steps === undefined ? ["", ...story] : [], keptCount, 12),
+    section(facts),
   ];
-  return screenLines(sections, STEP_LINES_MAX, page);
+  return screenLines(sections, STEP_LINES_MAX + Math.min(facts.length, FACT_LINES_EXTRA), page);
+}
+
+function factLines(steps: FailureSteps, { style, width }: Page): string[] {
+  const items = factTexts(steps).flatMap((text) =>
+    wrap(visible(text), width - 4).map((line, at) => (at === 0 ? "  - " : "    ") + line),
+  );
+  return items.length === 0 ? [] : ["", style.strong("What experiments with the code show:"), ...items];
 }
 
 /**
@@ -96,26 +109,23 @@ export function renderReruns(
   const lineCountMax = SCREEN.lineCount - CLOSING_LINES - printedCount;
   const timing = ["", decided, ...noReturnLines(explanation, describe, page)];
   const further = furtherSteps(explanation, printed, describe, page);
-  function linesWith(shownTiming: readonly string[], hint: readonly string[]): string[] {
-    const freeCount = lineCountMax - shownTiming.length - hint.length - 1;
+  function linesWith(shownTiming: readonly string[]): string[] {
+    const freeCount = lineCountMax - shownTiming.length - 1;
     const partLinesMax = isBrief ? Math.max(freeCount - further.flat().length, freeCount / 2 - 1) : Infinity;
     const sections = [
       section([], further, 1, "further steps"),
       section(isBrief ? [] : renderReplicaTable(explainedReplicas(explanation), page)),
       cuttable(shownTiming, 3, 3),
       section([...(isBrief ? [] : [""]), needs, ...partLines(explanation, partLinesMax, page)]),
-      section(hint),
+      section(explanation.skipped?.areFactsSkipped ? paragraph(FACTS_SKIPPED, page).map(style.faint) : []),
     ];
     return screenLines(sections, lineCountMax, page);
   }
-  const { suspects = [] } = explanation;
-  const hint = suspectLines(suspects, page);
-  if (!isBrief || suspects.length === 0) return linesWith(timing, hint);
-  // On a full screen the hint gets shorter, and then takes the place of the timing's title, or of all of it.
-  const short = shortSuspectLines(suspects, page);
+  // On a full screen, the facts take the place of the timing's title, or of all of it.
   const untitled = timing.toSpliced(1, 1).map((line) => line.replace(/^ {2}/, ""));
-  const choices = [linesWith(timing, hint), linesWith(timing, short), linesWith(untitled, short)];
-  return choices.find((lines) => lines.length <= lineCountMax) ?? linesWith([""], short);
+  const choices = [linesWith(timing), linesWith(untitled)];
+  if (!isBrief || (explanation.facts ?? []).length === 0) return linesWith(timing);
+  return choices.find((lines) => lines.length <= lineCountMax) ?? linesWith([""]);
 }
 
 export function explainProgressText(runsDone: number): string {
@@ -135,8 +145,9 @@ export function fittedStory(
   describe: DescribeEvent,
   page: Page,
 ): DescribedStory & { readonly opening: string[] } {
+  const withTexts = { ...failure, factTexts: factTexts(failure) };
   for (let countMax = DECISIVE_STEPS_MAX; ; countMax--) {
-    const described = describeStory(failure, describe, countMax);
+    const described = describeStory(withTexts, describe, countMax);
     for (const isShort of [false, true]) {
       const labelled = described.decisive.map((step) => {
         const { label, text, place } = step;

@@ -1,12 +1,14 @@
 import type { DescribeEvent, System } from "../../../engine/contract/system.ts";
 import type { FailureExplanation, FailureSteps } from "../../explain/explain.ts";
+import { linesOfFact } from "../../explain/suspects.ts";
 import type { DecisiveStep, ReplicaTable } from "../page/payload.ts";
-import type { PageSuspect } from "../page/source-payload.ts";
+import type { PageFact } from "../page/source-payload.ts";
 import { listedParts, partText } from "./part-text.ts";
+import { factTexts } from "./fact-text.ts";
 import { describeDecision } from "./render-jump.ts";
 import { describeStory } from "./render-story.ts";
 import { explainedReplicas } from "./replica-table.ts";
-import { shortPlace, suspectEvidence, suspectName } from "./source-text.ts";
+import { shortPlace } from "./source-text.ts";
 
 /** A failure's explanation as display text, shared by the report formats. Contains only plain data. */
 export interface Explanation {
@@ -21,8 +23,11 @@ export interface Explanation {
   readonly storyLeftOut: number;
   /** How the key and the variables of the policy changed on each replica. */
   readonly replicas?: ReplicaTable | null;
-  /** The lines of the policy that most likely have the bug. */
-  readonly suspects?: readonly PageSuspect[] | undefined;
+  /** What experiments with the policy's code have shown. */
+  readonly facts?: readonly PageFact[] | undefined;
+  /** @deprecated Use `facts`. A page shows these if there are no facts. */
+  readonly suspects?:
+    readonly (PageFact & { readonly name: string; readonly evidence: string })[] | undefined;
   /**
    * How often the run still fails when all random choices from virtual time `fromUs` on are redrawn, sorted
    * by `fromUs`. A null `fromUs` stands for the unchanged run.
@@ -67,7 +72,8 @@ export function explanationOfSteps(
   describe: DescribeEvent,
 ): Explanation {
   const { violation } = failure;
-  const { steps, decisive, leftOut } = describeStory(failure, describe);
+  const texts = factTexts(failure);
+  const { steps, decisive, leftOut } = describeStory({ ...failure, factTexts: texts }, describe);
   return {
     invariant: violation.invariant,
     key: violation.key,
@@ -75,6 +81,11 @@ export function explanationOfSteps(
     decisive,
     storyLeftOut: leftOut,
     replicas: explainedReplicas(failure),
+    facts: failure.facts?.map((fact, at) => {
+      const { event, timeUs, machine } = fact;
+      const [line] = linesOfFact(fact);
+      return { event, timeUs, machine, place: line && shortPlace(line), text: texts[at] ?? "" };
+    }),
     odds: [],
     decision: "",
     noReturn: null,
@@ -85,21 +96,12 @@ export function explanationOfSteps(
 
 /** @param describe formats the tested system's own messages and journal entries */
 export function explanationOf(explained: FailureExplanation, describe: DescribeEvent): Explanation {
-  const { noReturn, jumpEvent, suspects } = explained;
+  const { noReturn, jumpEvent } = explained;
   const parts = listedParts(explained);
   const placesOf = (part: FailureExplanation["parts"][number]["part"]): number[] =>
     parts.flatMap((each) => (each.part === part && each.isNecessary ? [each.index] : []));
   return {
     ...explanationOfSteps(explained, describe),
-    suspects: suspects?.map((suspect) => {
-      const { event, timeUs, machine, text } = suspect;
-      const texts = {
-        place: shortPlace(suspect),
-        name: suspectName(suspect),
-        evidence: suspectEvidence(suspect),
-      };
-      return { event, timeUs, machine, text, ...texts };
-    }),
     odds: noReturn.odds.map(({ fromUs, runs, failures }) => ({
       fromUs: fromUs === Number.POSITIVE_INFINITY ? null : fromUs,
       runs,

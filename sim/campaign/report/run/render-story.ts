@@ -18,6 +18,7 @@ import {
   isWholeSequence,
   performedAction,
 } from "../../../engine/run/terms/sequence-actions.ts";
+import { OUTCOMES_MAX } from "../../explain/decisive-events.ts";
 import type { FailureSteps } from "../../explain/explain.ts";
 import { valueNames as namesOfValues, withValueNames } from "../../explain/value-names.ts";
 import { callSentence, isOnKey, operationName, type Request } from "./operation-text.ts";
@@ -42,7 +43,10 @@ export interface DescribedStory {
 }
 
 /** The parts of an explanation from which its steps are worded. */
-export type StoryOfFailure = Pick<FailureSteps, "story" | "plan" | "incarnations" | "valueNames"> & {
+export type StoryOfFailure = Pick<
+  FailureSteps,
+  "story" | "plan" | "incarnations" | "valueNames" | "facts"
+> & {
   readonly violation?: Violation;
   /** The facts that the report shows beside the steps. A message keeps the fields that they name. */
   readonly factTexts?: readonly string[];
@@ -68,6 +72,8 @@ export function describeStory(
     }),
   );
   const steps = described.length <= STEPS_MAX ? described : mostImportant(described);
+  // The steps of facts are required, so they leave room only for the results that contradict each other.
+  const hasLines = failure.facts?.some(({ lines }) => lines.length > 0) === true;
   const shortened = ({ step, text }: DescribedStep): DescribedStep => {
     if (dataOf(step)["message"] === undefined) return { step, text };
     const short = textOf(withShortMessage(step, failure)) ?? text;
@@ -75,7 +81,11 @@ export function describeStory(
   };
   return {
     steps,
-    decisive: decisiveSteps(steps.map(shortened), story, decisiveMax),
+    decisive: decisiveSteps(
+      steps.map(shortened),
+      story,
+      hasLines ? Math.min(decisiveMax, OUTCOMES_MAX) : decisiveMax,
+    ),
     leftOut: described.length - steps.length,
   };
 }
@@ -209,7 +219,7 @@ function withChangesText(
         ? sendText(step, requests, describe)
         : stepText(step, requests, describe);
   if (action === null)
-    return result === ""
+    return result === "" && step.label === undefined
       ? null
       : `${machine} runs a timer or deferred work${activityText(step, requests)}${result}`;
   // With CPU costs, a delay may just mean that the node was busy, so do not attribute it to a timer.
@@ -226,7 +236,7 @@ function activityText({ activity, data }: StoryStep, requests: Requests): string
   // A message with the written value names its write already.
   if (typeof request?.value === "string" && record?.value === JSON.stringify(request.value)) return "";
   if (request !== undefined) return isOnKey(request) ? ` (for ${operationName(request)})` : ` (${activity})`;
-  if (/^fault\/|#\d[\d.~]*$/.test(activity)) return "";
+  if (/^$|^fault\/|#\d[\d.~]*$/.test(activity)) return "";
   // The label of a background task ends in a meaningless hash.
   return ` (${activity.replace(/^(.+?)(?:\/boot)?~\d+\.[\da-f]+$/, "background work of $1")})`;
 }

@@ -1,12 +1,9 @@
 /** Renders the source lines of an explanation for the terminal. */
 import { posix } from "node:path";
-import { shortened } from "../../../engine/text/shortened.ts";
 import type { StoryStep } from "../../explain/causal-past.ts";
 import type { SourceNote } from "../../explain/step-source.ts";
-import type { Suspect } from "../../explain/suspects.ts";
 import type { Page } from "../text/page.ts";
 import { visible } from "../text/visible.ts";
-import { wrap } from "../text/wrap.ts";
 
 export const shortPlace = ({ file, line }: SourceNote): string => `${posix.basename(file)}:${line}`;
 
@@ -29,37 +26,4 @@ export function stepCodeLines(steps: readonly { readonly step: StoryStep }[], { 
     style.strong("The policy's code in these steps (replay --break-at N stops a debugger in event #N):"),
     ...[...eventsByCode].flatMap(([code, events]) => `  ${events.join(", ")}: ${code}`.split("\n")),
   ];
-}
-
-export const suspectName = (suspect: Suspect): string =>
-  shortPlace(suspect) + (suspect.function === null ? "" : ` in ${suspect.function}`);
-
-export const suspectEvidence = ({ failing, passing }: Suspect): string =>
-  `in ${failing.join(" of ")} failing runs, and ${passing.join(" of ")} passing ones`;
-
-export function suspectLines(suspects: readonly Suspect[], { style, width, isBrief }: Page): string[] {
-  if (suspects.length === 0) return [];
-  const title = style.strong(
-    "Hint, not proof: the lines that most set the failing runs apart from passing ones:",
-  );
-  if (isBrief === true) {
-    const texts = suspects.map((each) => visible(`${suspectName(each)}, event #${each.event}: ${each.text}`));
-    return [title, ...texts.map((text) => `  ${shortened(text, width - 3)}`)];
-  }
-  const entries = suspects.flatMap((each) => [
-    `  ${noteText(each)}`,
-    style.faint(
-      visible(`    in ${each.function ?? "the top level"}, event #${each.event}; ${suspectEvidence(each)}`),
-    ),
-  ]);
-  return ["", title, ...entries];
-}
-
-export function shortSuspectLines(suspects: readonly Suspect[], { width }: Page): string[] {
-  const names = suspects.map((each, at) =>
-    each.file === suspects[at - 1]?.file
-      ? suspectName(each).replace(/^.*:(?=\d)/, "line ")
-      : suspectName(each),
-  );
-  return wrap(visible(`Hint, suspect lines: ${names.join(", ")}`), width);
 }

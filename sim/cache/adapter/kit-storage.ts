@@ -1,0 +1,21 @@
+import type { PolicyKit } from "../../../src/index.ts";
+import type { PolicyLog } from "../../../src/storage/wal/durable-log.ts";
+import type { LoggedState } from "../../../src/storage/wal/durable-state.ts";
+
+/**
+ * The text of everything that a policy has stored through its kit, with only one key's record of the store.
+ */
+export function storedIn(kit: PolicyKit, key: string): Record<string, unknown> {
+  // The kit of an earlier release may have no log.
+  const { texts, values } = (kit.log as PolicyLog | undefined)?.entries ?? {};
+  const named = Array.from(
+    values ?? [],
+    ([name, { text }]) => [`kit.durable.named("${name}")`, text] as const,
+  );
+  return {
+    "kit.store": kit.state.deref().records.get(key)?.value,
+    "kit.log": texts,
+    "kit.durable": (kit.durable as LoggedState).text,
+    ...Object.fromEntries(named),
+  };
+}

@@ -1,0 +1,141 @@
+/**
+ * Gives a field the value that it had before a restart, and reports the fields for which that repairs the
+ * failure.
+ */
+import type { SourcePlace } from "../../../engine/contract/source-trace.ts";
+import { noteAt } from "../step-source.ts";
+import type { RestartFact } from "./fact.ts";
+import type { FailingRun } from "./failing-run.ts";
+import { changesOf, shownValue } from "./last-change.ts";
+import { asData, entriesOf, isRecord, type NodeState, somePart, type Variable } from "./node-state.ts";
+import type { Moment } from "./node-watch.ts";
+import type { Intervention, ProbedRuns } from "./probed-runs.ts";
+import type { Retries } from "./reference-runs.ts";
+import { RepairCheck } from "./repair-check.ts";
+
+const DEPTH_MAX = 3;
+const FIELDS_MAX = 40;
+const VARIATIONS_MIN = 2;
+
+/** A variable, or a property of an object in it. Its name is a path such as `state.votedFor`. */
+function fieldsOf(variable: Variable, depth = 1): Variable[] {
+  const value = variable.get();
+  if (!isRecord(value) || depth === DEPTH_MAX) return [variable];
+  const inner = Array.from(entriesOf(value) ?? [], ([key]) => String(key)).flatMap((key) =>
+    fieldsOf(
+      {
+        name: `${variable.name}.${key}`,
+        declaredAt: variable.declaredAt,
+        get: () => value[key],
+        set: (part) => void Reflect.set(value, key, part),
+      },
+      depth + 1,
+    ),
+  );
+  return [...inner, variable];
+}
+
+const allFields = (state: NodeState): Variable[] => state.variables().flatMap((each) => fieldsOf(each));
+const fieldNamed = (state: NodeState, name: string, at: SourcePlace): Variable | undefined =>
+  allFields(state).find((each) => each.name === name && each.declaredAt.join() === at.join());
+
+/** Timers and callbacks belong to the incarnation that made them. */
+const isData = (value: unknown): boolean =>
+  !somePart(
+    value,
+    (part) =>
+      typeof part === "function" || (typeof part === "object" && part !== null && entriesOf(part) === null),
+  );
+
+function restore({ get, set }: Variable, old: unknown): void {
+  const present = get();
+  if (set !== undefined) set(old);
+  else if (Array.isArray(present) && Array.isArray(old)) present.splice(0, Infinity, ...old);
+  else if (present instanceof Map && old instanceof Map) old.forEach((part, key) => present.set(key, part));
+  else if (present instanceof Set && old instanceof Set) old.forEach((part) => present.add(part));
+  else if (isRecord(present) && isRecord(old)) Object.assign(present, old);
+}
+
+interface ChangedField extends Pick<Variable, "name" | "declaredAt"> {
+  readonly moment: Moment;
+  readonly before: unknown;
+  readonly after: unknown;
+}
+
+/** The fields that a restart before the failure has changed, each with its last such restart. */
+async function changedFields(runs: ProbedRuns, { plan, failedAtUs }: FailingRun): Promise<ChangedField[]> {
+  const changed = new Map<string, ChangedField>();
+  await runs.run(plan, {
+    listener: {
+      handled(state, watch) {
+        if (!watch.isStarting || state.previous === undefined || watch.timeUs > failedAtUs) return;
+        for (const { name, declaredAt, get } of allFields(state.previous)) {
+          const present = fieldNamed(state, name, declaredAt);
+          if (present === undefined || !isData(get())) continue;
+          const [before, after] = [asData(get()), asData(present.get())];
+          if (JSON.stringify(before) !== JSON.stringify(after))
+            changed.set(`${name} ${declaredAt.join()}`, {
+              name,
+              declaredAt,
+              moment: watch.moment,
+              before,
+              after,
+            });
+        }
+      },
+    },
+  });
+  return [...changed.values()].slice(0, FIELDS_MAX);
+}
+
+/** Restores the field at every restart of every node. */
+function restoring({ name, declaredAt }: ChangedField): Intervention {
+  return {
+    listener: {
+      handled(state, watch) {
+        if (!watch.isStarting || state.previous === undefined) return;
+        const [old, present] = [state.previous, state].map((each) => fieldNamed(each, name, declaredAt));
+        if (old !== undefined && present !== undefined && isData(old.get())) restore(present, old.get());
+      },
+    },
+  };
+}
+
+export async function restartFacts(
+  runs: ProbedRuns,
+  failing: FailingRun,
+  { own, failingVariations }: Retries,
+): Promise<RestartFact[]> {
+  const { plan, events, source } = failing;
+  // A node without a disk is meant to forget everything.
+  if (plan.cluster.durability !== "journal" || !events.some(({ kind }) => kind === "machine.crash"))
+    return [];
+  const fields = await changedFields(runs, failing);
+  // Almost any field moves the timing of one run.
+  const variations = fields.length === 0 ? [] : await failingVariations();
+  if (variations.length < VARIATIONS_MIN) return [];
+  const check = new RepairCheck(runs, failing, own, { variations });
+  for (const field of fields) {
+    const { name, declaredAt, moment, before, after } = field;
+    const change = restoring(field);
+    const confirmation = await check.confirm(change);
+    if (!confirmation) continue;
+    const changes = await changesOf(runs, failing, moment, (state) =>
+      [fieldNamed(state, name, declaredAt) ?? []].flat(),
+    );
+    const written = changes.findLast(({ isInitial }) => !isInitial);
+    return [
+      {
+        kind: "restart",
+        ...moment,
+        field: name,
+        before: shownValue(name, before),
+        after: shownValue(name, after),
+        lines: failing.code.linesOf(written?.stack ?? []),
+        resetAt: noteAt(source, changes.at(-1)?.stack[0] ?? declaredAt),
+        ...confirmation,
+      },
+    ];
+  }
+  return [];
+}

@@ -1,0 +1,115 @@
+/**
+ * The further instrumentation that the experiments of `explain` need: a switch on each statement, a report
+ * after each change of state, and access to a node's variables. Campaigns load a policy without it.
+ */
+import { createLocator, forEachChild, isTypeSyntax, type Node } from "../files/syntax.ts";
+import type { SourceOutline } from "../contract/source-tally.ts";
+import { instrumentConditions } from "./conditions.ts";
+import { functionName, type Wrapper } from "./counters.ts";
+import { functionAround, isNamedFunction } from "./functions.ts";
+import type { SourceTree } from "./source-tree.ts";
+
+/** What the probes of one file refer to. Plain data. */
+export interface ProbeOutline {
+  /** The statements that can be skipped, indexed by the number that `ProbedRecording.skips` receives. */
+  readonly statements: readonly (readonly [line: number, text: string])[];
+  /** The names that occur in each named function. */
+  readonly functionNames: readonly (readonly [name: string, inside: readonly string[]])[];
+}
+
+const WRITE = /^(?:Assignment|Update)Expression$/;
+const CALL = /^(?:Call|Chain)Expression$/;
+const RESULT = /^(?:ReturnStatement|ArrowFunctionExpression)$/;
+
+/** @param text the file's text as reports may show it, with all positions unchanged */
+export function instrumentWithProbes(
+  tree: SourceTree,
+  runtime: string,
+  text: string,
+): { code: string; outline: SourceOutline; probes: ProbeOutline } {
+  const statements: [line: number, text: string][] = [];
+  const lineOf = ({ start }: Node): number => createLocator(text)(start)[0];
+  const insertion = (at: number, code: string): Wrapper[] => [
+    { before: "", after: "", edit: [at, at, code] },
+  ];
+
+  function accessor(name: string, code: string, declaration: Node, isWritable: boolean): string {
+    return `[${JSON.stringify(name)},${lineOf(declaration)},()=>${code}${isWritable ? `,($value)=>{${code}=$value}` : ""}]`;
+  }
+
+  function variablesOf(body: readonly Node[]): string[] {
+    return body.flatMap((statement) => {
+      if (statement.type !== "VariableDeclaration" || statement.declare === true) return [];
+      const isWritable = statement.kind === "let" || statement.kind === "var";
+      return statement.declarations
+        .filter(({ init }) => init?.type.includes("Function") !== true)
+        .flatMap(({ id }) => boundNames(id))
+        .map((name) => accessor(name.name, name.name, name, isWritable));
+    });
+  }
+
+  function privateFieldsOf(body: readonly Node[]): string[] {
+    return body.flatMap((member) =>
+      member.type === "PropertyDefinition" && member.key.type === "PrivateIdentifier" && !member.static
+        ? accessor(`#${member.key.name}`, `this.#${member.key.name}`, member, true)
+        : [],
+    );
+  }
+
+  // A function that defines named functions is a factory, such as a policy's `create`. Its variables are
+  // state.
+  const factories = new Set(
+    tree.nodes.filter((node) => isNamedFunction(node, tree)).map((node) => functionAround(node, tree)),
+  );
+
+  function wrappersOf(node: Node): Wrapper[] {
+    const parent = tree.parentOf(node);
+    if (parent === undefined) return [];
+    if (node.type === "ClassBody") {
+      const fields = privateFieldsOf(node.body);
+      return insertion(
+        node.start + 1,
+        `#$probe=${runtime}.created(this,${lineOf(node)},[${fields.join()}]);`,
+      );
+    }
+    if (node.type === "BlockStatement" && factories.has(parent)) {
+      const at = node.body.findLast((each) => "directive" in each && each.directive)?.end ?? node.start + 1;
+      return insertion(at, `;${runtime}.entered([${variablesOf(node.body).join()}]);`);
+    }
+    const isSuperCall = node.type === "CallExpression" && node.callee.type === "Super";
+    if (parent.type === "ExpressionStatement" && node.type !== "Literal" && !isSuperCall) {
+      const shown = text.slice(node.start, node.end).replaceAll(/\s+/g, " ");
+      const id = statements.push([lineOf(node), shown]) - 1;
+      return [{ before: `${runtime}.acted(${runtime}.skips(${id})?void 0:(`, after: "))" }];
+    }
+    const mayChangeState = WRITE.test(node.type) || (CALL.test(node.type) && RESULT.test(parent.type));
+    return mayChangeState ? [{ before: `${runtime}.acted((`, after: "))" }] : [];
+  }
+
+  // No experiment asks whether an operand mattered, so no skipped operand is evaluated.
+  const instrumented = instrumentConditions({ tree, runtime, getters: null }, text, wrappersOf);
+  return { ...instrumented, probes: { statements, functionNames: namesByFunction(tree) } };
+}
+
+type Identifier = Extract<Node, { type: "Identifier" }>;
+
+/** The variables that a declaration's pattern introduces. */
+function boundNames(pattern: Node): Identifier[] {
+  if (pattern.type === "Identifier") return [pattern];
+  const names: Identifier[] = [];
+  forEachChild(pattern, (child, field) => {
+    if (field !== "key" && field !== "right" && !isTypeSyntax(child)) names.push(...boundNames(child));
+  });
+  return names;
+}
+
+export const namesIn = (code: string): string[] => [...new Set(code.match(/#?[\p{L}_$][\p{L}\p{N}_$]*/gu))];
+
+function namesByFunction(tree: SourceTree): ProbeOutline["functionNames"] {
+  return tree.nodes
+    .filter((node) => isNamedFunction(node, tree))
+    .map((node) => [
+      functionName(node, tree.parentOf(node)),
+      namesIn(tree.bareText.slice(node.start, node.end)),
+    ]);
+}
