@@ -98,6 +98,7 @@ export { cacheSystem } from "../../cache/cache.ts";
 export { systems } from "../../cache/index.ts";
 export type { Divergence } from "../../engine/trace/divergence.ts";
 export { createRecording } from "../../engine/trace/recording.ts";
+export type { FileRecording as InstrumentRecording } from "../../engine/instrument/recording.ts";
 export type { Call as ProgramCall, SourceLine } from "../../engine/contract/call.ts";
 export type { Replay } from "../../engine/trace/replay.ts";
 export type { StateChange, States } from "../../engine/trace/state-recording.ts";
