@@ -151,3 +151,58 @@ describe("one node that acknowledges a write before the sync", () => {
     expect((await verify(...few)).code).toBe(0);
   });
 });
+
+test("a fix that tracks only one read at a time still fails, in a saved plan with a second read", async () => {
+  const { cwd, write, verify } = projectIn("overlap");
+  const source = pathToFileURL(join(root, "test/fixtures/verify/near-cache.mjs")).href;
+  const plant = (guard: string): void =>
+    write(
+      "near.mjs",
+      `import { createPolicy } from "${source}"; export const policy = createPolicy("${guard}");`,
+    );
+  const target = "node sends the answer to read";
+  write("refill.json", {
+    format: "cache-sim/plan",
+    version: 2,
+    scenario: "refill",
+    seed: 1,
+    system: "cache",
+    policy: "./near.mjs",
+    cluster: { machines: ["n1", "n2"], replication: 1, durability: "memory" },
+    network: { latency: { kind: "constant", ms: 1 }, loss: 0, duplicate: 0, reorder: 0 },
+    clients: [
+      { id: "c1", machine: "n1" },
+      { id: "c2", machine: "n2" },
+    ],
+    deadlineMs: 1000,
+    operations: [
+      { id: "c1#1", client: "c1", atMs: 0, f: "set", key: "k1", input: { value: "a" } },
+      { id: "c2#1", client: "c2", atMs: 10, f: "get", key: "k1" },
+      { id: "c1#2", client: "c1", atMs: 12, f: "set", key: "k1", input: { value: "b" } },
+      { id: "c2#2", client: "c2", atMs: 500, f: "get", key: "k1" },
+    ],
+    faults: [{ kind: "aimed", effect: "delay", target, number: 1, startMs: 9, endMs: 60, lastsMs: 30 }],
+    phases: { healMs: 600, settleMs: 600, endMs: 3000 },
+    invariants: ["linearizable"],
+    rules: ["no-accounting", "message-kinds"],
+    otherChoices: "mildest",
+    regression: {
+      story: "A value came back.",
+      expected: "passes",
+      invariant: "linearizable",
+      shape: ["set ok"],
+    },
+  });
+  plant("none");
+  expect((await cli(["replay", "refill.json"], { cwd })).stdout).toContain("linearizable was violated");
+  plant("flag");
+  expect(await verify("refill.json", "--scenario", "none")).toMatchObject({
+    code: 1,
+    failure: { foundIn: "the saved plan with an overlapping operation" },
+  });
+  plant("counter");
+  expect(await verify("refill.json", "--scenario", "none")).toMatchObject({
+    code: 0,
+    tried: expect.arrayContaining([expect.stringMatching(/plans with an overlapping operation/)]),
+  });
+});

@@ -18,10 +18,11 @@ A crossed bound is measured again over the seeds that crossed it.
 
 A fix may cover only one kind of write, one role or one fault. So, except for
 Node.js services, verify ends with a short search for the same kind of failure:
-in the plan with other writes, roles and faults, in your scenarios, and in the
-built-in ones if one of them found the failure. Only a violated guarantee counts
-there, under faults that the policy supports, and its cause may be another bug.
---runs scales that search, and --scenario limits it to one scenario.
+in the plan with other writes, roles and faults or with overlapping operations,
+in your scenarios, and in the built-in ones if one of them found the failure.
+Only a violated guarantee counts there, under faults that the policy supports,
+and its cause may be another bug. --runs scales that search, and --scenario
+limits it to one scenario.
 
   repaired      nothing failed; the output says what was tried
   STILL FAILS   a run failed, in the same way or another; its plan is saved in

@@ -14,7 +14,8 @@ import { findSubject, namesOf, planOf, type Registry, systemOf } from "../regist
 import { type Failure, isSameFailure, isUnexpected, judgeRun, MISMATCH } from "../shrink/failure.ts";
 import { asksForCases } from "../world/faults/term.ts";
 import { savedInvariantOf } from "./gaps.ts";
-import { substitutionsOf, withMoreDeletes } from "./substitutions.ts";
+import { overlapsOf } from "./overlaps.ts";
+import { type Substitution, substitutionsOf, withMoreDeletes } from "./substitutions.ts";
 import type { Conclusion, FiledJob, VerificationRuns } from "./verification.ts";
 
 /** A scenario to search, with the registry that has its files. */
@@ -23,8 +24,12 @@ export interface LoadedJob {
   readonly registry: Registry;
 }
 
-/** The limits of the two parts of the search, for each unit of `--runs`. */
-const LIMITS = { substitutions: { runs: 3, events: 1500 }, scenarios: { runs: 6, events: 7500 } };
+/** The limits of the three parts of the search, for each unit of `--runs`. */
+const LIMITS = {
+  substitutions: { runs: 3, events: 1500 },
+  overlaps: { runs: 1, events: 1000 },
+  scenarios: { runs: 6, events: 7500 },
+};
 /** A run that ends with an error has no count of events. It may have been a runaway, so it counts as long. */
 const ERROR_EVENTS = 20_000;
 /**
@@ -65,19 +70,31 @@ class WiderSearch {
   }
 
   async trySubstitutions(): Promise<Conclusion | null> {
-    const { saved, options, tried } = this.runs;
-    const { registry, runsMax } = options;
+    const { saved, options } = this.runs;
     // Without its record, the plan demands only what the policy guarantees.
     const base = without(saved, "regression", "failure", "expect");
+    const { workload } = systemOf(options.registry, base);
+    const conclusion = await this.tryEach(base, substitutionsOf(base, workload), LIMITS.substitutions);
+    if (conclusion !== null) return conclusion;
+    const { outcome } = await judgeRun(options.registry, base);
+    return this.tryEach(base, overlapsOf(base, outcome?.record.history ?? [], workload), LIMITS.overlaps);
+  }
+
+  private async tryEach(
+    base: Plan,
+    substitutions: Iterable<Substitution>,
+    limits: { readonly runs: number; readonly events: number },
+  ): Promise<Conclusion | null> {
+    const { saved, options, tried } = this.runs;
+    const { registry, runsMax } = options;
     const known = namesOf(registry);
     const problemCount = checkPlan(base, known).length;
     const seen = new Set<string>();
     const changes: string[] = [];
-    let eventsLeft = LIMITS.substitutions.events * runsMax;
+    let eventsLeft = limits.events * runsMax;
     let conclusion: Conclusion | null = null;
-    for (const { change, plan } of substitutionsOf(base, systemOf(registry, base).workload)) {
-      if (conclusion !== null || changes.length === LIMITS.substitutions.runs * runsMax || eventsLeft <= 0)
-        break;
+    for (const { change, plan } of substitutions) {
+      if (conclusion !== null || changes.length === limits.runs * runsMax || eventsLeft <= 0) break;
       const text = JSON.stringify(plan);
       if (seen.has(text) || checkPlan(plan, known).length > problemCount) continue;
       seen.add(text);
