@@ -8,6 +8,7 @@ export const SOURCES = [
   "src",
   "sim",
   "scenarios/bugs",
+  "test/faults",
   "test/fuzz",
   "test/bench",
   "test/mutants",

@@ -8,11 +8,12 @@ export const SWITCH_IMPORT = `import { isOn as ${SWITCH} } from ${JSON.stringify
 /**
  * Builds the process that hunts, with the cache that it runs.
  * @param changed a map from the paths of sources to their new texts
+ * @param input the entry points, by the names of their output files
  */
-export function buildHunter(folder, changed) {
+export function buildHunter(folder, changed, input = { hunt: "test/mutants/hunt.ts" }) {
   const texts = new Map([...changed].map(([file, text]) => [resolve(file), text]));
   return bundleSources({
-    input: { hunt: "test/mutants/hunt.ts" },
+    input,
     platform: "node",
     plugins: [{ name: "changed-sources", load: (id) => texts.get(id) }, ...withoutInstalled()],
     output: { ...form, dir: folder },

@@ -233,5 +233,9 @@ describe("message count per operation with N = 3 replicas", () => {
   });
 });
 
-// One scenario for each policy and durability. `kept-promises.full.test.ts` runs all scenarios.
-testKeptPromises([101], (way, scenario) => (way + scenario) % 32 === 0, 1);
+// One scenario for the example policy. `npm run faults` searches the built-in ones.
+testKeptPromises(
+  [101],
+  (way, scenario) => !policies.includes(defined(ways[way]).policy) && (way + scenario) % 32 === 0,
+  1,
+);

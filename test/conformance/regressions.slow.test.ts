@@ -1,9 +1,10 @@
-import { basename } from "node:path";
-import { describe, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { knownInvariants as invariants } from "../../sim/cache/invariants/index.ts";
 import { readRegression, replayRegression } from "../../sim/engine/regressions/regressions.ts";
 import { regressionStore } from "../../sim/campaign/search/plan-store.ts";
 import { systems } from "../../sim/cache/index.ts";
+
+// `npm run faults` replays the plans themselves.
 
 const registry = { systems, invariants };
 const files = regressionStore("scenarios/regressions").files();
@@ -26,17 +27,4 @@ test("a regression plan fails if its only fault's trigger step never occurs", as
     isAsExpected: false,
     summary: expect.stringMatching(/^no longer tests anything: the fault \S+ never met its step/),
   });
-});
-
-describe("the regression plan", () => {
-  test.each(files.map((file) => [basename(file, ".json"), file]))(
-    "%s has its expected outcome",
-    async (_, file) => {
-      const loaded = readRegression(file, registry);
-      if (!loaded.ok) throw new Error(JSON.stringify(loaded.problems));
-      const { isAsExpected, summary, notApplied } = await replayRegression(loaded.value, registry);
-      expect({ isAsExpected, summary }).toMatchObject({ isAsExpected: true });
-      expect(notApplied).toEqual([]);
-    },
-  );
 });

@@ -25,14 +25,16 @@ export type WorkerPool<Task = KeptTask, Result = KeptRun> = Executor & WorkerThr
  * Starts threads that run plans, so that this thread stays free for signals and progress.
  *
  * @param systemsModule exports `systems`, the systems under test
+ * @param entry a build of `sim/cli/worker.ts`, which must be in the same bundle as the cache that it runs
  */
 export function startWorkers<Task = KeptTask, Result = KeptRun>(
   workerCount = availableParallelism(),
   systemsModule = builtModule("systems"),
+  entry = builtModule("worker"),
 ): WorkerPool<Task, Result> {
   const control = createControl(workerCount);
   const setup: WorkerSetup = { systemsModule: systemsModule.href, control: control.buffer };
-  const threads = startThreads<unknown, WithSecrets<never>>(builtModule("worker"), workerCount, setup);
+  const threads = startThreads<unknown, WithSecrets<never>>(entry, workerCount, setup);
   const perform = (task: unknown, signal?: AbortSignal) => threads.perform(task, signal).then(receiveSecrets);
   return {
     ...threads,

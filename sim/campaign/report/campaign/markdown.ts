@@ -18,7 +18,8 @@ import { droppedFaultTexts } from "./dropped-faults.ts";
 import { campaignWarnings } from "./warnings.ts";
 import { listedWarnings, warningTitle } from "./check-warnings.ts";
 import type { ReportDetails } from "./report-details.ts";
-import { escapeMarkdown } from "../text/markdown-text.ts";
+import { escapeMarkdown, fenced } from "../text/markdown-text.ts";
+import { INDENT, indented } from "../text/wrap.ts";
 import { RESULT_COLUMNS, resultRows } from "./result-columns.ts";
 import { jobColumns, markdownTable } from "./table-formats.ts";
 
@@ -74,7 +75,7 @@ function summaryOf(
     const steps = shortened(story.steps.map(visible).join("\n"), textMax);
     return [
       ...paragraphs(shrunkText(story)),
-      ...(steps === "" ? [] : [...fenced(steps, "text"), ""]),
+      ...(steps === "" ? [] : [...indented(fenced(steps, "text"), INDENT), ""]),
       ...paragraphs([...causeSentences(story), ...story.notes]),
     ];
   };
@@ -90,7 +91,7 @@ function summaryOf(
     "",
     ...paragraphs(notes),
     ...(story ? storyLines(story) : []),
-    ...fenced(command, "sh"),
+    ...indented(fenced(command, "sh"), INDENT),
     "",
   ];
   const groupItem = (group: FindingGroup): string[] => {
@@ -179,11 +180,4 @@ function gateTable({ rows, campaign }: CampaignDocument, rowsMax: number): strin
 
 function andMore(count: number, shown: number): string[] {
   return count > shown ? ["", `and ${count - shown} more; see the JSON or HTML report`, ""] : [];
-}
-
-/** Wraps code in a fence that is longer than any run of backticks inside it. */
-function fenced(code: string, language: string): string[] {
-  const longest = Math.max(2, ...[...code.matchAll(/`+/g)].map(([run]) => run.length));
-  const fence = "`".repeat(longest + 1);
-  return [fence + language, ...code.split("\n"), fence].map((line) => `  ${line}`);
 }

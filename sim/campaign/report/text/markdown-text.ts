@@ -17,3 +17,10 @@ export function markdownLines(
   const rule = titles.map((_, index) => (aligns[index] === "right" ? "---:" : "---"));
   return [titles, rule, ...rows].map((cells) => `| ${cells.join(" | ")} |`);
 }
+
+/** Wraps code in a fence that is longer than any run of backticks inside it. */
+export function fenced(code: string, language: string): string[] {
+  const longest = Math.max(2, ...[...code.matchAll(/`+/g)].map(([run]) => run.length));
+  const fence = "`".repeat(longest + 1);
+  return [fence + language, ...code.split("\n"), fence];
+}

@@ -7,14 +7,14 @@ import { run } from "../../../sim/engine/run/run.ts";
 import { cacheSystem } from "../../../sim/cache/cache.ts";
 import { plainCache } from "../../support/plain-cache.ts";
 import { scenarioAt } from "../../support/scenario-files.ts";
-import { amount, firstSeed, sampled } from "../../support/depth.ts";
+import { amount, firstSeed } from "../../support/depth.ts";
 
 const SEEDS = amount(1, 500);
 const folder = fileURLToPath(new URL("../../../scenarios/", import.meta.url));
 const names = invariants.map(({ name }) => name);
 const files = readdirSync(folder).filter((file) => file.endsWith(".yaml"));
 
-test.each(sampled(files, 11))(`abd keeps all its guarantees for ${SEEDS} seeds of %s`, async (file) => {
+test.each(files)(`abd keeps all its guarantees for ${SEEDS} seeds of %s`, async (file) => {
   const scenario = scenarioAt(folder + file);
   for (let seed = firstSeed; seed < firstSeed + SEEDS; seed++) {
     const plan = drawPlan(scenario, { seed, system: plainCache, policy: "abd", invariants: names });

@@ -1,0 +1,30 @@
+import type { Violation } from "../../sim/engine/contract/invariant.ts";
+import type { Plan } from "../../sim/engine/contract/plan.ts";
+
+/** A failure of the campaign. */
+export interface Found {
+  /** The run, such as "calm under abd, seed 7". */
+  readonly where: string;
+  readonly summary: string;
+  /**
+   * - `visible`: a client can see it.
+   * - `internal`: a monitor or a fuzzer reported it, or the run could not finish.
+   * - `outdated`: a regression no longer tests what it was saved for, so there is nothing to explain.
+   */
+  readonly kind: (typeof KINDS)[number];
+  /** The plan, which records its failure. Null if the plan could not be drawn, or nothing in it fails. */
+  readonly plan: Plan | null;
+  /** The command that repeats the run. */
+  readonly command: string;
+}
+
+const KINDS = ["visible", "internal", "outdated"] as const;
+
+export function kindOf(violation: Violation | null): Found["kind"] {
+  return violation !== null && violation.operations.length > 0 ? "visible" : "internal";
+}
+
+/** The first failure of the kind that says most about the change. */
+export function mostTelling(found: readonly Found[]): Found | undefined {
+  return KINDS.flatMap((wanted) => found.filter(({ kind }) => kind === wanted))[0];
+}

@@ -1,0 +1,66 @@
+import { randomInt } from "node:crypto";
+import { readFlags } from "../mutants/flags.ts";
+
+export const HELP = `npm run faults -- [FLAGS]
+
+Injects faults into the cache as it is in this checkout. It replays the regressions, and then searches the
+built-in policies with all monitors. Each run records which changed lines of src/ and packages/ it executed,
+and the scenarios and policies that execute them get most of the time.
+
+It shrinks and explains the first failure that a client can see, or else the first other one. That takes extra
+time. The plan, the page and the explanation stay in the reports folder.
+
+  --since COMMIT    compare with this commit; uncommitted changes count too
+                    (CACHE_SIM_CHANGED_SINCE, or else the merge base with main)
+  --seconds N       CPU time for the regressions and the search (60)
+  --runs N          search with this many runs instead, which are the same on every computer
+  --seed N          the first seed, or "random" (1)
+  --strict          also fail if a regression sets random choices that its run no longer makes
+  --reports FOLDER  (reports/faults)
+
+Exit codes: 0 no failure, 1 a failure, 2 invalid flags, or the campaign could not run.`;
+
+/** The amount of searching: CPU time of the whole process, or a number of runs. */
+export type Budget = { readonly cpuMs: number } | { readonly runs: number };
+
+export interface FaultOptions {
+  readonly since: string | undefined;
+  readonly budget: Budget;
+  readonly firstSeed: number;
+  readonly isStrict: boolean;
+  readonly reports: string;
+}
+
+/** Returns null if the command line asks for help. @throws RangeError for an invalid value */
+export function readOptions(args: readonly string[]): FaultOptions | null {
+  const { values } = readFlags({
+    args: [...args],
+    options: {
+      since: { type: "string" },
+      seconds: { type: "string" },
+      runs: { type: "string" },
+      seed: { type: "string", default: "1" },
+      strict: { type: "boolean", default: false },
+      reports: { type: "string", default: "reports/faults" },
+      help: { type: "boolean", short: "h", default: false },
+    },
+  });
+  const { since, seconds, runs, seed, strict, reports, help } = values;
+  if (help) return null;
+  if (seconds !== undefined && runs !== undefined) throw new RangeError("give --seconds or --runs, not both");
+  return {
+    since: since ?? (process.env["CACHE_SIM_CHANGED_SINCE"] || undefined),
+    budget:
+      runs === undefined
+        ? { cpuMs: whole("seconds", seconds ?? "60") * 1000 }
+        : { runs: whole("runs", runs) },
+    firstSeed: seed === "random" ? randomInt(1, 1e9) : whole("seed", seed),
+    isStrict: strict,
+    reports,
+  };
+}
+
+function whole(flag: string, text: string): number {
+  if (/^[1-9]\d{0,8}$/.test(text)) return Number(text);
+  throw new RangeError(`--${flag} ${text}: expected a whole number from 1 to 999999999`);
+}

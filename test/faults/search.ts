@@ -1,0 +1,158 @@
+/** Replays the regressions, and then searches the scenarios, on one worker thread. */
+import { basename } from "node:path";
+import { keptPlanCommand } from "../../sim/campaign/report/campaign/kept-plans.ts";
+import { replayLine } from "../../sim/campaign/report/text/command-line.ts";
+import { runCampaign } from "../../sim/campaign/search/campaign.ts";
+import { type Finding, rowFindings } from "../../sim/campaign/search/findings.ts";
+import { rowOf } from "../../sim/campaign/search/ledger.ts";
+import type { Schedule } from "../../sim/campaign/search/schedule.ts";
+import { runWatched } from "../../sim/campaign/search/watched-runs.ts";
+import type { WorkerPool } from "../../sim/campaign/search/worker-pool.ts";
+import { scheduleBuiltInJobs } from "../../sim/cli/commands/run/prepare/built-in-jobs.ts";
+import { campaignJobs } from "../../sim/cli/commands/run/prepare/campaign-jobs.ts";
+import { findingPlans } from "../../sim/cli/commands/run/save/save-findings.ts";
+import {
+  type LoadedPlan,
+  loadRegressions,
+  regressionFiles,
+} from "../../sim/cli/commands/run/search/replay-saved-plans.ts";
+import type { FileJob } from "../../sim/cli/commands/run/step-types.ts";
+import { registry, soundPolicies } from "../../sim/cli/known.ts";
+import { scenarioFiles } from "../../sim/cli/scenario-files.ts";
+import { subjectProblem } from "../../sim/engine/contract/subject-text.ts";
+import { expectedViolations } from "../../sim/engine/registry/expected-violations.ts";
+import { SEEDS_MAX } from "../../sim/engine/registry/job.ts";
+import { judgeRegression } from "../../sim/engine/regressions/regressions.ts";
+import type { KeptRun } from "../../sim/engine/regressions/run-kept.ts";
+import { errorFailure, isUnexpected, withUnshrunkFailure } from "../../sim/engine/shrink/failure.ts";
+import { type Found, kindOf } from "./found.ts";
+import type { Budget } from "./options.ts";
+import type { Reach } from "./reach.ts";
+import { createTurns } from "./turns.ts";
+
+export interface Search {
+  readonly workers: WorkerPool;
+  readonly reach: Reach;
+  readonly takeHits: () => readonly number[];
+  /** Called after each regression and each run, with its failures. */
+  readonly onRun: (found: readonly Found[]) => void;
+  /** Whether the failures so far are reason enough to stop. */
+  readonly hasEnough: () => boolean;
+}
+
+/** These parameters switch to other code. */
+const VARIANTS = ["multi-paxos(reads=lease)", "chain(craq=1)"];
+
+/** The CPU time after which a run counts as hanging. The longest scenarios need about two seconds. */
+const RUN_LIMIT_MS = 20_000;
+
+export function cpuMs(): number {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1000;
+}
+
+/** Returns the number of regressions that it replayed. */
+export async function replayRegressions(search: Search, isStrict: boolean): Promise<number> {
+  const regressions = await loadRegressions(regressionFiles(["scenarios/regressions"]));
+  for (const [index, regression] of regressions.entries()) {
+    if (search.hasEnough()) return index;
+    const { plan } = regression;
+    const [ran] = await runWatched([{ kind: "kept", plan } as const], search.workers, {
+      limitMs: RUN_LIMIT_MS,
+    });
+    search.reach.add(null, plan.policy, search.takeHits());
+    search.onRun(regressionFailures(regression, ran as KeptRun | Error, isStrict));
+  }
+  return regressions.length;
+}
+
+export function regressionFailures(
+  { file, plan }: Pick<LoadedPlan, "file" | "plan">,
+  ran: KeptRun | Error,
+  isStrict: boolean,
+): Found[] {
+  const run = { where: `the regression ${basename(file, ".json")}`, command: keptPlanCommand({ file }) };
+  const isError = ran instanceof Error;
+  const { expected, invariant } = plan.regression;
+  const failures = (isError ? [errorFailure(plan.policy, ran)] : ran.failures).filter(
+    (failure) =>
+      isUnexpected(failure) && (expected === "passes" || failure.violation.invariant !== invariant),
+  );
+  if (isError || failures.length > 0)
+    return failures.map((failure) => ({
+      ...run,
+      summary: `${failure.violation.invariant}: ${failure.violation.summary}`,
+      kind: kindOf(failure.violation),
+      plan: withUnshrunkFailure((isError ? undefined : ran.substitute) ?? plan, failure),
+    }));
+  const { isAsExpected, summary, notApplied } = judgeRegression(plan, ran);
+  if (isAsExpected && !(isStrict && notApplied.length > 0)) return [];
+  const problem = isAsExpected
+    ? `sets random choices that its run no longer makes: ${notApplied.join(", ")}`
+    : summary;
+  return [{ ...run, summary: problem, kind: "outdated", plan: null }];
+}
+
+/** Every shipped scenario with all monitors, under each policy that gives guarantees. */
+function allJobs(): FileJob[] {
+  const cwd = process.cwd();
+  const policies = registry.systems.flatMap((system) => system.policies);
+  const jobs = campaignJobs(scenarioFiles([], cwd), [...soundPolicies, ...VARIANTS], cwd)
+    .filter(({ policy, scenario }) => subjectProblem(policy, policies, scenario.cluster.replication) === null)
+    .map((job): FileJob => ({ ...job, monitors: "all", scenario: { ...job.scenario, monitors: "all" } }));
+  return scheduleBuiltInJobs(jobs);
+}
+
+export interface Searched {
+  readonly runs: number;
+  readonly scenariosRun: number;
+  readonly scenarioCount: number;
+}
+
+export async function searchScenarios(search: Search, budget: Budget, firstSeed: number): Promise<Searched> {
+  const { reach, workers } = search;
+  const jobs = allJobs();
+  const turns = createTurns(jobs, reach);
+  const isExpected = expectedViolations(registry, false);
+  const scenariosRun = new Set<string>();
+  let runs = 0;
+  let startedMs = 0;
+  const isSpent = (): boolean =>
+    "runs" in budget ? runs >= budget.runs : runs > 0 && cpuMs() >= budget.cpuMs;
+
+  const schedule: Schedule = {
+    next() {
+      if (isSpent() || search.hasEnough()) return { done: true, value: undefined };
+      const seed = firstSeed + runs;
+      const jobIndex = turns.next(seed);
+      startedMs = cpuMs();
+      return { done: false, value: { jobIndex, seeds: { first: seed, last: seed } } };
+    },
+    add(jobIndex, { tally }) {
+      const job = jobs[jobIndex] as FileJob;
+      runs++;
+      scenariosRun.add(job.scenario.name);
+      // A fixed number of runs must not depend on the speed of the computer.
+      turns.add(jobIndex, "runs" in budget ? 1 : Math.max(1, cpuMs() - startedMs));
+      reach.add(job.scenario.name, job.policy, search.takeHits());
+      const findings = rowFindings(rowOf(job, tally, false), isExpected).filter((each) => !each.isExpected);
+      search.onRun(findings.map((finding) => foundIn(job, finding)));
+    },
+    abandonOpen() {},
+  };
+  const seeds = { first: firstSeed, last: firstSeed + SEEDS_MAX - 1 };
+  await runCampaign({ jobs, seeds, schedule, executor: workers, runLimitMs: RUN_LIMIT_MS });
+  const scenarioCount = new Set(jobs.map(({ scenario }) => scenario.name)).size;
+  return { runs, scenariosRun: scenariosRun.size, scenarioCount };
+}
+
+function foundIn(job: FileJob, finding: Finding): Found {
+  const { scenario, policy, seed, name, summary, violation } = finding;
+  return {
+    where: `${scenario} under ${policy}, seed ${seed}`,
+    summary: `${name}: ${summary}`,
+    kind: kindOf(violation),
+    plan: findingPlans(registry, [job], [finding], { runLimitMs: RUN_LIMIT_MS }).failingPlanOf(finding),
+    command: replayLine(scenario, { policy, seed, monitors: "all" }),
+  };
+}
