@@ -32,6 +32,8 @@ delete process.env["NODE_EXTRA_CA_CERTS"];
 const CACHE = fileURLToPath(new URL("node_modules/.cache/tests", import.meta.url));
 const ENTRIES = join(CACHE, "cache-sim/entries");
 process.env["CACHE_SIM_CACHE"] = CACHE;
+// Tests see the explanations of the package, whatever the working tree's change is.
+process.env["CACHE_SIM_SOURCE_LINES"] = "policies";
 try {
   // The batches of a release check run at the same time, and share the cache.
   for (const name of process.env["TEST_BATCH"] === "1" ? [] : readdirSync(ENTRIES))

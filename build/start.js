@@ -3,6 +3,9 @@
 import process from "node:process";
 import { firstLook } from "./first-look.js";
 
+// Source lines for all of src/ would need another build.
+process.env["CACHE_SIM_SOURCE_LINES"] ??= "policies";
+
 const given = process.argv.slice(2);
 if (given.length === 0) {
   const { tuneV8 } = await import("../dist/sim/cli/tune-v8.js");

@@ -1,4 +1,5 @@
 /** Defines the cache as a `System` that the simulator can run, from the parts in `adapter/`. */
+import { existsSync } from "node:fs";
 import {
   CRASHPOINTS,
   createCache,
@@ -21,6 +22,7 @@ import type { Plan } from "../engine/contract/plan.ts";
 import { SubjectFileError } from "../engine/contract/subject-file.ts";
 import { subjectBaseName } from "../engine/contract/subject-text.ts";
 import type { System } from "../engine/contract/system.ts";
+import { packageFile } from "../engine/files/package-files.ts";
 import { askedKeysOf, storedKeyOf } from "./adapter/protocols.ts";
 import { amongReleases, type Starts, startsOf, type StartsOn } from "./adapter/other-release.ts";
 import { createRelay } from "./adapter/joined.ts";
@@ -164,6 +166,11 @@ export function createCacheSystem(
       return createCacheSystem([...choice, { ...checked.policy, name: file }], starts, others);
     },
     withRecordedPolicy: (name) => withRecorded(name, choice, (all) => createCacheSystem(all, starts, others)),
+    checkoutProgram(name) {
+      const program = packageFile("dist/sim/cache/checkout/main.js");
+      const isBuiltIn = policies.some((policy) => policy.name === name && choice.includes(policy));
+      return isBuiltIn && starts.openCache === openCache && existsSync(program) ? program : null;
+    },
     withReleases(releases, policy) {
       const own = policyOf({ policy }, choice);
       const added = [...releases].map(([name, release]) => [name, startsOf(release, own)] as const);

@@ -162,7 +162,7 @@ export async function explain(
   const { plan, outcome, kind, violation, fingerprint, events, taken } = traced;
   const causesMsMax = timeMsMax * CAUSES_SHARE - (performance.now() - startedMs);
   options.onProgress?.(0);
-  const inCode =
+  const inCode: CodeFindings =
     code && traced.system.host === undefined
       ? await examineCode(traced, given, code, registry, causesMsMax)
       : { source: null };
@@ -192,7 +192,7 @@ export async function explain(
     return result.found !== null && !isExcusedUnlike(result.found, violation);
   };
   const rerunsFromMs = performance.now();
-  const rerunsMsMax = timeMsMax - (rerunsFromMs - startedMs);
+  const rerunsMsMax = timeMsMax - (rerunsFromMs - startedMs) + (inCode.uncountedMs ?? 0);
   const usedShare = (): number => (rerunsMsMax > 0 ? (performance.now() - rerunsFromMs) / rerunsMsMax : 1);
 
   const { runs, probing } = effortOf(traced, options.runs);

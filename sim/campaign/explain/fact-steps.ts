@@ -6,6 +6,7 @@ import { linesOfFact } from "./suspects.ts";
 
 /** The label of each kind of fact's step. The other kinds are about steps that a story has anyway. */
 const LABELS: Partial<Record<Fact["kind"], string>> = {
+  edit: "edited line",
   switch: "switched line",
   restart: "field reset",
   setting: "needs the setting",
@@ -20,9 +21,13 @@ const LABELS: Partial<Record<Fact["kind"], string>> = {
   "last-change": "last change",
 };
 
+const labelOf = (fact: Fact): string | undefined =>
+  fact.kind === "edit" && !fact.hasRun ? undefined : LABELS[fact.kind];
+
 export function eventsOfFacts(facts: readonly Fact[]): DecisiveEvent[] {
-  return facts.flatMap(({ kind, event, isSilent = false }) => {
-    const label = LABELS[kind];
+  return facts.flatMap((fact) => {
+    const { event, isSilent = false } = fact;
+    const label = labelOf(fact);
     return label === undefined ? [] : { event, isSilent, label, isRequired: true };
   });
 }
@@ -33,8 +38,8 @@ export function eventsOfFacts(facts: readonly Fact[]): DecisiveEvent[] {
 export function withFactSteps(story: readonly StoryStep[], facts: readonly Fact[]): StoryStep[] {
   const steps = [...story];
   for (const fact of facts.toReversed()) {
-    const { kind, event, timeUs, machine, isSilent = false } = fact;
-    const [label, [line]] = [LABELS[kind], linesOfFact(fact)];
+    const { event, timeUs, machine, isSilent = false } = fact;
+    const [label, [line]] = [labelOf(fact), linesOfFact(fact)];
     if (label === undefined) continue;
     const isOwn = (step: StoryStep): boolean =>
       step.event === event &&

@@ -1,10 +1,12 @@
 /** Connects the steps of an explanation to the policy's source lines. */
 import type { Decision, HandlerRun, SourcePlace, SourceTrace } from "../../engine/contract/source-trace.ts";
 import {
+  changedLinesIn,
   decisionKey,
   decisionText,
   functionOf,
   handlerOf,
+  mostProminent,
   placeOfDecision,
   placeOfEffect,
 } from "../../engine/instrument/source-lookup.ts";
@@ -32,6 +34,8 @@ export interface StepSource extends SourceNote {
   readonly conditions: readonly SourceNote[];
   /** The handler's messages, writes to the disk, timers, log lines and replies, in order. */
   readonly effects: readonly SourceNote[];
+  /** In a checkout: the lines of its change that ran in the handler. Absent if there are none. */
+  readonly changed?: readonly SourceNote[];
 }
 
 type Step = Pick<TraceEvent, "kind" | "machine" | "timeUs"> & { readonly event: number };
@@ -71,13 +75,14 @@ export function withSource<Each extends Step>(steps: readonly Each[], source: So
     const functions = run.lines
       .filter((place) => firstLines.get(functionOf(source, place)) === place)
       .map((place) => noteAt(source, place));
-    const rarest = run.decisions.toSorted((a, b) => countOf(b) - countOf(a)).at(-1);
+    const rarest = mostProminent(source, run.decisions).toSorted((a, b) => countOf(b) - countOf(a)).at(-1);
     const main =
       effects[run.effects.findIndex(({ event }) => event === step.event)] ??
       (rarest && decisionNote(source, rarest)) ??
       functions[0];
     if (main === undefined) return step;
     const conditions = run.decisions.map((decision) => decisionNote(source, decision));
-    return { ...step, source: { ...main, functions, conditions, effects } };
+    const changed = changedLinesIn(source, run).map((place) => noteAt(source, place));
+    return { ...step, source: { ...main, functions, conditions, effects, ...(changed.length > 0 && { changed }) } };
   });
 }

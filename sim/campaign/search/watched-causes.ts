@@ -2,6 +2,7 @@ import { AbortedError } from "../../engine/kernel/kernel.ts";
 import { isOfPolicyFile } from "../../engine/registry/policy-scenarios.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
 import type { Causes, FindCauses } from "../explain/causes/find-causes.ts";
+import { performInCheckout } from "./checkout-process.ts";
 import { withTrialThread } from "./require-end.ts";
 
 /** A thread that has not responded this long after its time limit is taken to hang in changed code. */
@@ -15,8 +16,15 @@ const TIME_MS_MAX = 600_000;
 export function causeFinderOf(registry: Registry, signal?: AbortSignal): FindCauses {
   return async (request) => {
     if (!isOfPolicyFile(request.plan)) {
-      const { findCauses } = await import("../explain/causes/find-causes.ts");
-      return findCauses(registry, request, () => signal?.aborted === true);
+      const { findCauses, mostTelling } = await import("../explain/causes/find-causes.ts");
+      const inPolicy = () => findCauses(registry, request, () => signal?.aborted === true);
+      if (request.isExpected) return inPolicy();
+      const whole = (await performInCheckout(registry, { kind: "causes", request }, signal)) as Causes | null;
+      if (whole === null) return inPolicy();
+      // The policy's lines would only distract from an edit without which the run passes.
+      const own = whole.facts.some(({ kind, lines }) => kind === "edit" && lines.length > 0) ? null : await inPolicy();
+      const facts = mostTelling([...whole.facts, ...(own?.facts ?? [])]);
+      return { ...whole, facts, isPartial: whole.isPartial || own?.isPartial === true };
     }
     const timeout = AbortSignal.timeout(Math.ceil(Math.min(request.timeMsMax, TIME_MS_MAX)) + GRACE_MS);
     const stop = signal === undefined ? timeout : AbortSignal.any([signal, timeout]);

@@ -8,7 +8,15 @@ export type SourcePlace = readonly [file: number, line: number];
 
 export type FunctionExtent = readonly [firstLine: number, lastLine: number, name: string];
 
-export interface TracedFile {
+/** What a checkout adds about each file, since it traces all of the cache and not only a policy. */
+export interface CheckoutMarks {
+  /** A step is shown with a line of the most prominent file that ran in it. Default: 0. */
+  readonly prominence?: number;
+  /** The lines that differ from an earlier commit, each with the line that a handler reports when it runs. */
+  readonly changedLines?: readonly (readonly [reported: number, changed: number])[];
+}
+
+export interface TracedFile extends CheckoutMarks {
   /** Relative to the folder in which the command was started, or to the package for a built-in policy. */
   readonly file: string;
   readonly lines: readonly string[];

@@ -1,10 +1,10 @@
 import type { SourceOutline } from "../contract/source-tally.ts";
-import type { FunctionExtent, SourcePlace } from "../contract/source-trace.ts";
+import type { CheckoutMarks, FunctionExtent, SourcePlace } from "../contract/source-trace.ts";
 import type { ProbeOutline } from "./probes.ts";
 import type { FileRecording } from "./recording.ts";
 
 /** A source file that was loaded with instrumentation. */
-export interface RecordedFile {
+export interface RecordedFile extends CheckoutMarks {
   readonly file: string;
   readonly outline: SourceOutline;
   readonly functions: readonly FunctionExtent[];

@@ -45,5 +45,21 @@ export function placeOfEffect(source: Files, { stack }: SourceEffect): SourcePla
     const [first = 0, last = Infinity] = functionOf(source, place) ?? [];
     return last - first <= 1;
   };
-  return stack.find((place) => !isHelper(place)) ?? (stack[0] as SourcePlace);
+  const places = mostProminent(source, stack);
+  return places.find((place) => !isHelper(place)) ?? (places[0] as SourcePlace);
+}
+
+/** Keeps the places or decisions in the files with the highest `prominence`. */
+export function mostProminent<Item extends SourcePlace | Decision>({ files }: Files, items: readonly Item[]): Item[] {
+  const prominenceOf = ([file]: Item): number => files[file]?.prominence ?? 0;
+  const highest = items.reduce((most, item) => Math.max(most, prominenceOf(item)), 0);
+  return items.filter((item) => prominenceOf(item) === highest);
+}
+
+/** The lines of a checkout's change that ran in a handler. */
+export function changedLinesIn({ files }: Files, { lines }: HandlerRun): SourcePlace[] {
+  const changed = lines.flatMap(([file, line]) =>
+    (files[file]?.changedLines ?? []).filter(([start]) => start === line).map(([, at]) => [file, at] as const),
+  );
+  return [...new Map(changed.map((place) => [place.join(), place])).values()];
 }

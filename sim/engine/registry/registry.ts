@@ -49,6 +49,8 @@ export interface ConfigurableSystem extends MeteredSystem, WarmingSystem {
   readonly withRecordedPolicy?: (
     name: string,
   ) => Promise<{ readonly system: System; readonly code: RecordedCode } | null>;
+  /** The program that traces all of the system's code with this policy. Null except in a checkout. */
+  readonly checkoutProgram?: (name: string) => URL | null;
 }
 
 export interface SystemLoader {

@@ -150,7 +150,32 @@ export interface LastChangeFact extends Located {
   readonly hasGrown?: true;
 }
 
+/**
+ * The run passes if some edits of the checkout's change are undone. `lines` has a line in each of their
+ * functions, and not callers. If `undoneCount` is 0, the old code fails too.
+ */
+export interface EditFact extends Located {
+  readonly kind: "edit";
+  /** The commit that has the old code. */
+  readonly since: string;
+  /** An edit is a hunk of the diff. */
+  readonly editCount: number;
+  readonly undoneCount: number;
+  /** How many functions the undone edits are in. `lines` may leave some out. */
+  readonly functionCount: number;
+  /** Failing runs with other timing, which pass too. If the old code fails, it takes one of them to show it. */
+  readonly variationCount: number;
+  /** Whether the run still fails if all the other edits are undone instead. */
+  readonly failsAlone: boolean;
+  /** Whether the moment is the last one before the failure at which the first line ran. */
+  readonly hasRun: boolean;
+  /** The old and the new code of the first line's edit. */
+  readonly before?: string;
+  readonly after?: string;
+}
+
 export type Fact =
+  | EditFact
   | SwitchFact
   | RestartFact
   | SettingFact

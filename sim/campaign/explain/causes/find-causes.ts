@@ -24,12 +24,14 @@ export interface Causes {
   readonly facts: readonly Fact[];
   /** True if the time ran out before all experiments had ended. */
   readonly isPartial: boolean;
+  /** The real time that a checkout took to build other code and run it. No time limit includes it. */
+  readonly uncountedMs?: number;
 }
 
 /** Returns null if the policy's source is not available, or if the run differs from the caller's. */
 export type FindCauses = (request: CauseRequest) => Promise<Causes | null>;
 
-const FUNCTIONS_MAX = 3;
+export const FUNCTIONS_MAX = 3;
 const CALLERS_MAX = 1;
 
 /** Runs the experiments in this thread. @throws AbortedError if it is stopped */
@@ -68,7 +70,7 @@ async function allFacts(runs: ProbedRuns, failing: FailingRun, isExpected: boole
 }
 
 /** Keeps the first facts that fit into `FUNCTIONS_MAX` functions, and drops those that repeat a line. */
-function mostTelling(facts: readonly Fact[]): Fact[] {
+export function mostTelling(facts: readonly Fact[]): Fact[] {
   const named = new Set<string>();
   const fits = (note: SourceNote): boolean =>
     named.has(functionKey(note)) || (named.size < FUNCTIONS_MAX && Boolean(named.add(functionKey(note))));
@@ -89,7 +91,7 @@ function mostTelling(facts: readonly Fact[]): Fact[] {
       (first !== undefined && !fits(first))
     )
       continue;
-    const shown = callers.slice(0, fact.kind === "error" ? undefined : CALLERS_MAX).filter(fits);
+    const shown = callers.slice(0, fact.kind === "error" || fact.kind === "edit" ? undefined : CALLERS_MAX).filter(fits);
     kept.push({ ...fact, lines: first === undefined ? [] : [first, ...shown] });
   }
   return kept;

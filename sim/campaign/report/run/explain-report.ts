@@ -11,7 +11,7 @@ import { listedParts, partText } from "./part-text.ts";
 import { factTexts } from "./fact-text.ts";
 import { describeDecision } from "./render-jump.ts";
 import { type DescribedStep, type DescribedStory, describeStory } from "./render-story.ts";
-import { shortPlace, stepCodeLines } from "./source-text.ts";
+import { stepCodeLines, stepPlace } from "./source-text.ts";
 import { instant } from "../../../engine/text/time-text.ts";
 import { count, counted, percent } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
@@ -196,7 +196,7 @@ function storyLines(failure: FailureSteps, describe: DescribeEvent, page: Page):
     ...stepLines(
       steps.map(({ step, text }) => ({
         ...step,
-        text: step.source ? `${text} [${shortPlace(step.source)}]` : text,
+        text: step.source ? `${text} [${stepPlace(step.source)}]` : text,
       })),
       page,
     ).flat(),

@@ -10,7 +10,7 @@ import { shortIncarnations } from "../page/short-incarnations.ts";
 import { messageKind } from "../page/message-kind.ts";
 import { instant } from "../../../engine/text/time-text.ts";
 import type { DecisiveStep } from "../page/payload.ts";
-import { shortPlace } from "./source-text.ts";
+import { stepPlace } from "./source-text.ts";
 import { DECISIVE_STEPS_MAX } from "../page/opening-steps.ts";
 import type { Violation } from "../../../engine/contract/invariant.ts";
 import {
@@ -174,7 +174,7 @@ function decisiveSteps(
         machine,
         from: kind.startsWith("net.") && typeof from === "string" ? from : null,
         isLoss: kind === "net.drop" || kind === "machine.crash" || isDataLoss(step),
-        ...(step.source && { place: shortPlace(step.source) }),
+        ...(step.source && { place: stepPlace(step.source) }),
       };
     });
 }
