@@ -34,7 +34,7 @@ export interface StepSource extends SourceNote {
   readonly conditions: readonly SourceNote[];
   /** The handler's messages, writes to the disk, timers, log lines and replies, in order. */
   readonly effects: readonly SourceNote[];
-  /** In a checkout: the lines of its change that ran in the handler. Absent if there are none. */
+  /** In a checkout: the lines of its change that ran in the handler, the rarest first. Absent if none did. */
   readonly changed?: readonly SourceNote[];
 }
 
@@ -67,6 +67,8 @@ function handlerOfStep(source: SourceTrace, step: Step): HandlerRun | undefined 
 export function withSource<Each extends Step>(steps: readonly Each[], source: SourceTrace): Each[] {
   const counts = countEach(source.handlers.flatMap(({ decisions }) => decisions.map(decisionKey)));
   const countOf = (decision: Decision): number => counts.get(decisionKey(decision)) ?? 0;
+  const runCounts = countEach(source.handlers.flatMap((run) => changedLinesIn(source, run).map(String)));
+  const runCountOf = (place: SourcePlace): number => runCounts.get(String(place)) ?? 0;
   return steps.map((step) => {
     const run = handlerOfStep(source, step);
     if (run === undefined) return step;
@@ -82,7 +84,7 @@ export function withSource<Each extends Step>(steps: readonly Each[], source: So
       functions[0];
     if (main === undefined) return step;
     const conditions = run.decisions.map((decision) => decisionNote(source, decision));
-    const changed = changedLinesIn(source, run).map((place) => noteAt(source, place));
+    const changed = changedLinesIn(source, run).sort((a, b) => runCountOf(a) - runCountOf(b)).map((place) => noteAt(source, place));
     return { ...step, source: { ...main, functions, conditions, effects, ...(changed.length > 0 && { changed }) } };
   });
 }

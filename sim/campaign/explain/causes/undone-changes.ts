@@ -77,16 +77,18 @@ export async function undoChanges(
 
   // Any edit that moves the timing may make one run pass, so other timing must pass too.
   const references = [{ plan: own, before }];
+  let oldFailureCount = 0;
   for (let number = 1, events = 0; number <= VARIATIONS.tried && events < VARIATION_EVENTS_MAX; number++) {
     const variation = variationOf(own, number);
     const run = await runWith(present, variation);
     events += eventCount(run);
     if (!fails(run)) continue;
     const other = await runWith(old, variation);
-    // The old code has the bug too, and the change has only moved the timing of this plan.
-    if (fails(other)) return { edits: [], variationCount: 1, failsAlone: false };
+    if (fails(other)) oldFailureCount++;
     if (passes(other) && references.push({ plan: variation, before: other }) > VARIATIONS.wanted) break;
   }
+  // The old code has the bug too, and the change has only moved the timing of this plan.
+  if (oldFailureCount >= references.length) return { edits: [], variationCount: oldFailureCount, failsAlone: false };
 
   async function repairs(undone: readonly Edit[]): Promise<boolean> {
     const registry = await change.without(undone);

@@ -79,7 +79,7 @@ function sentenceOf(fact: Fact): string {
 function editText(fact: EditFact): string {
   const { since, lines, editCount, undoneCount, functionCount, variationCount, before = "", after = "" } = fact;
   if (undoneCount === 0)
-    return `${variationCount === 0 ? "The run" : "With other timing, the plan"} also fails with the code of ${since}, so the bug is older than the change.`;
+    return `${variationCount === 0 ? "The run" : "With other timing, the plan"} also fails with the code of ${since}.`;
   const places = [...lines.map(placeText), ...(functionCount > lines.length ? [`${functionCount - lines.length} more`] : [])];
   const share = editCount === 1 ? "the only edit" : `${undoneCount} of the ${editCount} edits`;
   const [old, now] = fromDifference(before, after).map((code) => `\`${shortened(code, CODE_LENGTH_MAX)}\``);
