@@ -1,5 +1,4 @@
 /** Defines the cache as a `System` that the simulator can run, from the parts in `adapter/`. */
-import { existsSync } from "node:fs";
 import {
   CRASHPOINTS,
   createCache,
@@ -152,25 +151,14 @@ export function createCacheSystem(
       if (!policyOf(plan, choice).hasFixedOwners) return null;
       return placementOf(plan, names).ownersOf(storedKeyOf(plan, key)).map(machineNamed);
     },
-    primaries(key, plan) {
-      // Under the "groups" protocol, a delete clears the key's namespace, which moves the key to
-      // unpredictable replicas. So any member may become its primary.
-      if (plan.protocol === "groups" && refuses(plan)) return membersAtLast(plan);
-      if (hasFault(plan, "new-name")) return membersAtLast(plan);
-      const placement = placementOf(plan);
-      return askedKeysOf(plan, key).flatMap((asked) => placement.ownersOf(asked).slice(0, 1));
-    },
+    primaries: primariesOf,
     withPolicy(file, module) {
       const checked = checkPolicyModule(module);
       if ("problem" in checked) throw new SubjectFileError(`${file}: ${checked.problem}`);
       return createCacheSystem([...choice, { ...checked.policy, name: file }], starts, others);
     },
     withRecordedPolicy: (name) => withRecorded(name, choice, (all) => createCacheSystem(all, starts, others)),
-    checkoutProgram(name) {
-      const program = packageFile("dist/sim/cache/checkout/main.js");
-      const isBuiltIn = policies.some((policy) => policy.name === name && choice.includes(policy));
-      return isBuiltIn && starts.openCache === openCache && existsSync(program) ? program : null;
-    },
+    checkoutProgram: (name) => checkoutProgramOf(name, choice),
     withReleases(releases, policy) {
       const own = policyOf({ policy }, choice);
       const added = [...releases].map(([name, release]) => [name, startsOf(release, own)] as const);
@@ -186,6 +174,20 @@ async function withRecorded(name: string, choice: readonly Policy[], systemWith:
   const { create } = recorded.policies[policies.indexOf(own)] as Policy;
   const system = systemWith(choice.map((policy) => (policy === own ? { ...own, create } : policy)));
   return { system, code: recorded.code };
+}
+
+function checkoutProgramOf(name: string, choice: readonly Policy[]): URL | null {
+  const isBuiltIn = choice.some((policy) => policy.name === name && policies.includes(policy));
+  return isBuiltIn ? packageFile("dist/sim/cache/checkout/main.js") : null;
+}
+
+function primariesOf(key: string, plan: Plan): readonly string[] {
+  // Under the "groups" protocol, a delete clears the key's namespace, which moves the key to
+  // unpredictable replicas. So any member may become its primary.
+  if (plan.protocol === "groups" && refuses(plan)) return membersAtLast(plan);
+  if (hasFault(plan, "new-name")) return membersAtLast(plan);
+  const placement = placementOf(plan);
+  return askedKeysOf(plan, key).flatMap((asked) => placement.ownersOf(asked).slice(0, 1));
 }
 
 function rulesOf({ thresholds, monitors }: Plan): Plan["rules"] {

@@ -22,7 +22,10 @@ const INPUTS = ["src", "sim/cache", "sim/engine/instrument"];
 const ENTRY = "sim/cache/copy-entry.ts";
 const FILES = "sim/cache/copy-files.ts";
 const VIRTUAL = new Map([
-  [ENTRY, 'export { systems, knownInvariants as invariants } from "./index.ts"; export { files } from "./copy-files.ts";'],
+  [
+    ENTRY,
+    'export { systems, knownInvariants as invariants } from "./index.ts"; export { files } from "./copy-files.ts";',
+  ],
   [
     FILES,
     `import { ProbedRecording } from "../engine/instrument/probed-recording.ts";
@@ -34,7 +37,7 @@ const VIRTUAL = new Map([
   ],
 ]);
 /** The parts that only some plans load. */
-const LAZY_PARTS = ["sim/cache/fuzzers/index.ts", "src/server/server.ts"];
+const LAZY_PARTS = new Set(["sim/cache/fuzzers/index.ts", "src/server/server.ts"]);
 
 const pathOf = (id: string): string => relative(ROOT, id).replaceAll(sep, "/");
 
@@ -84,7 +87,10 @@ function instrumented(text: string, id: string): { code: string; map: null } | n
   const json = JSON.stringify(JSON.stringify({ file, ...outlines, functions: functionsOf(tree) }));
   const files = `${"../".repeat(file.split("/").length - 1)}${FILES}`;
   // Every line stays where it was, so the bundler's source map leads to the lines of the real file.
-  return { code: `import { record as $record } from "${files}"; const $recording = $record(${json});${code}`, map: null };
+  return {
+    code: `import { record as $record } from "${files}"; const $recording = $record(${json});${code}`,
+    map: null,
+  };
 }
 
 function fingerprint(): string {
@@ -102,10 +108,14 @@ export async function loadInstrumentedCopy(): Promise<{ registry: Registry; code
   const name = `instrumented-${fingerprint()}`;
   const folder = join(FOLDER, name);
   if (!existsSync(folder)) {
-    const plugins = [sourcesPlugin(new Map(), (part) => LAZY_PARTS.includes(part)), { name, transform: instrumented }];
+    const plugins = [
+      sourcesPlugin(new Map(), (part) => LAZY_PARTS.has(part)),
+      { name, transform: instrumented },
+    ];
     const built = await bundle(plugins, { sourcemap: "hidden", sourcemapExcludeSources: true });
     for (const old of readdirSync(FOLDER))
-      if (old.startsWith("instrumented-") && old !== name) rmSync(join(FOLDER, old), { recursive: true, force: true });
+      if (old.startsWith("instrumented-") && old !== name)
+        rmSync(join(FOLDER, old), { recursive: true, force: true });
     try {
       renameSync(built, folder);
     } catch (error) {
@@ -130,7 +140,7 @@ export async function loadEditedCopy(
 ): Promise<Registry | null> {
   let folder: string | undefined;
   try {
-    folder = await bundle([sourcesPlugin(texts, (part) => needsLazyParts && LAZY_PARTS.includes(part))]);
+    folder = await bundle([sourcesPlugin(texts, (part) => needsLazyParts && LAZY_PARTS.has(part))]);
     return { ...((await import(pathToFileURL(join(folder, "copy.js")).href)) as Registry) };
   } catch {
     return null;

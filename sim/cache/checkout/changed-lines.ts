@@ -1,7 +1,8 @@
 /** Finds the code that a hunk touched, in the terms of a source trace. */
+import { namesIn } from "../../engine/instrument/probes.ts";
 import type { RecordedFile } from "../../engine/instrument/recorded-code.ts";
 import { functionAt } from "../../engine/instrument/source-lookup.ts";
-import type { Hunk } from "./git-change.ts";
+import { type Hunk, linesOf, textsWithout } from "./git-change.ts";
 
 const isCode = (line: string): boolean => !/^\s*(?:\/\/|\/\*|\*[ /]|\*?$)/.test(line);
 
@@ -18,9 +19,25 @@ export function changedLinesOf(
   const pairs = written.map((at) => [startsIn(at).findLast((start) => start <= at), at] as const);
   // Removed code would have run after the statement before it, or else before the next one.
   if (written.length === 0 && removed.some(isCode))
-    pairs.push([startsIn(line).findLast((start) => start < line), line], [startsIn(line).find((start) => start >= line), line]);
+    pairs.push(
+      [startsIn(line).findLast((start) => start < line), line],
+      [startsIn(line).find((start) => start >= line), line],
+    );
   return new Map(pairs.toReversed().flatMap(([start, at]) => (start === undefined ? [] : [[start, at]])));
 }
 
 export const codeOf = (lines: readonly string[]): string =>
   lines.filter(isCode).join(" ").replaceAll(/\s+/g, " ").trim();
+
+/** Returns a function that lists the names in a hunk which only one version of its file has. */
+export function changedNamesOf(root: string, hunks: readonly Hunk[]): (hunk: Hunk) => string[] {
+  const namesOf = (lines: readonly string[]): string[] => namesIn(codeOf(lines));
+  const kept = new Map(
+    Array.from(textsWithout(root, hunks), ([file, old]) => {
+      const present = new Set(namesOf(linesOf(root, file)));
+      return [file, new Set(namesOf(old.split("\n")).filter((name) => present.has(name)))];
+    }),
+  );
+  return ({ file, added, removed }) =>
+    namesOf([...added, ...removed]).filter((name) => kept.get(file)?.has(name) !== true);
+}

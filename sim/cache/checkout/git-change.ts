@@ -20,7 +20,7 @@ export interface GitChange {
   readonly hunks: readonly Hunk[];
 }
 
-const OUTPUT_BYTES_MAX = 2 ** 28;
+const OUTPUT_BYTES_MAX = 256 * 1024 * 1024;
 
 /**
  * Returns null if the folder is no git repository, or has no main branch.
@@ -36,10 +36,19 @@ export function readChange(root: string, given: string | undefined): GitChange |
   const baseWith = (branch: string) => tryOr(() => hashOf(git("merge-base", "HEAD", branch).trim()), null);
   const since = given ? tryOr(() => hashOf(given), null) : (baseWith("main") ?? baseWith("origin/main"));
   if (since === null && given)
-    throw new RangeError(`CACHE_SIM_CHANGED_SINCE is "${given}", which is no commit of ${root}: fetch or unset it`);
+    throw new RangeError(
+      `CACHE_SIM_CHANGED_SINCE is "${given}", which is no commit of ${root}: fetch or unset it`,
+    );
   if (since === null) return null;
   // The flags override any setting of the user that changes the format.
-  const format = ["-U0", "--inter-hunk-context=0", "--no-renames", "--no-color", "--no-ext-diff", "--no-textconv"];
+  const format = [
+    "-U0",
+    "--inter-hunk-context=0",
+    "--no-renames",
+    "--no-color",
+    "--no-ext-diff",
+    "--no-textconv",
+  ];
   const diff = git("diff", ...format, "--no-prefix", "--relative", since, "--", "src/*.ts");
   const untracked = git("ls-files", "-z", "--others", "--exclude-standard", "--", "src/*.ts").split("\0");
   const newFiles = untracked
@@ -63,7 +72,7 @@ function hunksOf(diff: string): Hunk[] {
   });
 }
 
-const linesOf = (root: string, file: string): string[] =>
+export const linesOf = (root: string, file: string): string[] =>
   existsSync(join(root, file)) ? readFileSync(join(root, file), "utf8").split(/\r?\n/) : [];
 
 /** The text of each file of the hunks, with these hunks undone. */

@@ -14,7 +14,7 @@ import { traceSource } from "../../engine/registry/trace-source.ts";
 import { withFilesOfPlan } from "../../engine/registry/with-files.ts";
 import { needsFuzzEntry } from "../workload/api/fuzz-entry.ts";
 import { loadEditedCopy, loadInstrumentedCopy, ROOT } from "./cache-copies.ts";
-import { changedLinesOf, codeOf } from "./changed-lines.ts";
+import { changedLinesOf, changedNamesOf, codeOf } from "./changed-lines.ts";
 import { type GitChange, readChange, textsWithout } from "./git-change.ts";
 
 /** Every message passes through the wire format, so a step's line is there only if nothing else ran. */
@@ -31,16 +31,29 @@ function withChangedLines(code: RecordedCode, git: GitChange | null): RecordedCo
 }
 
 function changeOf({ since, hunks }: GitChange, { files }: RecordedCode, plan: Plan): CodeChange {
+  const changedNames = changedNamesOf(ROOT, hunks);
   const edits = hunks.map((hunk) => {
     const file = files.findIndex((each) => each.file === hunk.file);
     const lines = files[file] ? changedLinesOf(hunk, files[file]) : new Map<number, number>();
-    return { hunk, path: hunk.file, line: hunk.line, file, lines, before: codeOf(hunk.removed), after: codeOf(hunk.added) };
+    return {
+      hunk,
+      path: hunk.file,
+      line: hunk.line,
+      file,
+      lines,
+      changedNames: changedNames(hunk),
+      before: codeOf(hunk.removed),
+      after: codeOf(hunk.added),
+    };
   });
   return {
     since,
     edits,
     async without(undone) {
-      const texts = textsWithout(ROOT, edits.filter((edit) => undone.includes(edit)).map(({ hunk }) => hunk));
+      const texts = textsWithout(
+        ROOT,
+        edits.filter((edit) => undone.includes(edit)).map(({ hunk }) => hunk),
+      );
       const registry = await loadEditedCopy(texts, needsFuzzEntry(plan) || plan.protocol === "redis");
       return registry && withFilesOfPlan(registry, plan);
     },

@@ -77,14 +77,21 @@ export function withSource<Each extends Step>(steps: readonly Each[], source: So
     const functions = run.lines
       .filter((place) => firstLines.get(functionOf(source, place)) === place)
       .map((place) => noteAt(source, place));
-    const rarest = mostProminent(source, run.decisions).toSorted((a, b) => countOf(b) - countOf(a)).at(-1);
+    const rarest = mostProminent(source, run.decisions)
+      .toSorted((a, b) => countOf(b) - countOf(a))
+      .at(-1);
     const main =
       effects[run.effects.findIndex(({ event }) => event === step.event)] ??
       (rarest && decisionNote(source, rarest)) ??
       functions[0];
     if (main === undefined) return step;
     const conditions = run.decisions.map((decision) => decisionNote(source, decision));
-    const changed = changedLinesIn(source, run).sort((a, b) => runCountOf(a) - runCountOf(b)).map((place) => noteAt(source, place));
-    return { ...step, source: { ...main, functions, conditions, effects, ...(changed.length > 0 && { changed }) } };
+    const changed = changedLinesIn(source, run)
+      .sort((a, b) => runCountOf(a) - runCountOf(b))
+      .map((place) => noteAt(source, place));
+    return {
+      ...step,
+      source: { ...main, functions, conditions, effects, ...(changed.length > 0 && { changed }) },
+    };
   });
 }

@@ -1,6 +1,7 @@
 /** Sends work to the process that has all of a system's code instrumented. Only a checkout has one. */
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
+import { existsSync } from "node:fs";
 import process from "node:process";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { subjectBaseName } from "../../engine/contract/subject-text.ts";
@@ -22,10 +23,20 @@ const TIME_MS_MAX = 600_000;
 let idle: ChildProcess | undefined;
 
 /** Returns null outside a checkout, and if the process cannot do the task. @throws AbortedError */
-export async function performInCheckout(registry: Registry, task: CheckoutTask, signal?: AbortSignal): Promise<unknown> {
+export async function performInCheckout(
+  registry: Registry,
+  task: CheckoutTask,
+  signal?: AbortSignal,
+): Promise<unknown> {
   const program = programOf(registry, task.request.plan);
-  if (program === null) return null;
-  const child = idle?.connected ? idle : fork(program, { serialization: "advanced", execArgv: [], stdio: ["ignore", "ignore", "ignore", "ipc"] });
+  if (program === null || !existsSync(program)) return null;
+  const child = idle?.connected
+    ? idle
+    : fork(program, {
+        serialization: "advanced",
+        execArgv: [],
+        stdio: ["ignore", "ignore", "ignore", "ipc"],
+      });
   idle = undefined;
   const done = new AbortController();
   const stop = AbortSignal.any([done.signal, AbortSignal.timeout(TIME_MS_MAX), ...(signal ? [signal] : [])]);
@@ -43,7 +54,8 @@ export async function performInCheckout(registry: Registry, task: CheckoutTask, 
     child.channel?.unref();
   } else child.kill("SIGKILL");
   if (signal?.aborted === true) throw new AbortedError("the run was stopped");
-  if (reply.problem !== undefined) process.emitWarning(`Only the policies have source lines: ${reply.problem}`);
+  if (reply.problem !== undefined)
+    process.emitWarning(`Only the policies have source lines: ${reply.problem}`);
   return reply.result ?? null;
 }
 

@@ -9,8 +9,9 @@ import { type TrialThread, withTrialThread } from "./require-end.ts";
 import { causeFinderOf } from "./watched-causes.ts";
 
 /**
- * Traces the source of a built-in policy in this thread, or in a checkout all of the cache. A user's file is traced in another, because a thread
- * loads a module only once, and this one has loaded it without instrumentation.
+ * Traces the source of a built-in policy in this thread, or in a checkout all of its system. A user's file is
+ * traced in another, because a thread loads a module only once, and this one has loaded it without
+ * instrumentation.
  *
  * @param thread by default a new one for each request
  */

@@ -8,7 +8,7 @@ export type SourcePlace = readonly [file: number, line: number];
 
 export type FunctionExtent = readonly [firstLine: number, lastLine: number, name: string];
 
-/** What a checkout adds about each file, since it traces all of the cache and not only a policy. */
+/** What a checkout adds about each file, since it traces all of a system and not only a policy. */
 export interface CheckoutMarks {
   /** A step is shown with a line of the most prominent file that ran in it. Default: 0. */
   readonly prominence?: number;

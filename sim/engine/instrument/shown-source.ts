@@ -71,7 +71,10 @@ function valueText(value: RawValue): string {
   return JSON.stringify(shortened(value, VALUE_LENGTH_MAX));
 }
 
-function shownFile({ file, outline, functions, prominence, changedLines }: RecordedFile, secrets: Secrets): TracedFile {
+function shownFile(
+  { file, outline, functions, prominence, changedLines }: RecordedFile,
+  secrets: Secrets,
+): TracedFile {
   return {
     ...(prominence !== undefined && { prominence }),
     ...(changedLines !== undefined && { changedLines }),

@@ -50,7 +50,10 @@ export function placeOfEffect(source: Files, { stack }: SourceEffect): SourcePla
 }
 
 /** Keeps the places or decisions in the files with the highest `prominence`. */
-export function mostProminent<Item extends SourcePlace | Decision>({ files }: Files, items: readonly Item[]): Item[] {
+export function mostProminent<Item extends SourcePlace | Decision>(
+  { files }: Files,
+  items: readonly Item[],
+): Item[] {
   const prominenceOf = ([file]: Item): number => files[file]?.prominence ?? 0;
   const highest = items.reduce((most, item) => Math.max(most, prominenceOf(item)), 0);
   return items.filter((item) => prominenceOf(item) === highest);
@@ -59,7 +62,9 @@ export function mostProminent<Item extends SourcePlace | Decision>({ files }: Fi
 /** The lines of a checkout's change that ran in a handler. */
 export function changedLinesIn({ files }: Files, { lines }: HandlerRun): SourcePlace[] {
   const changed = lines.flatMap(([file, line]) =>
-    (files[file]?.changedLines ?? []).filter(([start]) => start === line).map(([, at]) => [file, at] as const),
+    (files[file]?.changedLines ?? [])
+      .filter(([start]) => start === line)
+      .map(([, at]) => [file, at] as const),
   );
   return [...new Map(changed.map((place) => [place.join(), place])).values()];
 }

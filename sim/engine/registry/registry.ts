@@ -49,7 +49,7 @@ export interface ConfigurableSystem extends MeteredSystem, WarmingSystem {
   readonly withRecordedPolicy?: (
     name: string,
   ) => Promise<{ readonly system: System; readonly code: RecordedCode } | null>;
-  /** The program that traces all of the system's code with this policy. Null except in a checkout. */
+  /** The program that traces all of the system's code with this policy. Only a checkout has the file. */
   readonly checkoutProgram?: (name: string) => URL | null;
 }
 

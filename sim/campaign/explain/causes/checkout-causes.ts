@@ -32,15 +32,24 @@ export async function findCheckoutCauses(
 ): Promise<Causes | null> {
   const now = performance.now.bind(performance);
   let untilMs = Infinity;
-  const runs = new ProbedRuns(registry, code, () => false, () => now() > untilMs);
+  const runs = new ProbedRuns(
+    registry,
+    code,
+    () => false,
+    () => now() > untilMs,
+  );
   const failing = await traceFailingRun(runs, request);
   if (failing === null) return null;
   const lastRunOf = ({ file, lines }: Edit): HandlerRun | undefined =>
     failing.source.handlers.findLast(
-      (run) => run.timeUs <= failing.failedAtUs && run.lines.some((place) => place[0] === file && lines.has(place[1])),
+      (run) =>
+        run.timeUs <= failing.failedAtUs &&
+        run.lines.some((place) => place[0] === file && lines.has(place[1])),
     );
   const subject = { plan: request.plan, invariant: request.violation.invariant };
-  const undoing = change?.edits.length ? await undoChanges(change, subject, (edit) => lastRunOf(edit) !== undefined) : null;
+  const undoing = change?.edits.length
+    ? await undoChanges(change, subject, (edit) => lastRunOf(edit) !== undefined)
+    : null;
   const uncountedMs = now() - startedMs;
   untilMs = now() + request.timeMsMax;
   const edited = change && undoing ? [editFact(change, undoing, code, failing, lastRunOf)] : [];
@@ -56,7 +65,12 @@ export async function findCheckoutCauses(
   }
 }
 
-async function switchesIn(edits: readonly Edit[], runs: ProbedRuns, failing: FailingRun, hasError: boolean): Promise<Fact[]> {
+async function switchesIn(
+  edits: readonly Edit[],
+  runs: ProbedRuns,
+  failing: FailingRun,
+  hasError: boolean,
+): Promise<Fact[]> {
   const lineCount = edits.reduce((sum, { lines }) => sum + lines.size, 0);
   // Outside the faulty edits, a switch may only turn off the assertion or the monitor that has failed.
   const isOfClient = failing.violation.operations.length > 0 && !hasError;
@@ -78,18 +92,28 @@ function editFact(
     const lines = edit.lines.size === 0 ? [edit.line] : [...edit.lines.values()].sort((a, b) => a - b);
     return lines.map((line) => {
       const text = outline?.text.split("\n")[line - 1]?.trim() ?? "";
-      const note: SourceNote = { file: edit.path, line, function: functionAt(functions, line)?.[2] ?? null, text };
+      const note: SourceNote = {
+        file: edit.path,
+        line,
+        function: functionAt(functions, line)?.[2] ?? null,
+        text,
+      };
       const own = new Map([...edit.lines].filter(([, changed]) => changed === line));
       return { edit, note, run: lastRunOf({ ...edit, lines: own }) };
     });
   });
   // The other edits may be needed only to build the old code, as an import is.
-  const rankOf = ({ note, run }: (typeof notes)[number]): number => (run ? 0 : note.function === null ? 2 : 1);
+  const rankOf = ({ edit, note, run }: (typeof notes)[number]): number =>
+    onlyRenames(edit) ? 3 : run ? 0 : note.function === null ? 2 : 1;
   const ranked = notes
     .toSorted((a, b) => rankOf(a) - rankOf(b))
-    .filter(({ note }, at, sorted) => sorted.findIndex((each) => functionKey(each.note) === functionKey(note)) === at);
+    .filter(
+      ({ note }, at, sorted) =>
+        sorted.findIndex((each) => functionKey(each.note) === functionKey(note)) === at,
+    );
   const [first] = ranked;
-  const run = first?.run ?? source.handlers.findLast(({ timeUs }) => timeUs <= failedAtUs) ?? source.handlers[0];
+  const run =
+    first?.run ?? source.handlers.findLast(({ timeUs }) => timeUs <= failedAtUs) ?? source.handlers[0];
   return {
     kind: "edit",
     ...momentOf(run as HandlerRun),
@@ -103,4 +127,11 @@ function editFact(
     hasRun: first?.run !== undefined,
     ...(first && { before: first.edit.before, after: first.edit.after }),
   };
+}
+
+function onlyRenames({ before, after, changedNames }: Edit): boolean {
+  const [old, present] = [before, after].map((code) =>
+    code.replaceAll(/[\w$#]+/g, (name) => (changedNames.includes(name) ? "" : name)),
+  );
+  return old === present;
 }

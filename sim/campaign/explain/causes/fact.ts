@@ -163,7 +163,9 @@ export interface EditFact extends Located {
   readonly undoneCount: number;
   /** How many functions the undone edits are in. `lines` may leave some out. */
   readonly functionCount: number;
-  /** Failing runs with other timing, which pass too. If the old code fails only in such runs, their number. */
+  /**
+   * Failing runs with other timing, which pass too. If the old code fails only in such runs, their number.
+   */
   readonly variationCount: number;
   /** Whether the run still fails if all the other edits are undone instead. */
   readonly failsAlone: boolean;

@@ -91,7 +91,9 @@ export function mostTelling(facts: readonly Fact[]): Fact[] {
       (first !== undefined && !fits(first))
     )
       continue;
-    const shown = callers.slice(0, fact.kind === "error" || fact.kind === "edit" ? undefined : CALLERS_MAX).filter(fits);
+    const shown = callers
+      .slice(0, fact.kind === "error" || fact.kind === "edit" ? undefined : CALLERS_MAX)
+      .filter(fits);
     kept.push({ ...fact, lines: first === undefined ? [] : [first, ...shown] });
   }
   return kept;

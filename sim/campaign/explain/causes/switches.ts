@@ -40,7 +40,8 @@ export async function switchFacts(
     if (runs.cost > costMax || runs.isSpent) break;
     const { file, id: _, ...change } = candidate;
     const written = writtenAs(candidate, runs.code.files[file] as RecordedFile);
-    const confirmation = written && isWanted([file, written.line]) && (await check.confirm(interventionOf(candidate)));
+    const confirmation =
+      written && isWanted([file, written.line]) && (await check.confirm(interventionOf(candidate)));
     if (!written || !confirmation) continue;
     const lines = [noteAt(failing.source, [file, written.line])];
     return [{ kind: "switch", ...moment, code: written.text, ...change, lines, ...confirmation }];

@@ -19,6 +19,8 @@ export interface Edit {
   /** The code without its comments. Either may be empty. */
   readonly before: string;
   readonly after: string;
+  /** The names in its code that the change adds to the file, or removes from it. */
+  readonly changedNames: readonly string[];
 }
 
 export interface CodeChange {
@@ -38,7 +40,7 @@ export interface Undoing {
   readonly failsAlone: boolean;
 }
 
-const BUILDS_MAX = 40;
+const BUILDS_MAX = 30;
 const VARIATIONS = { wanted: 3, tried: 12 };
 /** No further variation is tried after this many events. */
 const VARIATION_EVENTS_MAX = 200_000;
@@ -88,22 +90,39 @@ export async function undoChanges(
     if (passes(other) && references.push({ plan: variation, before: other }) > VARIATIONS.wanted) break;
   }
   // The old code has the bug too, and the change has only moved the timing of this plan.
-  if (oldFailureCount >= references.length) return { edits: [], variationCount: oldFailureCount, failsAlone: false };
+  if (oldFailureCount >= references.length)
+    return { edits: [], variationCount: oldFailureCount, failsAlone: false };
 
   async function repairs(undone: readonly Edit[]): Promise<boolean> {
     const registry = await change.without(undone);
     if (registry === null) return false;
     for (const reference of references) {
       const run = await runWith(registry, reference.plan);
-      if (!passes(run) || successCount(run) < successCount(reference.before) * SUCCESS_SHARE_MIN) return false;
+      if (!passes(run) || successCount(run) < successCount(reference.before) * SUCCESS_SHARE_MIN)
+        return false;
     }
     return true;
   }
-  const edits = await fewest(change.edits, change.edits.filter(hasRun), repairs);
+  const groups = groupedByNames(change.edits);
+  const likely = groups.filter((group) => group.some(hasRun));
+  const needed = (await fewest(groups, likely, (some) => repairs(some.flat()))).flat();
+  const edits = await fewest(needed, needed, repairs);
   const others = change.edits.filter((edit) => !edits.includes(edit));
   const alone = others.length === 0 ? null : await change.without(others);
   const failsAlone = alone !== null && fails(await runWith(alone, own));
   return { edits, variationCount: references.length - 1, failsAlone };
+}
+
+/** Joins the edits that share a changed name, such as those of a rename, since they work only together. */
+function groupedByNames(edits: readonly Edit[]): Edit[][] {
+  let groups: Edit[][] = [];
+  for (const edit of edits) {
+    const related = groups.filter((group) =>
+      group.some(({ changedNames }) => changedNames.some((name) => edit.changedNames.includes(name))),
+    );
+    groups = [...groups.filter((group) => !related.includes(group)), [...related.flat(), edit]];
+  }
+  return groups;
 }
 
 /**
@@ -120,7 +139,8 @@ export async function fewest<Item>(
   let kept = all;
   async function reducesTo(items: readonly Item[]): Promise<boolean> {
     const key = items.map((item) => all.indexOf(item)).join();
-    if (items.length === 0 || items.length === kept.length || tried.has(key) || tried.size >= BUILDS_MAX) return false;
+    if (items.length === 0 || items.length === kept.length || tried.has(key) || tried.size >= BUILDS_MAX)
+      return false;
     tried.add(key);
     if (!(await test(items))) return false;
     kept = items;
@@ -128,8 +148,12 @@ export async function fewest<Item>(
   }
   await reducesTo(likely);
   // Removes blocks of half the list, then of a quarter, and so on.
-  for (let size = Math.ceil(kept.length / 2); kept.length > 1; size = Math.ceil(Math.min(size, kept.length) / 2)) {
-    for (let at = 0; at < kept.length; ) if (!(await reducesTo(kept.toSpliced(at, size)))) at += size;
+  for (
+    let size = Math.ceil(kept.length / 2);
+    kept.length > 1;
+    size = Math.ceil(Math.min(size, kept.length) / 2)
+  ) {
+    for (let at = 0; at < kept.length;) if (!(await reducesTo(kept.toSpliced(at, size)))) at += size;
     if (size === 1) break;
   }
   return kept;

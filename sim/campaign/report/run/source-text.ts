@@ -12,7 +12,9 @@ export function stepPlace(source: StepSource): string {
   const { changed = [] } = source;
   const [own, first] = [shortPlace(source), changed[0]];
   if (first === undefined) return own;
-  return changed.some((note) => shortPlace(note) === own) ? `${own}, changed` : `${own}; changed: ${shortPlace(first)}`;
+  return changed.some((note) => shortPlace(note) === own)
+    ? `${own}, changed`
+    : `${own}; changed: ${shortPlace(first)}`;
 }
 
 const noteText = ({ file, line, text }: SourceNote): string => visible(`${file}:${line}: ${text}`);
