@@ -1,6 +1,6 @@
 /**
- * Compares each fact of `explain` with the trace of the same run. The policy prints what it writes and what is
- * synced, so the expected values do not come from the probes.
+ * Compares each fact of `explain` with the trace of the same run. The policy prints what it writes and what
+ * is synced, so the expected values do not come from the probes.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

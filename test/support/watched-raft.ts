@@ -1,4 +1,7 @@
-/** A project with the benchmark's Raft, whose nodes print what they save, what is synced, and what they recover. */
+/**
+ * A project with the benchmark's Raft, whose nodes print what they save, what is synced, and what they
+ * recover.
+ */
 import { readFileSync } from "node:fs";
 import { writeProject } from "./project.ts";
 

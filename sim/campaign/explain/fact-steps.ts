@@ -17,7 +17,7 @@ const LABELS: Partial<Record<Fact["kind"], string>> = {
   ignored: "value ignored",
   gate: "decision",
   error: "error",
-  wait: "gets no further",
+  wait: "stall",
   "last-change": "last change",
 };
 

@@ -127,7 +127,7 @@ interface ErrorFact extends Located {
   readonly error: string;
 }
 
-/** During a stall, a node ran the same lines again and again, and then sent and wrote nothing. */
+/** The line at which a node finished handling an input of the stalled operation, or of background work. */
 export interface WaitFact extends Located {
   readonly kind: "wait";
   /** Whether the stalled operation led to this. Otherwise background work did. */

@@ -6,7 +6,7 @@ import { shortened } from "../../../engine/text/shortened.ts";
 import { briefData } from "../brief-data.ts";
 import type { LastChangeFact } from "./fact.ts";
 import type { FailingRun } from "./failing-run.ts";
-import { asData, type NodeState } from "./node-state.ts";
+import { asData, type NodeState, type Variable } from "./node-state.ts";
 import type { Moment, NodeWatch } from "./node-watch.ts";
 import type { ProbedRuns } from "./probed-runs.ts";
 
@@ -40,7 +40,13 @@ export async function changesOf(
     if (state.machine !== machine || watch.timeUs > timeUs) return;
     const texts = known.get(state) ?? new Map<string, string | undefined>();
     known.set(state, texts);
-    for (const { name, get, declaredAt } of followed(state)) {
+    const present = followed(state);
+    // A field is gone when its variable has become an object, or has ceased to be one.
+    const gone = [...texts.keys()].filter((name) => !present.some((each) => each.name === name));
+    for (const name of gone) texts.delete(name);
+    for (const change of gone.length === 0 ? [] : changes.splice(0))
+      if (!gone.includes(change.name)) changes.push(change);
+    for (const { name, get, declaredAt } of present) {
       const value = asData(get());
       const text = JSON.stringify(value);
       if (texts.has(name) && texts.get(name) === text) continue;
@@ -66,13 +72,17 @@ export async function lastChangeFact(
 ): Promise<LastChangeFact[]> {
   const names = failing.code.variablesReadBy(decision);
   if (names.length === 0) return [];
-  const changes = await changesOf(runs, failing, moment, (state) =>
-    state.variables().filter(({ name, declaredAt }) => declaredAt[0] === decision[0] && names.includes(name)),
-  );
+  const words = failing.code.namesReadBy(decision);
+  // Of an object, only the properties that the condition names count.
+  const isRead = ({ name, declaredAt }: Variable): boolean =>
+    declaredAt[0] === decision[0] &&
+    names.includes(name.split(".")[0] ?? "") &&
+    name.split(".").every((part) => words.has(part));
+  const changes = await changesOf(runs, failing, moment, (state) => state.fields().filter(isRead));
   const earlier = changes.filter(({ event, timeUs }) => timeUs < moment.timeUs || event < moment.event);
   // A collection grows all the time, so the change that emptied or replaced it says more.
   const last = earlier.findLast(({ isAddition, isInitial }) => !isAddition && !isInitial) ?? earlier.at(-1);
-  if (last === undefined) return [];
+  if (last === undefined || last.value === undefined) return [];
   const { name, value, stack, isInitial, isAddition: _, ...when } = last;
   const isLatest = last === earlier.findLast((each) => each.name === name);
   const lines = failing.code.linesOf(stack).slice(0, 1);

@@ -60,12 +60,37 @@ export class NodeState {
     );
     return [...this.declared, ...fields].filter(({ get }) => !this.instances.has(get() as object));
   }
+
+  /**
+   * The variables, with each plain object replaced by its properties, which have names such as `state.term`.
+   */
+  fields(): Variable[] {
+    return this.variables().flatMap((variable) => fieldsOf(variable));
+  }
+}
+
+const FIELD_DEPTH_MAX = 3;
+
+function fieldsOf(variable: Variable, depth = 1): Variable[] {
+  const value = variable.get();
+  if (!isRecord(value) || depth === FIELD_DEPTH_MAX) return [variable];
+  return Array.from(entriesOf(value) ?? [], ([key]) => String(key)).flatMap((key) =>
+    fieldsOf(
+      {
+        name: `${variable.name}.${key}`,
+        declaredAt: variable.declaredAt,
+        get: () => value[key],
+        set: (part) => void Reflect.set(value, key, part),
+      },
+      depth + 1,
+    ),
+  );
 }
 
 const fieldNames = (value: object): string[] =>
   Object.keys(value).filter((name) => Object.getOwnPropertyDescriptor(value, name)?.get === undefined);
 
-export const isRecord = (value: unknown): value is Fields =>
+const isRecord = (value: unknown): value is Fields =>
   typeof value === "object" &&
   value !== null &&
   [Object.prototype, null].includes(Object.getPrototypeOf(value));

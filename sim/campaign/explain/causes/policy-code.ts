@@ -65,15 +65,20 @@ export class PolicyCode {
     return (telling.length > 0 ? telling : distinct).map((place) => noteAt(this.source, place));
   }
 
-  /** The node's variables that a decision's condition reads, itself or in the functions that it calls. */
-  variablesReadBy([file, condition]: Decision): string[] {
+  /** The names in a decision's condition, and in the functions that it calls. */
+  namesReadBy([file, condition]: Decision): Set<string> {
     const { outline, probes } = this.code.files[file] ?? {};
     const names = new Set(namesIn(outline?.conditions[condition]?.text ?? ""));
     for (let depth = 0; depth < CALL_DEPTH; depth++) {
       const called = probes?.functionNames.filter(([name]) => names.has(name)) ?? [];
       for (const name of called.flatMap(([, inside]) => inside)) names.add(name);
     }
-    return [...names].filter((name) => this.variables.has(`${file} ${name}`));
+    return names;
+  }
+
+  /** Those of the names that are variables of the node. */
+  variablesReadBy(decision: Decision): string[] {
+    return [...this.namesReadBy(decision)].filter((name) => this.variables.has(`${decision[0]} ${name}`));
   }
 
   /** Whether a decision is in a function that the condition of another decision calls. */

@@ -7,44 +7,25 @@ import { noteAt } from "../step-source.ts";
 import type { RestartFact } from "./fact.ts";
 import type { FailingRun } from "./failing-run.ts";
 import { changesOf, shownValue } from "./last-change.ts";
-import { asData, entriesOf, isRecord, type NodeState, somePart, type Variable } from "./node-state.ts";
+import { asData, entriesOf, type NodeState, type Variable } from "./node-state.ts";
 import type { Moment } from "./node-watch.ts";
 import type { Intervention, ProbedRuns } from "./probed-runs.ts";
 import type { Retries } from "./reference-runs.ts";
 import { RepairCheck } from "./repair-check.ts";
 
-const DEPTH_MAX = 3;
 const FIELDS_MAX = 40;
 const VARIATIONS_MIN = 2;
 
-/** A variable, or a property of an object in it. Its name is a path such as `state.votedFor`. */
-function fieldsOf(variable: Variable, depth = 1): Variable[] {
-  const value = variable.get();
-  if (!isRecord(value) || depth === DEPTH_MAX) return [variable];
-  const inner = Array.from(entriesOf(value) ?? [], ([key]) => String(key)).flatMap((key) =>
-    fieldsOf(
-      {
-        name: `${variable.name}.${key}`,
-        declaredAt: variable.declaredAt,
-        get: () => value[key],
-        set: (part) => void Reflect.set(value, key, part),
-      },
-      depth + 1,
-    ),
-  );
-  return [...inner, variable];
-}
-
-const allFields = (state: NodeState): Variable[] => state.variables().flatMap((each) => fieldsOf(each));
 const fieldNamed = (state: NodeState, name: string, at: SourcePlace): Variable | undefined =>
-  allFields(state).find((each) => each.name === name && each.declaredAt.join() === at.join());
+  state.fields().find((each) => each.name === name && each.declaredAt.join() === at.join());
 
-/** Timers and callbacks belong to the incarnation that made them. */
-const isData = (value: unknown): boolean =>
-  !somePart(
-    value,
-    (part) =>
-      typeof part === "function" || (typeof part === "object" && part !== null && entriesOf(part) === null),
+/**
+ * Only numbers, names and flags are restored, alone or in a collection. Restoring data or a node's whole role
+ * avoids most failures, and says nothing about their cause.
+ */
+const isPlain = (value: unknown): boolean =>
+  Array.from(entriesOf(value) ?? [[null, value]]).every(
+    ([, part]) => part === null || !/^(?:object|function)$/.test(typeof part),
   );
 
 function restore({ get, set }: Variable, old: unknown): void {
@@ -53,7 +34,6 @@ function restore({ get, set }: Variable, old: unknown): void {
   else if (Array.isArray(present) && Array.isArray(old)) present.splice(0, Infinity, ...old);
   else if (present instanceof Map && old instanceof Map) old.forEach((part, key) => present.set(key, part));
   else if (present instanceof Set && old instanceof Set) old.forEach((part) => present.add(part));
-  else if (isRecord(present) && isRecord(old)) Object.assign(present, old);
 }
 
 interface ChangedField extends Pick<Variable, "name" | "declaredAt"> {
@@ -69,9 +49,9 @@ async function changedFields(runs: ProbedRuns, { plan, failedAtUs }: FailingRun)
     listener: {
       handled(state, watch) {
         if (!watch.isStarting || state.previous === undefined || watch.timeUs > failedAtUs) return;
-        for (const { name, declaredAt, get } of allFields(state.previous)) {
+        for (const { name, declaredAt, get } of state.previous.fields()) {
           const present = fieldNamed(state, name, declaredAt);
-          if (present === undefined || !isData(get())) continue;
+          if (present === undefined || !isPlain(get())) continue;
           const [before, after] = [asData(get()), asData(present.get())];
           if (JSON.stringify(before) !== JSON.stringify(after))
             changed.set(`${name} ${declaredAt.join()}`, {
@@ -95,7 +75,7 @@ function restoring({ name, declaredAt }: ChangedField): Intervention {
       handled(state, watch) {
         if (!watch.isStarting || state.previous === undefined) return;
         const [old, present] = [state.previous, state].map((each) => fieldNamed(each, name, declaredAt));
-        if (old !== undefined && present !== undefined && isData(old.get())) restore(present, old.get());
+        if (old !== undefined && present !== undefined && isPlain(old.get())) restore(present, old.get());
       },
     },
   };

@@ -82,7 +82,9 @@ export async function valueFacts(runs: ProbedRuns, failing: FailingRun): Promise
   const mayHaveIgnored = write.value !== null && !history.hasEverHeld(read.machine);
   const ignored = mayHaveIgnored ? await ignoredValueFacts(runs, failing, write.value, read) : [];
   if (ignored.length > 0) return ignored;
-  return [...(isEarly ? facts : []), ...history.staleRead(read), ...(await gateFacts(runs, failing, read))];
+  // A policy may acknowledge early by design, so the read is examined too.
+  const early = isEarly ? [...facts, ...(await gateFacts(runs, failing, write))] : [];
+  return [...early, ...history.staleRead(read), ...(await gateFacts(runs, failing, read))];
 }
 
 /**

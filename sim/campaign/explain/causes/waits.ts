@@ -1,10 +1,14 @@
 /** For a stall, finds where the retries of an operation end, and where the background work does. */
 import type { Operation } from "../../../engine/contract/history.ts";
 import type { Decision, HandlerRun, SourcePlace } from "../../../engine/contract/source-trace.ts";
-import { decisionText, handlerOf, placeOfDecision } from "../../../engine/instrument/source-lookup.ts";
+import {
+  decisionText,
+  functionOf,
+  handlerOf,
+  placeOfDecision,
+} from "../../../engine/instrument/source-lookup.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { valueAt } from "../../../engine/plan/load/load-issues.ts";
-import { causeChain } from "../../../engine/trace/causality.ts";
 import { noteAt } from "../step-source.ts";
 import { causedByCall, stalledOperation } from "../stalled-operation.ts";
 import type { Fact, WaitFact } from "./fact.ts";
@@ -14,25 +18,28 @@ import type { ProbedRuns } from "./probed-runs.ts";
 
 /** Work counts as repeated if it ran this often while the operation waited. */
 const REPEATS_MIN = 3;
+const KINDS_MAX = 2;
 
 export async function waitFacts(runs: ProbedRuns, failing: FailingRun): Promise<Fact[]> {
   const stalled = stalledOperation(failing.violation);
   if (stalled === undefined) return [];
   const stall = new Stall(failing, stalled);
-  const own = stall.endOfOperation();
-  if (own === undefined) return [];
-  // An operation whose messages arrive shows by itself how far the protocol gets.
-  const other = stall.messageOf(own.firstEvent) === undefined ? stall.endOfBackgroundWork() : undefined;
+  const ends = stall.endsOfOperation();
   const facts: Fact[] = [];
-  for (const handler of [own, other].filter((each) => each !== undefined)) {
+  for (const handler of ends) {
     const { place, decision } = stall.lastPointOf(handler);
-    if (place === undefined) continue;
-    facts.push(stall.factOf(handler, place, decision, handler === own));
-    if (decision === undefined || handler !== own) continue;
+    const fact = place && stall.factOf(handler, place, decision, true);
+    // A line that the retries do not reach is not where the operation waits.
+    if (fact === undefined || fact.count < REPEATS_MIN) continue;
+    facts.push(fact);
+    if (decision === undefined || handler !== ends.at(-1)) continue;
     const inner = handler.decisions.findLast((each) => failing.code.isCalledBy(each, decision));
     facts.push(...(await lastChangeFact(runs, failing, inner ?? decision, momentOf(handler))));
   }
-  return facts;
+  const background = ends.length > 0 ? stall.endOfBackgroundWork() : undefined;
+  const { place, decision } = background === undefined ? {} : stall.lastPointOf(background);
+  const other = background && place && stall.factOf(background, place, decision, false);
+  return other !== undefined && other.count >= REPEATS_MIN ? [...facts, other] : facts;
 }
 
 class Stall {
@@ -49,16 +56,22 @@ class Stall {
     );
   }
 
-  /** Of the handler runs that the call led to and that led to nothing, the one that got furthest. */
-  endOfOperation(): HandlerRun | undefined {
+  /**
+   * The handler runs in which the operation got furthest: one for each of the last two kinds of messages with
+   * its key, or else the call. Messages without the key belong to background work that the call only started.
+   */
+  endsOfOperation(): HandlerRun[] {
     const { events, source } = this.failing;
-    const handlers = new Set(
+    const [call, ...later] = new Set(
       causedByCall(events, this.operation).flatMap((index) => handlerOf(source, index) ?? []),
     );
-    const ends = [...handlers].filter((handler) => this.isDeadEnd(handler));
-    const hopCount = ({ firstEvent }: HandlerRun): number =>
-      new Set(causeChain(events, firstEvent).map((each) => this.messageOf(each.index))).size;
-    return ends.sort((a, b) => hopCount(b) - hopCount(a) || b.lines.length - a.lines.length)[0];
+    const received = later.filter(
+      (each) => this.messageOf(each.firstEvent) !== undefined && this.hasKey(each),
+    );
+    const busiest = [...groupBy(received, ({ firstEvent }) => this.messageOf(firstEvent)).values()].flatMap(
+      (all) => all.sort((a, b) => b.lines.length - a.lines.length).slice(0, 1),
+    );
+    return busiest.length > 0 || call === undefined ? busiest.slice(-KINDS_MAX) : [call];
   }
 
   /**
@@ -67,7 +80,7 @@ class Stall {
    */
   endOfBackgroundWork(): HandlerRun | undefined {
     const received = this.during.filter(
-      (each) => each.eventCount > 0 && this.messageOf(each.firstEvent) !== undefined,
+      (each) => each.eventCount > 0 && this.messageOf(each.firstEvent) !== undefined && !this.hasKey(each),
     );
     const [rarest] = [...groupBy(received, ({ firstEvent }) => this.messageOf(firstEvent))]
       .filter(([, all]) => all.length >= REPEATS_MIN && all.every((each) => this.isDeadEnd(each)))
@@ -88,12 +101,23 @@ class Stall {
       place !== undefined && !code.isInDispatcher(place);
     const last = decisions.findLast((each) => isOwn(placeOfDecision(source, each))) ?? decisions.at(-1);
     const decidedAt = last && placeOfDecision(source, last);
-    const isCallOfDecision =
-      last !== undefined &&
-      last === decisions.at(-1) &&
-      decisions.some((each) => code.isCalledBy(each, last));
+    const lastTelling = lines.findLast((each) => code.isTelling(each));
+    const orderOf = (each: SourcePlace | undefined): number =>
+      lines.findIndex((line) => line.join() === each?.join());
+    // The lines of a function that a condition calls come after the condition's own line.
+    const lastName = (lastLine && functionOf(source, lastLine)?.[2]) ?? "";
+    const isInCall = decisions.some(
+      (each) =>
+        (code.namesReadBy(each).has(lastName) && !code.isInDispatcher(lastLine ?? [0, 0])) ||
+        (last !== undefined && code.isCalledBy(each, last)),
+    );
+    const endsWithDecision = isInCall || orderOf(decidedAt) >= orderOf(lastTelling);
     const place =
-      [isCallOfDecision ? decidedAt : lastLine, decidedAt, ...lines.toReversed()].find(isOwn) ?? decidedAt;
+      [
+        isInCall ? decidedAt : lastLine,
+        endsWithDecision ? decidedAt : lastTelling,
+        ...lines.toReversed(),
+      ].find(isOwn) ?? decidedAt;
     return { place, decision: place?.join() === decidedAt?.join() ? last : undefined };
   }
 
@@ -121,7 +145,11 @@ class Stall {
     return !own.some(({ kind }) => kind === "net.send" || kind === "disk.append" || kind === "client.return");
   }
 
-  messageOf(event: number): string | undefined {
+  private hasKey({ firstEvent }: HandlerRun): boolean {
+    return valueAt(this.failing.events[firstEvent]?.data, ["message", "key"]) === this.operation.key;
+  }
+
+  private messageOf(event: number): string | undefined {
     const { kind, data } = this.failing.events[event] ?? {};
     const name = valueAt(data, ["message", "kind"]) ?? valueAt(data, ["message", "type"]);
     return kind === "net.deliver" && typeof name === "string" ? name : undefined;

@@ -130,10 +130,9 @@ function confirmedText({ independentCount }: Confirmation): string {
 }
 
 function waitText({ machine, isOfOperation, count: times, message, condition, lines }: WaitFact): string {
-  const input = message === undefined ? "" : ` with the message "${message}"`;
   const subject = isOfOperation
-    ? `The stalled operation gets no further than ${stackText(lines)}, on ${machine}${input}`
-    : `Meanwhile, ${machine} gets no further than ${stackText(lines)}${input}`;
+    ? `${machine} handles the stalled operation${message === undefined ? "" : `'s message "${message}"`} up to ${stackText(lines)}`
+    : `Meanwhile, the message "${message}" leads to nothing on ${machine}, after ${stackText(lines)}`;
   return `${subject}${condition === undefined ? "" : `: ${condition}`}. That line ran ${counted(times, "time")} during the wait.`;
 }
 
