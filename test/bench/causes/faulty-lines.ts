@@ -2,40 +2,31 @@
  * Measures whether `explain` leads to the faulty line of a killed mutant. CONTRIBUTING.md describes the
  * method.
  *
- *     npm run bench -- causes mutants [--sample 40] [--skip 24] [--folder FOLDER]
+ *     npm run bench -- causes mutants [--sample 40] [--skip 0] [--folder FOLDER]
  */
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { cacheSystem } from "../../../sim/cache/cache.ts";
 import type { FailureExplanation } from "../../../sim/campaign/explain/explain.ts";
 import type { SourceNote } from "../../../sim/campaign/explain/step-source.ts";
-import { fittedStory } from "../../../sim/campaign/report/run/explain-report.ts";
-import { SCREEN } from "../../../sim/campaign/report/text/screen.ts";
-import { createStyle } from "../../../sim/campaign/report/text/style.ts";
-import { describerOf } from "../../../sim/campaign/report/run/explanation.ts";
 import { functionsOf } from "../../../sim/engine/instrument/functions.ts";
 import { functionAt } from "../../../sim/engine/instrument/source-lookup.ts";
 import { parseSource } from "../../../sim/engine/instrument/source-tree.ts";
-import { memoized, sumOf } from "../../../sim/engine/kernel/collections.ts";
+import { countEach, memoized } from "../../../sim/engine/kernel/collections.ts";
 import { COMMAND } from "../against.ts";
 import { type KilledMutant, killedMutants } from "./killed-mutants.ts";
 
-const PROTOCOLS = ["curp", "lease", "raft", "vr"];
+const PROTOCOLS = ["curp", "isr", "lease", "raft", "vr"];
 /** These limits keep the benchmark short. They count runs, so a busy computer gives the same figures. */
 const SHRINK = "shrink plan.json --candidates 100 --out shrunk.json";
 const EXPLAIN = "explain shrunk.json --runs 3 --json";
 
-const MEASURES = {
-  steps: "ran in a step on the first screen",
-  named: "is named there as a step's line",
-  full: "ran in a step of --full",
-  suspects: "is among the three suspects",
-  lastSteps: "is among the lines of the last three steps",
+const RESULTS = {
+  faulty: "name the faulty function, among at most three",
+  innocent: "name only other functions",
+  nothing: "name no function",
 };
-
-type Score = Record<keyof typeof MEASURES, boolean> & { readonly functionCount: number };
 
 function cacheSim(words: string, cwd: string): string | null {
   const options = { cwd, encoding: "utf8", maxBuffer: 2 ** 30 } as const;
@@ -54,30 +45,15 @@ function explained({ folder, plan }: KilledMutant): FailureExplanation | null {
   return JSON.parse(json) as FailureExplanation | null;
 }
 
-export function scoreOf(mutant: KilledMutant, explanation: FailureExplanation): Score {
+function resultOf(mutant: KilledMutant, explanation: FailureExplanation | null): keyof typeof RESULTS {
   const functions = new Map<string, ReturnType<typeof functionsOf>>();
   function functionOf({ file, line }: Pick<SourceNote, "file" | "line">): string {
     const path = resolve(mutant.folder, file);
     const all = memoized(functions, path, () => functionsOf(parseSource(path, readFileSync(path, "utf8"))!));
     return `${path} ${functionAt(all, line)?.join()}`;
   }
-  const page = { style: createStyle(false), width: SCREEN.width, isBrief: true };
-  const { steps, decisive } = fittedStory(explanation, describerOf(cacheSystem), page);
-  const all = steps.map(({ step }) => step);
-  const shown = decisive.flatMap(
-    ({ event, timeUs }) => all.find((step) => step.event === event && step.timeUs === timeUs)?.source ?? [],
-  );
-  const faulty = functionOf(mutant);
-  const ran = new Set(shown.flatMap((source) => source.functions).map(functionOf));
-  const named = [...new Set(shown.toReversed().map(functionOf))];
-  return {
-    steps: ran.has(faulty),
-    named: named.includes(faulty),
-    full: all.some(({ source }) => source?.functions.map(functionOf).includes(faulty)),
-    suspects: (explanation.suspects ?? []).map(functionOf).includes(faulty),
-    lastSteps: named.slice(0, 3).includes(faulty),
-    functionCount: ran.size,
-  };
+  const named = (explanation?.suspects ?? []).map(functionOf);
+  return named.includes(functionOf(mutant)) ? "faulty" : named.length > 0 ? "innocent" : "nothing";
 }
 
 export async function faultyLineFigures(print: (line?: string) => void, args: string[]): Promise<void> {
@@ -85,7 +61,7 @@ export async function faultyLineFigures(print: (line?: string) => void, args: st
     args,
     options: {
       sample: { type: "string", default: "40" },
-      skip: { type: "string", default: "24" },
+      skip: { type: "string", default: "0" },
       folder: { type: "string", default: "reports/causes/mutants" },
     },
   });
@@ -98,21 +74,14 @@ export async function faultyLineFigures(print: (line?: string) => void, args: st
       `--sample and --skip need multiples of ${PROTOCOLS.length}, the number of protocols`,
     );
   mkdirSync(values.folder, { recursive: true });
-  const measures = Object.keys(MEASURES) as (keyof typeof MEASURES)[];
-  const scores: Score[] = [];
-  let total = 0;
+  const results: string[] = [];
   for (const protocol of PROTOCOLS)
     for (const mutant of (await killedMutants(protocol, skip + sample, resolve(values.folder))).slice(skip)) {
-      const explanation = explained(mutant);
-      const score = explanation && scoreOf(mutant, explanation);
-      const hits = score === null ? "NOT EXPLAINED" : measures.filter((name) => score[name]).join(" ");
-      print(`  ${`${protocol}: ${mutant.id}`.padEnd(36)}${mutant.failure.padEnd(24)}${hits}`);
-      total++;
-      if (score !== null) scores.push(score);
+      results.push(resultOf(mutant, explained(mutant)));
+      print(`  ${`${protocol}: ${mutant.id}`.padEnd(36)}${mutant.failure.padEnd(24)}${results.at(-1)}`);
     }
-  print(`Of ${total} killed mutants, the function with the faulty line`);
-  for (const name of measures)
-    print(`  ${String(scores.filter((score) => score[name]).length).padStart(3)}  ${MEASURES[name]}`);
-  const mean = sumOf(scores, ({ functionCount }) => functionCount) / scores.length;
-  print(`On average, ${mean.toFixed(0)} functions ran in the steps on the first screen.`);
+  print(`Of the explanations of ${results.length} killed mutants,`);
+  const counts = countEach(results);
+  for (const [result, text] of Object.entries(RESULTS))
+    print(`  ${String(counts.get(result) ?? 0).padStart(3)}  ${text}`);
 }

@@ -1,3 +1,4 @@
+import { compileFunction } from "node:vm";
 import { expect, test } from "vitest";
 import { asData, NodeState, noteInstance } from "../../../sim/campaign/explain/causes/node-state.ts";
 import { isSyncedBetween } from "../../../sim/campaign/explain/causes/synced-writes.ts";
@@ -44,8 +45,7 @@ function runWith(
     },
     ...changes(instrumented),
   };
-  // oxlint-disable-next-line no-implied-eval
-  const node = new Function("$recording", `${instrumented.code}\nreturn create();`)(recording);
+  const node = compileFunction(`${instrumented.code}\nreturn create();`, ["$recording"])(recording);
   for (const entry of [2, 2, 1]) node.add(entry);
   return { state, node };
 }
