@@ -41,13 +41,16 @@ test("only allowlisted files in sim/services import node:path directly", () => {
       file.endsWith(".ts") &&
       // These run only on Linux.
       !/^backends\/installed\/|^databases\/\w+\/installed\.ts$/.test(file) &&
+      // The commands of the plug-in handle the paths of the user's computer, like those of sim/cli.
+      !file.startsWith("plugin/") &&
       readFileSync(join(root, file), "utf8").includes('from "node:path"'),
   );
   expect(direct.toSorted()).toEqual([
     // It runs on a simulated machine.
     "backends/s3/s3rver.ts",
     "nodejs/built-ins.ts",
-    // They call a library and a compiler.
+    // They call git, a library and a compiler.
+    "nodejs/files/git-ignore.ts",
     "nodejs/program/resolve/tsconfig.ts",
     "nodejs/sqlite/build-vfs.ts",
     // They run in the user's real processes, or share a folder with those.
