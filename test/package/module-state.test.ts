@@ -41,6 +41,7 @@ const KNOWN: Readonly<Record<string, string>> = {
   "sim/cache/adapter/message-names.ts utf8": "a text decoder that never streams, so it keeps nothing",
   "src/storage/wal/file-system.ts PENDING_WRITES":
     "only calls on real files enter it, and a run has a simulated computer",
+  "src/base/state.ts setBackTotalsMs": "weak, and by the state of one node",
   "src/storage/wal/reserved-space.ts filler": "constant bytes, computed on first use",
   "sim/engine/kernel/quiescence.ts hasTicked": "at worst, the next run waits for one more tick",
   "sim/engine/run/script/random-state.ts firstRuns": "weak, and only for a warning",

@@ -88,7 +88,7 @@ test.each([
   ["compare-and-set-always-wins", crowded],
 ])("the counterexample of %s renders as HTML", async (name, edit) => {
   const replayed = await replayOf(cacheNamed(name), edit);
-  const { operations, summary } = defined(replayed.outcome.violations[0]);
+  const { operations } = defined(replayed.outcome.violations[0]);
   expect(operations.map(({ f }) => f)).toContain("compareAndSet");
   const page = htmlPage(replayed, {
     command: "replay",
@@ -98,5 +98,5 @@ test.each([
   expect(page).toMatch(/^<!doctype html>/);
   const packed = defined(/id="payload"[^>]*>([^<]*)/.exec(page)?.[1]);
   const payload: unknown = JSON.parse(gunzipSync(Buffer.from(packed, "base64")).toString());
-  expect(payload).toHaveProperty("violations.0.summary", summary);
+  expect(payload).toHaveProperty("violations.0.summary", expect.stringMatching(/^The compareAndSet .*"k1"/));
 });

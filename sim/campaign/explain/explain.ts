@@ -161,7 +161,6 @@ export async function explain(
   const limitMs = limitMsAfter(performance.now() - startedMs);
   const { plan, outcome, kind, violation, fingerprint, events, taken } = traced;
   const causesMsMax = timeMsMax * CAUSES_SHARE - (performance.now() - startedMs);
-  options.onProgress?.(0);
   const inCode: CodeFindings =
     code && traced.system.host === undefined
       ? await examineCode(traced, given, code, registry, causesMsMax)

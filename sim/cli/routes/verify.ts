@@ -48,7 +48,7 @@ EXIT CODES
   flags: {
     save,
     force: toggle("Overwrite an existing regression"),
-    runs: withDefault("40", parsed(parseRuns, "N", "Variations of a plan, and seeds of its scenario")),
+    runs: withDefault("40", parsed(parseRuns, "N", "Variations and seeds to try")),
     scenario: text("FILE", "The only scenario to search, or none"),
     timeBudget: withDefault("10m", parsed(parseTimeBudget, "TIME", "Time limit for each finding")),
     reports: withDefault("reports", text("DIR", "Reports folder of cache-sim run")),

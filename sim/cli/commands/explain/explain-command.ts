@@ -62,10 +62,12 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
     why = steps.kind === undefined ? reasonOf(registry, plan, false)(steps.violation) : null;
     const lines = renderSteps(printed, why, describe, page, reporter);
     printedCount = lines.length;
+    work.clear();
     printLines(stdout, lines);
   }
   const defaultBudgetMs = BUDGET_MS[system.host === undefined ? "usual" : "programs"];
   const work = beginProgress(context, "at once");
+  work.show("explaining: running the plan, and experiments with its code");
   let explanation: FailureExplanation | null;
   try {
     explanation = await explainWatched(
