@@ -80,7 +80,7 @@ export async function runFaults(
     print(
       ...verdict,
       "To try more seeds:",
-      `  npm run faults -- --seconds 300 --seed ${nextSeed}${change.commit === null ? "" : ` --since ${change.commit.slice(0, 9)}`}`,
+      `  npm run faults -- --seconds 300 --seed ${nextSeed}${change.commit === null ? "" : ` --since ${change.commit}`}`,
     );
     return 0;
   }

@@ -4,7 +4,7 @@ import { readFlags } from "../mutants/flags.ts";
 export const HELP = `npm run faults -- [FLAGS]
 
 Injects faults into the cache as it is in this checkout. It replays the regressions, and then searches the
-built-in policies with all monitors. Each run records which changed lines of src/ and packages/ it executed,
+built-in policies with all monitors. Each run records which changed lines of src/ it executed,
 and the scenarios and policies that execute them get most of the time.
 
 It shrinks and explains the first failure that a client can see, or else the first other one. That takes extra

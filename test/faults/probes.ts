@@ -1,5 +1,4 @@
 /** Adds probes to changed code, which record that a run has executed it and otherwise change nothing. */
-import { createLocator } from "../../sim/engine/files/syntax.ts";
 import { childrenOf, parseProgram, type SyntaxNode } from "../mutants/syntax-tree.ts";
 
 export interface Probe {
@@ -32,19 +31,17 @@ export function addProbes(
   lines: readonly number[],
   firstNumber: number,
 ): { readonly code: string; readonly probes: readonly Probe[] } {
-  const locate = createLocator(source);
-  const lineOf = (offset: number): number => locate(offset)[0];
+  const starts = [0, ...Array.from(source.matchAll(/\n/g), ({ index }) => index + 1)];
+  const lineOf = (offset: number): number => starts.findLastIndex((start) => start <= offset) + 1;
   const program = parseProgram(source, file);
   const sites = sitesIn(program, null);
-  const spans = (node: SyntaxNode, line: number): boolean =>
-    lineOf(node.start) <= line && line <= lineOf(node.end);
-  const texts = source.split("\n");
-  const codeLines = lines.filter((line) => !/^\s*(?:$|\/\/|\/?\*)/.test(texts[line - 1] ?? ""));
+  const spans = ({ start, end }: SyntaxNode, line: number): boolean =>
+    start < (starts[line] ?? Infinity) && (starts[line - 1] ?? Infinity) < end;
 
   const changed = new Set<Site>();
   const owners = new Set<SyntaxNode>();
-  for (const line of codeLines.length > 0 ? codeLines : lines) {
-    const starting = sites.filter(({ node }) => lineOf(node.start) === line);
+  for (const line of lines) {
+    const starting = sites.filter(({ node }) => spans(node, line) && lineOf(node.start) === line);
     // A line that starts no statement continues one, or else belongs to the head of a function.
     const around =
       sites.findLast(({ node }) => spans(node, line)) ?? sites.find(({ owner }) => spans(owner, line));

@@ -16,8 +16,9 @@ function someOf(names: readonly string[]): string {
 
 export function changeText({ commit, lines }: Change): string {
   if (commit === null) return "This is no git checkout, so the search favours no scenario.";
-  const since = `since ${commit.slice(0, 9)}`;
-  if (lines.size === 0) return `The cache has not changed ${since}, so the search favours no scenario.`;
+  const since = `since ${commit}`;
+  if (lines.size === 0)
+    return `The code in src/ has not changed ${since}, so the search favours no scenario.`;
   return visible(`Changed ${since}: ${someOf([...lines.keys()])}`);
 }
 
