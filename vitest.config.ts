@@ -143,7 +143,14 @@ export default defineConfig({
       longer("slow-integration", INTEGRATION),
       longer("full", `${ROOTS}/**/*.full.test.ts`),
       fromSources({ name: "full-patching", isolate: false, include: PATCHING, ...PATIENCE }),
-      ...FOLDERS.map((name) => fromBuild({ name, include: [`test/${name}/*.test.ts`], ...PATIENCE })),
+      ...FOLDERS.map((name) =>
+        fromBuild({
+          name,
+          runner: "test/support/replay-hints.ts",
+          include: [`test/${name}/*.test.ts`],
+          ...PATIENCE,
+        }),
+      ),
     ],
   },
 });

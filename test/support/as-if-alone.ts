@@ -3,14 +3,15 @@
  * registered secrets. A setup file could do this too, but Vitest would fetch and compile
  * it again for each test file.
  */
-import { chai, TestRunner } from "vitest";
+import { chai, type TestRunner } from "vitest";
 import { givenSecrets, knownSecrets } from "../../sim/engine/text/secrets.ts";
+import WithReplayHints from "./replay-hints.ts";
 
 // Chai wraps each assertion in a proxy to detect typos in chains such as `.to.be.true`, which no test uses.
 // Calling a misspelt Vitest matcher still throws without the proxy.
 chai.config.useProxy = false;
 
-export default class AsIfAlone extends TestRunner {
+export default class AsIfAlone extends WithReplayHints {
   override importFile(...[path, source]: Parameters<TestRunner["importFile"]>): unknown {
     givenSecrets.forgetAll();
     knownSecrets.forgetAll();

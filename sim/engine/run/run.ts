@@ -1,4 +1,5 @@
 /** One run of a plan: build the world, drive it, check the history. */
+import { channel } from "node:diagnostics_channel";
 import type { RunRecord, Violation } from "../contract/invariant.ts";
 import type { Plan } from "../contract/plan.ts";
 import { withSharedViews } from "../contract/shared-views.ts";
@@ -18,6 +19,15 @@ import { buildSimulation, type Simulation } from "./simulation.ts";
 import { takeTurn } from "./turn.ts";
 import { listenToUserCode, unreportedAssertions } from "./assertions/user-code.ts";
 
+/** What the channel `cache-sim:run-ended` receives. A failed test of this project names its runs by it. */
+export interface EndedRunMessage {
+  readonly plan: Plan;
+  readonly outcome?: Outcome | undefined;
+  readonly error?: unknown;
+}
+
+const endedRuns = channel("cache-sim:run-ended");
+
 /**
  * Runs a plan. The outcome is a pure function of the plan and of the system's code. Only one run at a time is
  * active in a thread.
@@ -32,7 +42,7 @@ export async function run(given: Plan, options: RunOptions, driver?: RunDriver):
   const { plan = given, system = options.system } = (await options.system.fitPlan?.(given, options)) ?? {};
   const fitted = { ...options, system };
 
-  return inIsolation(plan, system, async () => {
+  const running = inIsolation(plan, system, async () => {
     const foreignDisks = await makeForeignDisks(plan, fitted);
     const simulation = buildSimulation(plan, fitted);
     for (const { machine, resizes, image } of foreignDisks)
@@ -46,6 +56,12 @@ export async function run(given: Plan, options: RunOptions, driver?: RunDriver):
       simulation.host?.close?.();
     }
   });
+  if (endedRuns.hasSubscribers)
+    running.then(
+      (outcome) => endedRuns.publish({ plan, outcome } satisfies EndedRunMessage),
+      (error: unknown) => endedRuns.publish({ plan, error } satisfies EndedRunMessage),
+    );
+  return running;
 }
 
 /**
