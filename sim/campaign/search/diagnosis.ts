@@ -1,5 +1,5 @@
 /**
- * The diagnosis that `run` adds to a finding in services after the search. It depends on the time available,
+ * The diagnosis that `run` adds to a finding after the search. It depends on the time available,
  * so it is stored separately from the deterministic rows.
  */
 import { z } from "zod";
@@ -16,6 +16,10 @@ export const findingStorySchema = z.strictObject({
   code: codeSchema.optional(),
   rule: z.string().optional().describe("The detection rule that the trial violates."),
   steps: z.array(z.string()).describe("The calls, faults and output that show the bug, one line each."),
+  isDiagram: z
+    .literal(true)
+    .optional()
+    .describe("Set if `steps` are the lines of a sequence diagram, in which a step may take several."),
   explanation: z.string().nullable().describe("Why it happens, if that is known."),
   isCertain: z.boolean().describe("False if the explanation and the line are a guess from the calls."),
   kind: z

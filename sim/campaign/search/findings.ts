@@ -44,7 +44,7 @@ export interface Finding extends Omit<CampaignRow, "replication" | "tally" | "is
   /** A one-sentence description of the problem. */
   readonly summary: string;
   readonly violation: Violation | null;
-  /** For services: the explanation and source line, if this finding is the example for its cause. */
+  /** The explanation and source line, if this finding is the example for its cause. */
   readonly diagnosis?: Diagnosis;
   /**
    * The path of the finding's saved plan, if its seed cannot replay it. That is so after a

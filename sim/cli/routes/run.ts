@@ -100,6 +100,8 @@ TIME BUDGET
   reuses the finished steps.
 
   --shrink and --shrink-budget take extra time, and --html up to a tenth more.
+  With --shrink and --output, the report also explains the first three
+  failures, which takes up to 15 s each.
 
 SEVERAL MACHINES
   --shard 3/8     the third of eight parts of the seeds; merge joins the reports

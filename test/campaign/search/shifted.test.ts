@@ -4,7 +4,7 @@ import { type AmountTally, mergeAmounts, typicalAmount } from "../../../sim/camp
 import type { CampaignDocument } from "../../../sim/campaign/search/document/document.ts";
 import { shiftsIn } from "../../../sim/campaign/search/document/shifted.ts";
 import { barOf } from "../../../sim/campaign/search/histogram.ts";
-import { renderComparison } from "../../../sim/campaign/report/campaign/comparison.ts";
+import { comparisonSection } from "../../../sim/campaign/report/campaign/comparison.ts";
 import { plainStyle } from "../../../sim/campaign/report/text/style.ts";
 
 const NAME = "message/store";
@@ -85,7 +85,7 @@ test("the baseline comparison lists the clearest cost changes of each policy", (
     ...Array.from({ length: 9 }, () => ({ ...shift, name: NAME, before: 0.25, now: 3 })),
   ];
   const comparison = { news: [], known: [], vanished: [], dropped: [], silenced: [], shifts };
-  const lines = renderComparison(comparison, { style: plainStyle, width: 120 });
+  const lines = comparisonSection(comparison, { style: plainStyle, width: 120 }).items.flat();
   expect(lines.slice(0, 4)).toEqual([
     "",
     "Changed costs and counts per run:",

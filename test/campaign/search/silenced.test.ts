@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { CampaignDocument } from "../../../sim/campaign/search/document/document.ts";
 import { silencedIn } from "../../../sim/campaign/search/document/silenced.ts";
-import { renderComparison } from "../../../sim/campaign/report/campaign/comparison.ts";
+import { comparisonSection } from "../../../sim/campaign/report/campaign/comparison.ts";
 import { plainStyle } from "../../../sim/campaign/report/text/style.ts";
 
 type Features = readonly (readonly [feature: string, runs: number])[];
@@ -41,7 +41,7 @@ test("no lost coverage is reported for faults, or for scenarios and policies tha
 test("the baseline comparison lists a feature that no longer occurs as lost coverage", () => {
   const silenced = silencedIn(report({ calm: [] }), report({ calm: [["message/fetch", 90]] }));
   const comparison = { news: [], known: [], vanished: [], dropped: [], silenced, shifts: [] };
-  expect(renderComparison(comparison, { style: plainStyle, width: 120 })).toEqual([
+  expect(comparisonSection(comparison, { style: plainStyle, width: 120 }).items.flat()).toEqual([
     "",
     "Lost coverage:",
     "  abd: message fetch (90 runs before)",

@@ -81,7 +81,8 @@ export function storyLines(
   size: FindingSize,
   printed: readonly string[] = [],
 ): string[] {
-  if (page.isBrief !== true)
+  // A diagram already fits on the screen.
+  if (page.isBrief !== true || story.isDiagram === true)
     return [
       ...indented(story.steps.map(visible), STEP_INDENT),
       ...causeWithNotes(story).flatMap((text) => paragraph(text, page)),

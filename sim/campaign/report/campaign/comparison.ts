@@ -4,6 +4,7 @@ import type { Shift } from "../../search/document/shifted.ts";
 import type { DroppedCheck } from "../../search/document/dropped-checks.ts";
 import type { FindingGroup } from "../../search/finding-groups.ts";
 import type { Page } from "../text/page.ts";
+import { type Section, section } from "../text/screen.ts";
 import type { Style } from "../text/style.ts";
 import { count, counted } from "../text/units.ts";
 import { subjectName } from "../../../engine/contract/subject.ts";
@@ -14,36 +15,40 @@ import { groupComparisons, groupTitle } from "./group-text.ts";
 const BROAD_BASELINE =
   "The baseline identifies findings by route, so it also hides new bugs on those routes. To narrow it to their causes, write it again with --output json=FILE.";
 
-/** Renders the comparison with the baseline report. Returns no lines if there is no baseline. */
-export function renderComparison(comparison: BaselineComparison, page: Page): string[] {
+/**
+ * Renders the comparison with the baseline report, which is empty if there is none. The new problems decide
+ * the verdict, so they are never cut, each with the first of its reasons. The rest is cut between sentences.
+ */
+export function comparisonSection(comparison: BaselineComparison, page: Page): Section {
   const { style } = page;
   const { news, known, vanished } = groupCompared(comparison);
-  const listed = (groups: readonly FindingGroup[], state: string, set: Style["good"]): string[] => {
-    const title = set(`${counted(groups.length, "problem")} ${state}:`);
-    return groups.length === 0
-      ? []
-      : [
-          "",
-          title,
-          ...groups.flatMap((group) => [
-            INDENT + visible(groupTitle(group)),
-            ...groupComparisons(group).flatMap((note) => indented(paragraph(note, innerPage(page)), INDENT)),
-          ]),
-        ];
-  };
+  const titled = (title: string, items: readonly string[][]): string[][] =>
+    items.map((lines, at) => (at === 0 ? ["", title, ...lines] : lines));
+  const listed = (groups: readonly FindingGroup[], state: string, set: Style["good"]): string[][] =>
+    titled(
+      set(`${counted(groups.length, "problem")} ${state}:`),
+      groups.map((group) => [
+        INDENT + visible(groupTitle(group)),
+        ...groupComparisons(group)
+          .slice(0, page.isBrief === true ? 1 : Infinity)
+          .flatMap((note) => indented(paragraph(note, innerPage(page)), INDENT)),
+      ]),
+    );
   const state = comparison.decidingBudgetMs === undefined ? "new or worse since the baseline" : "undecided";
-  return [
-    ...listed(comparison.isCompared === true ? news : [], state, style.bad),
+  const others = [
     ...listed(known, "of the baseline, still there", style.notable),
-    ...(comparison.isKnownByRoute === true ? paragraph(BROAD_BASELINE, page) : []),
+    ...(comparison.isKnownByRoute === true ? [paragraph(BROAD_BASELINE, page)] : []),
     ...listed(vanished, "of the baseline, gone", style.good),
-    ...testNote(comparison).flatMap((note) => ["", ...paragraph(note, page)]),
-    ...changeSections(comparison).flatMap(({ title, items }) => [
-      "",
-      style.notable(`${title}:`),
-      ...items.flatMap((item) => paragraph(item, page)),
-    ]),
+    ...testNote(comparison).map((note) => ["", ...paragraph(note, page)]),
+    ...changeSections(comparison).flatMap(({ title, items }) =>
+      titled(
+        style.notable(`${title}:`),
+        items.map((item) => paragraph(item, page)),
+      ),
+    ),
   ];
+  const head = listed(comparison.isCompared === true ? news : [], state, style.bad).flat();
+  return section(head, others, 4, "notes on the comparison");
 }
 
 /** A footnote that names the statistical test, if any comparison shows a p-value. */

@@ -176,11 +176,15 @@ const summaryOf = (finding: Finding, { isBrief }: Page): string =>
  * Lists the failures that violate the same guarantee as this finding, but with a different kind of
  * counterexample. A user's new policy often has several bugs that violate the same guarantee.
  */
-function otherCounterexamples({ finding, findings }: FindingGroup): FindingGroup[] {
+export function otherCounterexamples({ finding, findings }: FindingGroup): FindingGroup[] {
   if (finding.kind !== "violation" || !isOfPolicyFile(finding)) return [];
   return groupFingerprints(findings.filter(({ name }) => name === finding.name))
     .filter((other) => !other.findings.includes(finding))
     .sort((a, b) => b.seedCount - a.seedCount);
+}
+
+export function otherCounterexampleText({ seedCount }: FindingGroup, summary: string): string {
+  return `Possibly another bug, in ${counted(seedCount, "seed")}: ${summary}`;
 }
 
 const COUNTEREXAMPLES_MAX = { brief: 3, full: 8 };
@@ -192,12 +196,9 @@ function otherCounterexampleLines(group: FindingGroup, replayCommand: ReplayComm
   return [
     ...others
       .slice(0, countMax)
-      .flatMap(({ finding, seedCount }) => [
-        ...paragraph(
-          `Possibly another bug, in ${counted(seedCount, "seed")}: ${summaryOf(finding, page)}`,
-          page,
-        ),
-        INDENT + page.style.command(replayCommand(finding)),
+      .flatMap((other) => [
+        ...paragraph(otherCounterexampleText(other, summaryOf(other.finding, page)), page),
+        INDENT + page.style.command(replayCommand(other.finding)),
       ]),
     ...(restCount > 0 ? paragraph(`To see ${count(restCount)} more, add --output json=FILE`, page) : []),
   ];

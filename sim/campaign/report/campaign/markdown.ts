@@ -4,6 +4,8 @@ import { type BaselineComparison, groupCompared } from "../../search/document/ba
 import { subjectName } from "../../../engine/contract/subject.ts";
 import type { CampaignDocument } from "../../search/document/document.ts";
 import type { FindingGroup } from "../../search/finding-groups.ts";
+import type { Finding } from "../../search/findings.ts";
+import { otherCounterexamples, otherCounterexampleText } from "./failures.ts";
 import { visible } from "../text/visible.ts";
 import { findingCommand, scenarioFileOf, shrunkText, type CaseStory, storyOf } from "./cases.ts";
 import { causeSentences } from "./cause-text.ts";
@@ -91,18 +93,28 @@ function summaryOf(
     "",
     ...paragraphs(notes),
     ...(story ? storyLines(story) : []),
-    ...indented(fenced(command, "sh"), INDENT),
-    "",
+    ...commandLines(command),
   ];
   const groupItem = (group: FindingGroup): string[] => {
     const { finding } = group;
-    const command = findingCommand(finding, scenarioFileOf(document, finding));
-    return item(groupTitle(group), summaryText(finding), command, {
-      seeds: ` (${escapeMarkdown(groupSeeds(group))})`,
-      others: groupOthers(group),
-      notes: groupNotes(group),
-      story: storyOf(finding),
-    });
+    const commandOf = (each: Finding): string => findingCommand(each, scenarioFileOf(document, each));
+    const others = otherCounterexamples(group);
+    return [
+      ...item(groupTitle(group), summaryText(finding), commandOf(finding), {
+        seeds: ` (${escapeMarkdown(groupSeeds(group))})`,
+        others: groupOthers(group),
+        notes: groupNotes(group),
+        story: storyOf(finding),
+      }),
+      ...shrunkPlanLines(finding),
+      ...others
+        .slice(0, listedMax)
+        .flatMap((other) => [
+          ...paragraphs([otherCounterexampleText(other, summaryText(other.finding))]),
+          ...commandLines(commandOf(other.finding)),
+        ]),
+      ...andMore(others.length, listedMax),
+    ];
   };
   return [
     `## cache-sim: ${verdictText(document, comparison)}`,
@@ -138,6 +150,18 @@ function summaryOf(
       .flatMap((line) => [escapeMarkdown(line), ""]),
   ].join("\n");
 }
+
+function shrunkPlanLines({ diagnosis }: Finding): string[] {
+  if (!diagnosis?.shrunk || diagnosis.plan === undefined) return [];
+  const page = diagnosis.page === undefined ? "" : ` and its page, ${diagnosis.page}`;
+  return [
+    INDENT + escapeMarkdown(`The reports have the shrunk plan${page}. To replay it:`),
+    "",
+    ...commandLines(keptPlanCommand({ file: diagnosis.plan })),
+  ];
+}
+
+const commandLines = (command: string): string[] => [...indented(fenced(command, "sh"), INDENT), ""];
 
 function resultsTable(document: CampaignDocument, rowsMax: number): string[] {
   const { seeds, virtualTime, operations, verdict, unguaranteed } = RESULT_COLUMNS;

@@ -11,10 +11,11 @@ export interface PageLinks {
  * violation.
  */
 export function runLink(finding: Finding, { linkOf }: PageLinks): string | null {
-  // Keep only the last two path segments, because the reports folder may have moved or come from another
+  // Keep only the end of the path, because the reports folder may have moved or come from another
   // operating system.
-  const own = finding.diagnosis?.page?.split(/[\\/]/).slice(-2).join("/");
-  const address = (own === undefined ? null : linkOf(own)) ?? linkOf(pageFileName(finding));
+  const path = finding.diagnosis?.page?.split(/[\\/]/);
+  const own = path && (linkOf(path.slice(-2).join("/")) ?? linkOf(path.slice(-1).join("/")));
+  const address = own ?? linkOf(pageFileName(finding));
   if (address === null || finding.violation === null) return address;
   // The link names the violated invariant. A run may violate it several times, so for any violation but the
   // first, the link also includes the violation's summary.

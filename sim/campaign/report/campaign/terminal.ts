@@ -23,7 +23,7 @@ import { cuttable, nextLines, SCREEN, screenLines, type Section, section } from 
 import { count, counted } from "../text/units.ts";
 import { trialCountsOf } from "../../trials/trial-tally.ts";
 import { findingCommand, scenarioFileOf } from "./cases.ts";
-import { renderComparison } from "./comparison.ts";
+import { comparisonSection } from "./comparison.ts";
 import { renderCoverage } from "./coverage.ts";
 import { evidenceDetails, evidenceTexts } from "./evidence.ts";
 import { visible } from "../text/visible.ts";
@@ -102,7 +102,7 @@ export function renderCampaign(options: TerminalOptions, page: Page, details?: R
     // A failure needs the screen more, and may have ended the search early.
     ...(isBrief && unexpected.length > 0 ? [] : sourceSections(rows, page)),
     cuttable(renderExpectations(rows, campaign.shard === null, page), 0, 4),
-    cuttable(renderComparison(comparison, page), 0, 4),
+    comparisonSection(comparison, page),
     section(
       [...unreachedTexts(options, isBrief), ...undeclaredTexts(findings)].flatMap(lines).map(style.notable),
     ),

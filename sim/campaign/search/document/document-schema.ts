@@ -418,7 +418,7 @@ export const documentSchema = z
     diagnoses: z
       .array(diagnosisSchema)
       .optional()
-      .describe("For services: the story and the line of each finding. They depend on the machine."),
+      .describe("The explanations of the findings. They depend on the machine."),
     timings: z
       .strictObject({ workers: count, elapsedMs: z.number(), busyMs: z.array(z.number()) })
       .describe("The figures that depend on the computer that ran the campaign."),

@@ -59,7 +59,7 @@ export interface CampaignDocument {
   readonly keptPlans: readonly KeptPlan[];
   readonly rows: readonly DocumentRow[];
   /**
-   * The diagnoses of findings and warnings in services. Like timings, they vary with the computer's speed.
+   * The diagnoses of findings and warnings. Like timings, they vary with the computer's speed.
    */
   readonly diagnoses?: readonly Diagnosis[] | undefined;
   /**

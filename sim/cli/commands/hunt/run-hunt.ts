@@ -116,10 +116,7 @@ export async function runHunt(
   }
 }
 
-/**
- * Adds an explanation and a source line to each finding, if the tested system consists of services. The
- * failing plans were already shrunk during the search.
- */
+/** Adds explanations to the findings. The failing plans were already shrunk during the search. */
 async function withDiagnoses(
   context: CliContext,
   document: CampaignDocument,
@@ -129,7 +126,12 @@ async function withDiagnoses(
 ): Promise<CampaignDocument> {
   const plans = findingPlans(registry, jobs, documentFindings(document));
   keepFindings(context.process.stderr, reports, plans);
-  if (isInterrupted || diagnose === undefined) return document;
+  if (isInterrupted) return document;
+  if (diagnose === undefined) {
+    const { explainFindings } = await import("../run/save/explain-findings.ts");
+    const diagnoses = await explainFindings(context, plans, reports);
+    return diagnoses.length === 0 ? document : { ...document, diagnoses };
+  }
   const flags = { reports, strict, html: false, shrink: true, shrinkBudget: WARNINGS_MS };
   const pool = startWorkers(workers);
   const diagnoses = await diagnose(context, document, plans, flags, pool).finally(() => pool.close());

@@ -43,7 +43,12 @@ export async function reportResults(
   const body = renderCampaign(shown, page, details);
   printLines(process.stdout, body);
   const fileLines = await saveFindings(context, saved.plans, flags);
-  const report = { document, comparison, pageFolders: flags.html ? [flags.reports] : [] };
+  const reported = await withExplanations(run, saved);
+  const report = {
+    document: reported,
+    comparison: reported === document ? comparison : compareWith(reported, run.baseline),
+    pageFolders: flags.html || reported !== document ? [flags.reports] : [],
+  };
   const index = { format: "html", file: join(flags.reports, "index.html") } as const;
   const hasIndex =
     run.campaign.diagnose !== undefined && flags.html && (await writeOutputs(context, [index], report));
@@ -65,6 +70,20 @@ export async function reportResults(
   if (exitCode !== null) return exitCode;
   if (isFailure(document, comparison)) return EXIT.violation;
   return isWritten && outOfTime === null ? EXIT.ok : EXIT.usage;
+}
+
+/**
+ * Adds the explanations of the shrunk plans to the document, if a report was requested that can show them.
+ */
+async function withExplanations(
+  { context, flags, campaign }: PreparedRun,
+  { document, plans, exitCode }: Saved,
+): Promise<Saved["document"]> {
+  const isWanted = flags.shrink && (flags.output ?? []).length > 0;
+  if (!isWanted || exitCode !== null || campaign.diagnose !== undefined) return document;
+  const { explainFindings } = await import("../save/explain-findings.ts");
+  const diagnoses = await explainFindings(context, plans, flags.reports);
+  return diagnoses.length === 0 ? document : { ...document, diagnoses };
 }
 
 /**
