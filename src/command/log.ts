@@ -3,13 +3,9 @@ import type { Log } from "../base/observe/reports.ts";
 
 export type { Log };
 
-export function createLog(
-  format: "text" | "json",
-  write: (line: string) => void,
-  now: () => Date = () => new Date(),
-): Log {
+export function createLog(format: "text" | "json", write: (line: string) => void): Log {
   return (level, message, fields = {}) => {
-    const time = now().toISOString();
+    const time = new Date().toISOString();
     if (format === "json") write(`${JSON.stringify({ time, level, message, ...fields })}\n`);
     else {
       const more = Object.entries(fields)

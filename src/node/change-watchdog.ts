@@ -2,7 +2,7 @@ import type { Reconfiguration } from "../replication/membership/reconfiguration.
 import type { Operations } from "../operations/operations.ts";
 
 /** How many repair rounds a membership change may stay pending before this node steps in to finish it. */
-export const PATIENCE_ROUNDS = 3;
+const PATIENCE_ROUNDS = 3;
 
 /**
  * Finishes a membership change whose coordinator has stalled. Call the returned function in every repair

@@ -6,7 +6,7 @@ import { invariants } from "../../sim/cache/invariants/index.ts";
 import { linearizable } from "../../sim/engine/check/invariants/linearizable.ts";
 import { modelByName } from "../../sim/engine/check/models/index.ts";
 import type { Model } from "../../sim/engine/check/models/model.ts";
-import { checkRegister } from "../../sim/engine/check/register/register-zones.ts";
+import { findRegisterConflict } from "../../sim/engine/check/register/register-check.ts";
 import type { Operation } from "../../sim/engine/contract/history.ts";
 import type { Plan } from "../../sim/engine/contract/plan.ts";
 import { run } from "../../sim/engine/run/run.ts";
@@ -108,7 +108,7 @@ function toRecorded(operations: readonly Operation[]): RecordedOperation[] {
 export async function checkers(print: (line?: string) => void): Promise<void> {
   print("Checkers");
   const one = rightHistory(100_000, 1);
-  const check = samples(() => checkRegister(one));
+  const check = samples(() => findRegisterConflict(one, "uninformative", 0));
   const sort = samples(() => sortEvents(one));
   print(row("  register, 100,000 operations, 10 clients, 1 key (< 100)", figures(check), "ms", 1));
   const ratio = figures(check.map((ms, index) => ms / (sort[index] ?? Number.NaN)));

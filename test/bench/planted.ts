@@ -72,7 +72,7 @@ async function search(
       const own = results.failures.filter(
         (each) => each.seed === seed && !sound.failures.some(({ name }) => name === each.name),
       );
-      if (sound.isComplete && own.length > 0)
+      if (sound.tally.seedCount > 0 && own.length > 0)
         return `${[...new Set(own.map(({ name }) => name))].join(", ")} in ${job.scenario.name}, seed ${seed}`;
     }
   }

@@ -31,10 +31,7 @@ export interface BatchTask {
   readonly budgetMs: number;
 }
 
-export interface BatchResult extends Omit<SeedResults, "seeds"> {
-  /** False if the batch ended before its last seed, because it was stopped or its time was over. */
-  readonly isComplete: boolean;
-}
+export type BatchResult = Omit<SeedResults, "seeds">;
 
 /** Whether a seed's tally contains a problem that is neither expected nor in the baseline. */
 export function hasFailed(

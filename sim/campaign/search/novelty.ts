@@ -13,7 +13,7 @@ export interface Novelty {
   readonly isSample: boolean;
 }
 
-export const NOVELTY_PARTS = 10;
+const NOVELTY_PARTS = 10;
 
 /**
  * @param seeds all seeds of the campaign. The range is divided into ten parts, and each transition is counted

@@ -95,7 +95,7 @@ export const planOperationSchema = z.strictObject({
   user: z.int().min(1).max(2).optional(),
 });
 
-export const planChangeSchema = z.strictObject({
+const planChangeSchema = z.strictObject({
   atMs: millis,
   /** A second operator makes this change, without waiting for earlier changes to complete. */
   meanwhile: z.boolean().optional(),

@@ -9,7 +9,7 @@ import { type Mistake, suggest } from "../text/suggest.ts";
  * delays by priorities of links. `portfolio` uses one or the other, depending on the seed. `guided` is like
  * `random`, and a campaign also runs variations of plans that have shown something new.
  */
-export const STRATEGIES = ["random", "pct", "portfolio", "guided"] as const;
+const STRATEGIES = ["random", "pct", "portfolio", "guided"] as const;
 
 export const GUIDED = "guided";
 

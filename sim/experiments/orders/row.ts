@@ -72,7 +72,7 @@ export function createRow(
     wentOn ||= made.goesOn;
     return made.steps;
   });
-  let soFar: OrderSearch = { orders: 0, states: 0, runs: 0, unmade: 0, isComplete: false };
+  let soFar: OrderSearch = { orders: 0, states: 0, unmade: 0, isComplete: false };
   const isOver = (): boolean =>
     soFar.isComplete || soFar.states >= STATES_MAX || transitions.size >= TRANSITIONS_MAX;
   return {

@@ -8,8 +8,6 @@ export interface OrderSearch {
   /** The number of interleavings with distinct end states. Each of them has been run. */
   readonly orders: number;
   readonly states: number;
-  /** The number of runs, including those that only served to learn a machine's transition. */
-  readonly runs: number;
   /**
    * The number of interleavings that could not be reproduced: a step did not come at its time, a machine
    * behaved differently in the same state, or there were too many steps.
@@ -45,7 +43,7 @@ export async function* searchOrders(
   const space = createStateSpace(scope, transitions);
   const seen = new SeenStates();
   const path: Place[] = [{ state: space.first, inputs: space.inputsOf(space.first), chosen: -1 }];
-  const counts = { orders: 0, runs: 0, unmade: 0 };
+  const counts = { orders: 0, unmade: 0 };
 
   /** Advances the search until it needs a run, or should report its progress. */
   function walk(): "end" | "unknown" | "pause" {
@@ -72,7 +70,6 @@ export async function* searchOrders(
     const reason = walk();
     if (reason !== "pause") {
       const steps = await runWith(namesOf(path, transitions));
-      counts.runs++;
       if (!learnFrom(steps, scope, space, transitions)) counts.unmade++;
       const place = path.at(-1) as Place;
       if (reason === "end") counts.orders++;

@@ -112,7 +112,7 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
 function notStarted(task: BatchTask, failure: string): BatchResult {
   const tally = tallyError(task.seeds.first, "SearchNotStarted", failure);
   const failedSeeds = hasFailed(task, tally, () => false) ? [task.seeds.first] : [];
-  return { tally, busyMs: 0, isComplete: true, failedSeeds };
+  return { tally, busyMs: 0, failedSeeds };
 }
 
 async function searchPairs(task: BatchTask, registry: Registry, control: Control): Promise<SearchedBatch> {
@@ -194,7 +194,6 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
   const resultSoFar = (): BatchResult => ({
     tally: withSurveyed(tally, catalog),
     busyMs: performance.now() - startedMs,
-    isComplete: !wasStopped && seeds.first + tally.seedCount > seeds.last,
     failedSeeds: [...failedSeeds],
     verdicts: new Map([...verdicts].filter(([seed]) => seed < seeds.first + tally.seedCount)),
   });

@@ -17,7 +17,7 @@ const DEADLINE_MS = 30_000;
  */
 const END_MS = 86_400_000;
 
-export const TRIAL_CLIENTS = ["setup", "A", "B", "reader"] as const;
+const TRIAL_CLIENTS = ["setup", "A", "B", "reader"] as const;
 
 /** Builds a minimal plan for one pair, which reproduces the finding if the pair fails. @throws RangeError */
 export function pairPlan(

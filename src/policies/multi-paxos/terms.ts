@@ -6,7 +6,7 @@ import type { Json } from "../../base/messages.ts";
 import { isCount } from "../../replication/policy-bodies.ts";
 
 /** The number of log positions in each term. A leader that has used them all starts the next term. */
-export const ENTRIES_PER_TERM = 1_048_576;
+const ENTRIES_PER_TERM = 1_048_576;
 /** Wall clock readings are capped at this value, so that counters stay exact integers. */
 const WALL_MS_MAX = 4_000_000_000_000;
 const TERMS_MAX = 32;

@@ -18,12 +18,6 @@ export class RecencyMap<Value> {
     return this.slots.size;
   }
 
-  /** Returns the key's value, and marks the key as most recently used. */
-  use(key: string): Value | undefined {
-    const slot = this.useSlot(key);
-    return slot === undefined ? undefined : this.values[slot];
-  }
-
   /**
    * Marks the key as most recently used, and returns its slot: a small integer that is stable until the key
    * is deleted, so callers can use it to index their own arrays.

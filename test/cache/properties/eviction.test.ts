@@ -156,7 +156,8 @@ describe("a recency map", () => {
           model.push([key, value]);
         } else if (act === "delete") map.delete(key);
         else {
-          expect(map.use(key)).toBe(known?.[1]);
+          const slot = map.useSlot(key);
+          expect(slot === undefined ? undefined : map.at(slot)).toBe(known?.[1]);
           if (known !== undefined) model.push(known);
         }
       }

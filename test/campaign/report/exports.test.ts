@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { beforeAll, describe, expect, test } from "vitest";
 import { EXPORT_KINDS, type ExportKind } from "../../../sim/campaign/report/export/kinds.ts";
 import { exportLines } from "../../../sim/campaign/report/export/index.ts";
-import { MERMAID_CHARACTERS_MAX } from "../../../sim/campaign/report/export/mermaid.ts";
 import { SHIVIZ_EXPRESSION, vectorClocks } from "../../../sim/campaign/report/export/shiviz.ts";
 import { loadTrace } from "../../../sim/engine/trace/load-trace.ts";
 import type { Replay } from "../../../sim/engine/trace/replay.ts";
@@ -134,7 +133,7 @@ describe("a Mermaid diagram", () => {
     const text = exported("mermaid");
     const [head, ...lines] = text.trimEnd().split("\n");
     expect(head).toBe("sequenceDiagram");
-    expect(text.length).toBeLessThanOrEqual(MERMAID_CHARACTERS_MAX);
+    expect(text.length).toBeLessThanOrEqual(50_000);
     const participants = new Set<string>();
     const arrows = lines.filter((line) => {
       const declared = /^ {2}participant ([cm]\d+) as [^;\n]+$/.exec(line)?.[1];

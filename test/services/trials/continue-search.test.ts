@@ -46,7 +46,6 @@ test("a batch reuses the pairs that were settled before a stop, until a file tha
     tally: { ...emptyTally, seedCount },
     busyMs: 1,
     failedSeeds: [],
-    isComplete: false,
   });
   async function command(triedCount: number, settledCount: number) {
     forgetInputs();

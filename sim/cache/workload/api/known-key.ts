@@ -18,7 +18,7 @@ export const SHORT_MS = 40;
 /** A safety factor for waiting, because a machine's clock may run up to 20% slow. */
 export const SLOW = 1.25;
 /** The time after which a value with a TTL of `SHORT_MS` has expired on every machine. */
-export const OVER_MS = SHORT_MS * SLOW;
+const OVER_MS = SHORT_MS * SLOW;
 
 export interface Expected {
   /**

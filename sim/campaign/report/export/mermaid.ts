@@ -15,7 +15,6 @@ import { visibleAtMost } from "../text/visible.ts";
  */
 const EVENTS_MAX = 120;
 const TEXT_LENGTH_MAX = 80;
-export const MERMAID_CHARACTERS_MAX = 50_000;
 
 export function* mermaidLines(
   { outcome, events }: Replay,

@@ -149,15 +149,6 @@ export function findZoneConflict(clusters: readonly Cluster[]): RegisterConflict
   return first === null ? null : zoneConflict("value-came-back", first.around, first.inside);
 }
 
-/**
- * Checks the four linearizability conditions at the top of this file, for a register that starts empty.
- * Ignores reads that found no value.
- */
-export function checkRegister(operations: readonly RegisterOperation[]): RegisterConflict | null {
-  const register = gatherClusters(operations);
-  return "condition" in register ? register : findZoneConflict(register.clusters);
-}
-
 function writtenValue(write: Operation): string {
   if (write.value === null) throw new Error(`${write.id} sets ${quoted(write.key)} to no value`);
   return write.value;

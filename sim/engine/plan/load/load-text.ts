@@ -13,7 +13,7 @@ export interface FileKind {
 type Read = { readonly source: ParsedSource } | { readonly problems: readonly Problem[] };
 
 /** The size limit for YAML. The parser needs about a second and 200 MB of memory for a file of this size. */
-export const YAML_BYTES_MAX = 1_048_576;
+const YAML_BYTES_MAX = 1_048_576;
 
 /** Converts text to content with positions. JSON is parsed as JSON, and everything else as YAML. */
 export function readText(given: string, file: string, kind: FileKind): Read {

@@ -7,7 +7,7 @@ import { z } from "zod";
 import { millis } from "./fault-kind.ts";
 
 /** The values are the phrases of a sequence's name. */
-export const STEP_PHRASES = {
+const STEP_PHRASES = {
   "new-leader": "the leader is replaced",
   restart: "nodes restart",
   backlog: "a node misses many writes",

@@ -7,7 +7,7 @@ import { type Endpoint, type Link, linkLabel } from "./link.ts";
  * The most bits flipped in one frame. Any good checksum detects this many, but a weak one sometimes misses
  * them.
  */
-export const FLIPS_MAX = 3;
+const FLIPS_MAX = 3;
 
 export interface CorruptionSites {
   readonly happens: Site;

@@ -18,7 +18,7 @@ export interface NamingImpairment {
  * The host name that resolves to all machines. A zone's name resolves to its machines, and a machine's name
  * to itself.
  */
-export const EVERY_MACHINE = "cluster";
+const EVERY_MACHINE = "cluster";
 
 const LOOKUP_US = { min: 200, max: 5000 };
 /** The resolver's retry interval, and the time after which it gives up. */

@@ -37,7 +37,7 @@ export const storeText = (peer: Peer): string =>
  * Returns a store's size without the excluded tables, and the fewest additional tables to exclude to get
  * below the size limit.
  */
-export function excessTables(
+function excessTables(
   { bytes, tables }: StoreSize,
   without: readonly string[],
 ): { bytes: number; largest: StoreSize["tables"]; leftOut: string[] } {

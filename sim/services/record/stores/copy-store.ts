@@ -28,7 +28,7 @@ export interface CopyOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-export class CopyTooLargeError extends Error {}
+class CopyTooLargeError extends Error {}
 const BUFFER_BYTES = 2 ** 18;
 /** An allowance for the protocol overhead that a server sends in addition to the rows. */
 const SLACK_BYTES = 2 ** 25;

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { createLinearizable } from "../../../../sim/engine/check/invariants/linearizable.ts";
-import { checkRegister } from "../../../../sim/engine/check/register/register-zones.ts";
+import { findRegisterConflict } from "../../../../sim/engine/check/register/register-check.ts";
 import type { History } from "../../../../sim/engine/contract/history.ts";
 import { record } from "../history-builder.ts";
 import { absences, damaged, garbage, genuine } from "./histories.ts";
@@ -101,7 +101,7 @@ describe.each([{ hasTtl: false }, { hasTtl: true }])(
       const counts = tally(fc.oneof(garbage(options), damaged(options)), (history) => {
         const truth = isLinearizable(withoutMisses(history));
         expect(holds(uninformative, history)).toBe(truth);
-        expect(checkRegister(history) === null).toBe(truth);
+        expect(findRegisterConflict(history, "uninformative", 0) === null).toBe(truth);
         return truth ? "right" : "wrong";
       });
       expect(counts["wrong"]).toBeGreaterThan(300);
@@ -116,7 +116,7 @@ describe.each([{ hasTtl: false }, { hasTtl: true }])(
         expect(holds(strict, violation.operations)).toBe(false);
         expect(isLinearizable(violation.operations)).toBe(false);
         expect(history).toEqual(expect.arrayContaining([...violation.operations]));
-        const ofHits = checkRegister(history);
+        const ofHits = findRegisterConflict(history, "uninformative", 0);
         if (ofHits === null) return "wrong misses";
         expect(ofHits.operations.length).toBeLessThanOrEqual(6);
         return "wrong hits";
