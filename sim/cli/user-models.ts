@@ -6,6 +6,7 @@ import { isSubjectFile, SubjectFileError } from "../engine/contract/subject-file
 import { didYouMean, oneOf } from "../engine/text/suggest.ts";
 import { loadSubjectModule } from "../engine/registry/load-module.ts";
 import { asUsageError, UsageError } from "./usage-error.ts";
+import { describeError } from "../engine/text/describe-error.ts";
 
 /**
  * Resolves `--model` to a built-in model, or to a file's `model` or default export. @throws UsageError if
@@ -47,8 +48,7 @@ function guarded(file: string, model: Model): Model {
       return work();
     } catch (error) {
       if (error instanceof HistoryProblem) throw error;
-      const what = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
-      throw new HistoryProblem(0, `the model of ${file} threw ${what}`);
+      throw new HistoryProblem(0, `the model of ${file} threw ${describeError(error)}`);
     }
   };
   return {

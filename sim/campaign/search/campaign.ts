@@ -23,6 +23,7 @@ import { createWatchdog, type SlowRun, type Watchdog } from "./watchdog.ts";
 import { startWorkers } from "./worker-pool.ts";
 import { scenarioOperationCount } from "../../engine/plan/arrivals.ts";
 import { partlyDone } from "../../engine/threads/control.ts";
+import { TIMER_MS_MAX } from "../../engine/world/quantities/quantity-text.ts";
 
 export interface CampaignOptions {
   readonly jobs: readonly Job[];
@@ -120,8 +121,6 @@ export function defaultRunLimitMs(operationCount: number): number {
  * loses little.
  */
 const BATCH_MS = 2000;
-/** The longest delay that Node.js timers support. A timer with a longer delay fires immediately. */
-const TIMER_MS_MAX = 2_147_483_647;
 /** How long a stopped campaign waits for its workers, which check for a stop about every 10 ms. */
 const STOP_TIMEOUT_MS = 3000;
 

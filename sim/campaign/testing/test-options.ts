@@ -1,6 +1,7 @@
 import { optionsGiven } from "../../engine/plan/given.ts";
 import type { CheckScenarioOptions } from "./check-scenario.ts";
 import { SEEDS_USUAL } from "./seeds-of.ts";
+import { TIMER_MS_MAX } from "../../engine/world/quantities/quantity-text.ts";
 
 export interface SimTestOptions extends CheckScenarioOptions {
   /**
@@ -27,8 +28,6 @@ const KNOWN: Readonly<Record<keyof SimTestOptions, true>> = {
  * service.
  */
 const RUN_MS = 60_000;
-/** The longest delay that Node.js timers support. A timer with a longer delay fires immediately. */
-const TIMER_MS_MAX = 2_147_483_647;
 
 /** @throws RangeError for an option that does not exist */
 export function readTestOptions(

@@ -62,7 +62,7 @@ export function conductsOf(report: StudyReport): Conduct[] {
     return {
       policy,
       rows,
-      runCount: rows.reduce((sum, { failed, seeds = report.seeds }) => sum + seeds - failed.count, 0),
+      runCount: sumOf(rows, ({ failed, seeds = report.seeds }) => seeds - failed.count),
       commitments: all.filter((each) => !all.some((other) => other !== each && covers(other, each))),
       breaches: withoutImplied(breaches),
       others: withoutImplied(brokenOf(false)),

@@ -103,8 +103,11 @@ function sourcesOf(compiled: string, module: Instrumented): Source[] {
   const sources = new Map<string, { file: string; points: CodePoint[]; counters: number[] }>();
   for (const { file, counter, point } of placed.sort((a, b) => comparePoints(a.point, b.point))) {
     if (isInstalled(file) || (isMapped && file === compiled)) continue;
-    const source = sources.get(file) ?? { file: relative(commandFolder(), file), points: [], counters: [] };
-    sources.set(file, source);
+    const source = memoized(sources, file, () => ({
+      file: relative(commandFolder(), file),
+      points: [],
+      counters: [],
+    }));
     const last = source.points.at(-1);
     if (last !== undefined && comparePoints(last, point) === 0) continue;
     source.points.push(point);

@@ -2,7 +2,7 @@
  * Makes runs comparable by masking timestamps, new ids, and any other value that differs between two runs of
  * the same order.
  */
-import { memoized } from "../../engine/kernel/collections.ts";
+import { memoized, pushTo } from "../../engine/kernel/collections.ts";
 import { DAY_MS, trialClock } from "./trial-clock.ts";
 import type { Effect } from "../stores/effect.ts";
 import { fieldsOf, plainName } from "../workloads/openapi/json.ts";
@@ -22,6 +22,10 @@ export interface RowChange {
   /** `before` is null for a new row, and `after` is null for a deleted one. */
   readonly before: Fields | null;
   readonly after: Fields | null;
+}
+
+export function countNewRows(rows: readonly RowChange[], table: string): number {
+  return rows.filter((row) => row.table === table && row.before === null).length;
 }
 
 export interface Outcome {
@@ -216,7 +220,7 @@ export class Variation {
             : varies || own.includes(path)
               ? "new"
               : text.replace(ADDRESS, "an address");
-        fields.set(name, [...(fields.get(name) ?? []), shown]);
+        pushTo(fields, name, shown);
       }
       return new Map([...fields].map(([name, values]) => [name, values.sort().join(", ")]));
     };

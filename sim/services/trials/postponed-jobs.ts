@@ -7,7 +7,7 @@ import type { LiveCall } from "../calls/live-call.ts";
 import { roundedAmount, sentNumbersIn, stepOf } from "./amounts.ts";
 import { isBackendCall, type Observation, sentCallOf, statusesOf } from "./observation.ts";
 import { namesIn, touches } from "./orders.ts";
-import { changedTables, type Outcome, textOf } from "./outcome.ts";
+import { changedTables, countNewRows, type Outcome, textOf } from "./outcome.ts";
 import type { InFlight, Requester } from "./requester.ts";
 import { QUEUE_KEY } from "./settings.ts";
 import type { Site } from "./site.ts";
@@ -106,8 +106,6 @@ export function isBatch(race: Outcome, postponed: Outcome, usual: Outcome): bool
   const seen = postponed.observation;
   const own = seen.calls.filter((call) => !isOfJob(call, seen.calls));
   const endOf = ({ state, reads }: Outcome): string => state + reads.map(textOf).join();
-  const newCount = ({ rows }: Outcome, table: string): number =>
-    rows.filter((row) => row.table === table && row.before === null).length;
   return (
     seen.isAsOrdered &&
     seen.crash === null &&
@@ -116,7 +114,7 @@ export function isBatch(race: Outcome, postponed: Outcome, usual: Outcome): bool
     [race, usual].every(({ observation }) => statusesOf(observation) === statusesOf(seen)) &&
     changedTables(postponed.rows, usual.rows).every(
       (table) =>
-        newCount(postponed, table) <= newCount(usual, table) &&
+        countNewRows(postponed.rows, table) <= countNewRows(usual.rows, table) &&
         !own.some((call) => touches(call, "reads", table)),
     )
   );

@@ -2,6 +2,7 @@ import { type Bound, meets } from "../../../engine/check/measures/bounds.ts";
 import { type Expectation, expectationOf } from "../../../engine/check/measures/expectations.ts";
 import { barAtRank, lowerEndOf, upperEndOf } from "../histogram.ts";
 import { BARS_PER_OCTAVE, type ExpectationTally } from "./expectation-tally.ts";
+import { rankOf } from "../../../engine/check/measures/measure.ts";
 
 /** Whether runs meet an expectation, and the measured value. */
 export interface JudgedExpectation {
@@ -42,10 +43,6 @@ export function judgeExpectation(tally: ExpectationTally): JudgedExpectation {
   const value =
     (tally.whole === 0 ? 0 : tally.part / tally.whole) * (measure.unit === "per thousand" ? 1000 : 1);
   return { expectation, verdict: meets(bound, value) ? "met" : "crossed", value };
-}
-
-function rankOf(quantile: number, count: number): number {
-  return Math.max(1, Math.ceil(quantile * count - 1e-9));
 }
 
 /**

@@ -3,7 +3,7 @@ import { basename, dirname, extname, join, relative, resolve } from "node:path";
 import { readVerdictTable, VERDICT_TABLE, verdictTableFile } from "../../../engine/check/verdict-table.ts";
 import type { RecordedVerdict } from "../../../engine/check/checked-recording.ts";
 import type { IsolationLevel } from "../../../engine/check/transactions/isolation-levels.ts";
-import { pushTo } from "../../../engine/kernel/collections.ts";
+import { pushTo, sumOf } from "../../../engine/kernel/collections.ts";
 import { readTextFile } from "../../../engine/plan/load/load-file.ts";
 import { unpack } from "../../../engine/files/unpack.ts";
 import { loadedOrThrow, UsageError } from "../../usage-error.ts";
@@ -130,7 +130,7 @@ function clientReports(folder: string, files: readonly string[]): CheckSource[] 
     return {
       file: join(folder, parent),
       expected: null,
-      bytes: own.reduce((sum, file) => sum + statSync(file).size, 0),
+      bytes: sumOf(own, (file) => statSync(file).size),
       open: () => oneAfterTheOther(inOrder),
       note: "the files of all clients are one history: line numbers refer to the output of `cat client-*/operations.json client-*/watch.json`.",
     };

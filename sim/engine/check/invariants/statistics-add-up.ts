@@ -4,7 +4,7 @@ import type { RunRecord } from "../../contract/invariant.ts";
 import { isAnswered } from "../answered.ts";
 import { counted, listed } from "../wording.ts";
 import { defineInvariant, type Counterexample } from "../counterexample.ts";
-import { groupBy, sumOf } from "../../kernel/collections.ts";
+import { groupBy, memoized, sumOf } from "../../kernel/collections.ts";
 
 /**
  * Each counter that a machine reports (see `Tally`) must match two independent sources:
@@ -45,8 +45,7 @@ interface Expected {
 function checkClients({ accounts, history }: RunRecord): Counterexample[] {
   const byMachine = new Map<string, Map<string, Expected>>();
   for (const { machine, tallies } of accounts) {
-    const expected = byMachine.get(machine) ?? new Map<string, Expected>();
-    byMachine.set(machine, expected);
+    const expected = memoized(byMachine, machine, () => new Map<string, Expected>());
     for (const { name, count, answers } of tallies) {
       if (answers === undefined) continue;
       const sum = expected.get(name);

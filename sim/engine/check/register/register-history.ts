@@ -4,6 +4,7 @@ import { type Call, canonicalText } from "../models/call.ts";
 import { pairOf } from "../models/register.ts";
 import { effectEndUs, expiresFromUs, mayExpire } from "../operation-times.ts";
 import type { RegisterOperation } from "./register-operation.ts";
+import { pushTo } from "../../kernel/collections.ts";
 
 export interface PreparedOperation {
   readonly recorded: RecordedOperation;
@@ -116,7 +117,7 @@ function seenCompareAndSets(prepared: readonly PreparedOperation[]): ReadonlySet
       continue;
     }
     const value = canonicalText(pairOf(call.input, recorded.line)[1]);
-    byValue.set(value, [...(byValue.get(value) ?? []), call]);
+    pushTo(byValue, value, call);
   }
   const seen = new Set<Call>();
   for (let value = values.pop(); value !== undefined; value = values.pop()) {

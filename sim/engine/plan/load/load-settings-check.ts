@@ -1,6 +1,7 @@
 import { DIRECT_CALLS } from "../../contract/plan.ts";
 import { checkKey, checkName, type KnownNames } from "./load-names.ts";
 import type { ContentProblem, Path } from "./load-problem.ts";
+import { TIMER_MS_MAX } from "../../world/quantities/quantity-text.ts";
 
 export function checkTiming(
   timing: Readonly<Record<string, number>> = {},
@@ -9,7 +10,7 @@ export function checkTiming(
   return Object.entries(timing).flatMap(([name, ms]): ContentProblem[] => {
     const path = ["timing", name];
     if (timings?.includes(name) === false) return checkKey(path, "timings", name, timings);
-    if (Number.isInteger(ms) && ms >= 1 && ms <= TIMING_MS_MAX) return [];
+    if (Number.isInteger(ms) && ms >= 1 && ms <= TIMER_MS_MAX) return [];
     const message = "expected a whole number of milliseconds from 1ms to 24 days";
     return [{ path, at: "value", message, isVoid: true }];
   });
@@ -30,9 +31,6 @@ export function checkProtocol(
 ): ContentProblem[] {
   return protocols === undefined ? [] : checkName(path, "protocols", protocol, [DIRECT_CALLS, ...protocols]);
 }
-
-/** The longest delay that a JavaScript timer supports. */
-const TIMING_MS_MAX = 2_147_483_647;
 
 /** Maps each fault field that names something in the system's code to the list of valid names. */
 const NAMED = { point: "crashpoints", process: "processes" } as const;

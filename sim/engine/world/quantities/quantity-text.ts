@@ -13,6 +13,9 @@ export interface Range {
 /** The longest time in a scenario or a plan: 30 days. */
 export const DURATION_MS_MAX = 2_592_000_000;
 
+/** The longest delay that Node.js timers support. A timer with a longer delay fires immediately. */
+export const TIMER_MS_MAX = 2_147_483_647;
+
 /**
  * Rounds to whole microseconds, as the kernel counts them. Plans show milliseconds with at most three
  * decimals.

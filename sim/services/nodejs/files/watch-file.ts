@@ -138,8 +138,7 @@ export function createPolling(instance: ProgramInstance, walk: TreeWalk) {
       const options = optionsOf<PollOptions>(rest[0]);
       const find = (): Entry | null => entryOf(walk.find(path));
       if (instance.sleepsWhenIdle) sleepers ??= new Sleepers(instance, walk.tree);
-      const watcher = watchers.get(path) ?? new StatWatcher(instance, { find, sleepers }, options);
-      watchers.set(path, watcher);
+      const watcher = memoized(watchers, path, () => new StatWatcher(instance, { find, sleepers }, options));
       return watcher.on("change", listener);
     },
     unwatchFile(file: unknown, listener?: () => void): void {

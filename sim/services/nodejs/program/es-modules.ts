@@ -11,6 +11,7 @@ import { isTypeScript } from "./resolve/tsconfig.ts";
 import type { Import, Patch } from "./module-access.ts";
 import type { Request } from "./transform/es-module.ts";
 import { tryOr } from "../../../engine/kernel/try-or.ts";
+import { memoized } from "../../../engine/kernel/collections.ts";
 
 /** The importing module. When the entry point is loaded there is none, and `url` is undefined. */
 interface Parent {
@@ -61,8 +62,7 @@ export class EsModules {
 
   require(file: string, code: LinkedCode): unknown {
     const url = urlOfName(file);
-    const record = this.records.get(url) ?? this.instantiate(url, file, code);
-    this.records.set(url, record);
+    const record = memoized(this.records, url, () => this.instantiate(url, file, code));
     this.link(record);
     if (graphOf(record, () => true).some(({ shape }) => shape.isAsync)) {
       throw codedError(
@@ -74,13 +74,11 @@ export class EsModules {
     const names = record.names();
     if (names.includes("module.exports")) return record.binding("module.exports")?.();
     if (!names.includes("default") || names.includes("__esModule")) return record.namespace();
-    const marked =
-      this.required.get(record) ??
+    return memoized(this.required, record, () =>
       createNamespace([...names, "__esModule"], (name) =>
         name === "__esModule" ? () => true : record.binding(name),
-      );
-    this.required.set(record, marked);
-    return marked;
+      ),
+    );
   }
 
   syncBuiltIns(): void {
@@ -212,9 +210,7 @@ export class EsModules {
 
   private add(url: string, loaded: Loaded): ModuleRecord {
     // Another import may have loaded the module while a loader hook was being awaited.
-    const record = this.records.get(url) ?? this.recordOf(url, loaded);
-    this.records.set(url, record);
-    return record;
+    return memoized(this.records, url, () => this.recordOf(url, loaded));
   }
 
   private recordOf(url: string, loaded: Loaded): ModuleRecord {

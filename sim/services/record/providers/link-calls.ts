@@ -2,7 +2,7 @@
  * Walks through the recorded calls to one provider in the order that its stub will see them, and builds a
  * file entry for each.
  */
-import { groupBy } from "../../../engine/kernel/collections.ts";
+import { groupBy, memoized } from "../../../engine/kernel/collections.ts";
 import { leavesOf, textsIn } from "../../workloads/openapi/json.ts";
 import {
   callsAbout,
@@ -145,9 +145,9 @@ export function linkCalls(
     const route = routeOf(decoded);
     const operation = call.operation ?? call.values.get(operationPlaces.get(route) ?? "");
     const kind = call.operation === undefined && operation !== undefined ? `${route} ${operation}` : route;
-    const name =
-      names.get(kind) ?? uniqueName(kind.replace(/^(\w+) \S+ (.*)/, "$1 /$2").replaceAll("/{id}", ""), taken);
-    names.set(kind, name);
+    const name = memoized(names, kind, () =>
+      uniqueName(kind.replace(/^(\w+) \S+ (.*)/, "$1 /$2").replaceAll("/{id}", ""), taken),
+    );
     const open = call.segments.flatMap((segment, index) => (isOpen(segment) ? `path.${index}` : []));
     const relations = relate(call, open, last);
     const isAboutObject =

@@ -4,7 +4,15 @@
  */
 import type { Effect } from "../../stores/effect.ts";
 import { type TrialResponse, isTurnedAway } from "../observation.ts";
-import { type Fields, lastNameOf, MISSING, type Outcome, type RowChange, textOf } from "../outcome.ts";
+import {
+  countNewRows,
+  type Fields,
+  lastNameOf,
+  MISSING,
+  type Outcome,
+  type RowChange,
+  textOf,
+} from "../outcome.ts";
 import { QUEUE_KEY } from "../settings.ts";
 import { UsualValues } from "./failure-marks.ts";
 import { callsTo, refersToAnswer } from "./provider-calls.ts";
@@ -183,11 +191,9 @@ export function diffOf(outcome: Outcome, controls: Controls, judging: Judging): 
       (row) => !row.isOutside && usual.hasMark(isOfRequest(row) ? asContent(row) : row),
     ) ||
       (hasFailedJob(outcome) && !hasFailedJob(all)));
-  const newCount = (list: readonly Left[], table: string): number =>
-    list.filter((row) => row.table === table && row.before === null).length;
   const doubled = extra.filter((row) =>
     row.before === null
-      ? newCount(whole, row.table) > 0 && newCount(rows, row.table) > newCount(whole, row.table)
+      ? countNewRows(whole, row.table) > 0 && countNewRows(rows, row.table) > countNewRows(whole, row.table)
       : missing.some((once) => once.table === row.table && once.key === row.key && isMultipleOf(row, once)),
   );
   function extentOf(): EffectDiff["extent"] {

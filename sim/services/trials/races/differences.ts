@@ -2,7 +2,14 @@
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { answersOf } from "../observation.ts";
 import { patternOf } from "../orders.ts";
-import { changedTables, type Fields, MISSING, type Outcome, type RowChange } from "../outcome.ts";
+import {
+  changedTables,
+  countNewRows,
+  type Fields,
+  MISSING,
+  type Outcome,
+  type RowChange,
+} from "../outcome.ts";
 
 /**
  * A value that no sequential order produces. `field` is null if whole rows differ. `key` is empty for a
@@ -46,8 +53,7 @@ export function differencesOf(race: Outcome, orders: readonly Outcome[]): Differ
   const all = [race, ...orders].flatMap(({ rows }) => rows);
   const counts = [...new Set(all.filter(({ before }) => before === null).map(({ table }) => table))].map(
     (table): Difference => {
-      const countIn = ({ rows }: Outcome): string =>
-        String(rows.filter((row) => row.table === table && row.before === null).length);
+      const countIn = ({ rows }: Outcome): string => String(countNewRows(rows, table));
       return { table, key: "", field: null, got: countIn(race), expected: orders.map(countIn) };
     },
   );

@@ -1,6 +1,7 @@
 /** Tracks a command's `--time-budget`, and the steps that have used it. */
 import { span } from "../../../../campaign/report/text/units.ts";
 import { cacheFolder } from "../../../../engine/files/disk-cache.ts";
+import { TIMER_MS_MAX } from "../../../../engine/world/quantities/quantity-text.ts";
 
 export interface TimeBudget {
   /** The remaining time, or Infinity if there is no budget. */
@@ -13,9 +14,6 @@ export interface TimeBudget {
   /** The error message for a budget that ran out during the current step, before anything was tested. */
   usedUpLines(): string[];
 }
-
-/** The longest delay that Node.js timers support. A timer with a longer delay fires immediately. */
-const TIMER_MS_MAX = 2 ** 31 - 1;
 
 export function startBudget(budgetMs = Infinity, nowMs = (): number => performance.now()): TimeBudget {
   const startedMs = nowMs();
