@@ -40,7 +40,6 @@ export interface KeyContext {
   readonly areValuesVersions: boolean;
   /** Returns the time of the key's first eviction at or after `us`, or `Infinity`. */
   evictionAfter(us: number): number;
-  /** Whether the deletion of one of these tags overlaps the step. */
   overlapsTagDeletion(step: Step, tags: readonly string[]): boolean;
   /** Returns the earliest expiry time requested by this touch or by any touch that overlaps it. */
   touchedUntilUs(touch: Step): number;

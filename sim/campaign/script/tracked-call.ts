@@ -95,7 +95,6 @@ export interface Duration {
   readonly keys?: readonly string[] | undefined;
 }
 
-/** A duration with the period in which it was pending. */
 export interface PendingDuration extends Duration {
   readonly fromUs: number;
   /** When it was cancelled, replaced or released. */

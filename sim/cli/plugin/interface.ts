@@ -57,7 +57,6 @@ export interface Plugin {
   performTask?(task: object, registry: Registry): Promise<unknown>;
   reportDetails?(document: CampaignDocument): Promise<ReportDetails | undefined>;
 
-  /** Draws the plan of one seed of a trial scenario. */
   drawTrial?(registry: Registry, subject: string, scenario: TrialScenario, seed: number): Promise<Plan>;
   verifyTrials?(runs: VerificationRuns): Promise<Conclusion>;
   /** Repeats a plan, and explains its violation by the calls that were made. */

@@ -34,7 +34,6 @@ export function drawStrategy(text: string, seed: number): Plan["strategy"] {
   return draw.uniform("kind") < 0.5 ? undefined : { kind: "pct", depth: draw.int("depth", 1, 4) };
 }
 
-/** Returns a chooser that follows the strategy of the plan. */
 export function strategicChooser(plan: Plan, usual: Chooser, nowUs: () => number): Chooser {
   const { strategy, seed, cluster, phases } = plan;
   if (strategy === undefined) return usual;

@@ -36,7 +36,6 @@ function shellQuoted(word: string): string {
   return `'${word.replaceAll("'", "'\\''")}'`;
 }
 
-/** The command line that replays one seed of a scenario. */
 export function replayCommand(
   file: string,
   subject: Subject,

@@ -19,7 +19,6 @@ export interface FoundLaunch extends Launch, Located {
   count?: number;
 }
 
-/** The context in which a shell command is interpreted. */
 export interface CommandContext {
   readonly folder: string;
   /** The environment variables. Secret values are replaced with `UNKNOWN`. */

@@ -17,7 +17,6 @@ export const isId = (value: unknown): value is Id => typeof value === "number" |
 export const valueAt = (data: unknown, path: readonly string[]): unknown =>
   path.reduce<unknown>((outer, name) => Reflect.get(Object(outer), name), data);
 
-/** Decodes one segment of a JSON Pointer. */
 export const unescapePointer = (segment: string): string =>
   segment.replaceAll("~1", "/").replaceAll("~0", "~");
 

@@ -1,4 +1,3 @@
-/** The jobs that this shard runs. */
 import type { FileJob, RunSettings } from "../step-types.ts";
 import { namesSeeds } from "../../../parse/parse-seeds.ts";
 import { seedsOfShard } from "../../../../engine/registry/job.ts";

@@ -2,7 +2,6 @@
 import type { RecordedExchange } from "./select-requests.ts";
 
 export interface RecordedAccount {
-  /** Whether the sign-in creates the account. */
   readonly signsUp: boolean;
   /** Whether requests after the sign-in create the account. */
   readonly isLate?: boolean;
