@@ -19,7 +19,22 @@ function sourcesLoadedIn(cwd: string): string[] {
   return bundled.flatMap((file) => sources[file] ?? []).map((path) => path.replaceAll("\\", "/"));
 }
 
-test("a failing cache campaign loads no module from services, in any thread", async () => {
+/** The files of services that every run loads: see docs/decisions/0074-services-plug-in.md. */
+const REGISTRATION = new Set([
+  "plugin/commands.ts",
+  "plugin/entries/sim.ts",
+  "plugin/machine-file-loader.ts",
+  "plugin/plugin.ts",
+  "plugin/routes.ts",
+  "plugin/run/service-flags.ts",
+  "plugin/system-hooks.ts",
+  "trials/plan-format.ts",
+]);
+
+const otherServiceFiles = (loaded: readonly string[]): string[] =>
+  loaded.flatMap((path) => path.split("/sim/services/").slice(1)).filter((file) => !REGISTRATION.has(file));
+
+test("a failing cache campaign loads only the registration of services, in any thread", async () => {
   const cwd = emptyFolder();
   const command =
     "run partition-heal --policy naive --strict --seeds 1 --workers 1 --html --json --output html=a.html";
@@ -27,10 +42,10 @@ test("a failing cache campaign loads no module from services, in any thread", as
   const loaded = sourcesLoadedIn(cwd);
   for (const file of ["cli/worker.ts", "report/html/page-payload.ts", "report/campaign/outputs.ts"])
     expect(loaded).toContainEqual(expect.stringContaining(file));
-  expect(loaded.filter((path) => path.includes("/sim/services/"))).toEqual([]);
+  expect(otherServiceFiles(loaded)).toEqual([]);
 });
 
-test("a failing script for the cache loads no module from services", async () => {
+test("a failing script for the cache loads only the registration of services", async () => {
   const cwd = emptyFolder();
   mkdirSync(join(cwd, "node_modules"));
   symlinkSync(root, join(cwd, "node_modules/cache-sim"), "junction");
@@ -46,7 +61,7 @@ test("a failing script for the cache loads no module from services", async () =>
   expect(stdout).toContain(".html");
   const loaded = sourcesLoadedIn(cwd);
   expect(loaded).toContainEqual(expect.stringContaining("script/run-script.ts"));
-  expect(loaded.filter((path) => path.includes("/sim/services/"))).toEqual([]);
+  expect(otherServiceFiles(loaded)).toEqual([]);
 });
 
 test('import "cache-sim" loads only the cache, the primitives and immutable', async () => {
