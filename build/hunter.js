@@ -5,6 +5,13 @@ import { bundleSources, form, withoutInstalled } from "./bundle.js";
 /** The first line of a file whose code asks the switch. */
 export const SWITCH_IMPORT = `import { isOn as ${SWITCH} } from ${JSON.stringify(resolve("test/mutants/switch.ts"))};\n`;
 
+/** Service testing loads its code on first use, which never comes here. Bundling it would double the time. */
+const withoutServices = {
+  name: "without-services",
+  resolveDynamicImport: (id, importer) =>
+    /sim[\\/]services[\\/]/.test(importer) ? { id, external: true } : null,
+};
+
 /**
  * Builds the process that hunts, with the cache that it runs.
  * @param changed a map from the paths of sources to their new texts
@@ -15,7 +22,11 @@ export function buildHunter(folder, changed, input = { hunt: "test/mutants/hunt.
   return bundleSources({
     input,
     platform: "node",
-    plugins: [{ name: "changed-sources", load: (id) => texts.get(id) }, ...withoutInstalled()],
+    plugins: [
+      { name: "changed-sources", load: (id) => texts.get(id) },
+      withoutServices,
+      ...withoutInstalled(),
+    ],
     output: { ...form, dir: folder },
   });
 }

@@ -1,5 +1,6 @@
 /** Replays the regressions, and then searches the scenarios, on one worker thread. */
 import { basename } from "node:path";
+import { summaryText } from "../../sim/campaign/report/campaign/group-text.ts";
 import { keptPlanCommand } from "../../sim/campaign/report/campaign/kept-plans.ts";
 import { replayLine } from "../../sim/campaign/report/text/command-line.ts";
 import { runCampaign } from "../../sim/campaign/search/campaign.ts";
@@ -81,7 +82,7 @@ export function regressionFailures(
   if (isError || failures.length > 0)
     return failures.map((failure) => ({
       ...run,
-      summary: `${failure.violation.invariant}: ${failure.violation.summary}`,
+      summary: `${failure.violation.invariant}: ${summaryText({ ...failure.violation, violation: failure.violation })}`,
       kind: kindOf(failure.violation),
       plan: withUnshrunkFailure((isError ? undefined : ran.substitute) ?? plan, failure),
     }));
@@ -147,10 +148,10 @@ export async function searchScenarios(search: Search, budget: Budget, firstSeed:
 }
 
 function foundIn(job: FileJob, finding: Finding): Found {
-  const { scenario, policy, seed, name, summary, violation } = finding;
+  const { scenario, policy, seed, name, violation } = finding;
   return {
     where: `${scenario} under ${policy}, seed ${seed}`,
-    summary: `${name}: ${summary}`,
+    summary: `${name}: ${summaryText(finding)}`,
     kind: kindOf(violation),
     plan: findingPlans(registry, [job], [finding], { runLimitMs: RUN_LIMIT_MS }).failingPlanOf(finding),
     command: replayLine(scenario, { policy, seed, monitors: "all" }),

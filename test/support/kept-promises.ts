@@ -48,7 +48,12 @@ export function testKeptPromises(
   scenariosMax = Infinity,
 ): void {
   describe.each(
-    ways.map((way, place) => ({ ...way, place })).filter(({ policy }) => policy.promises.length > 0),
+    ways
+      .map((way, place) => ({ ...way, place }))
+      .filter(
+        ({ policy, place }) =>
+          policy.promises.length > 0 && scenarios.some((_, index) => isMeant(place, index)),
+      ),
   )("policy $name with $durability durability keeps its guarantees in", ({ policy, durability, place }) => {
     const until = Object.entries(policy.promisesUntil ?? {});
     const declared = new Set<string>([...policy.promises, ...until.flatMap(([, promises]) => promises)]);

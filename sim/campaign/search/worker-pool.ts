@@ -25,7 +25,7 @@ export type WorkerPool<Task = KeptTask, Result = KeptRun> = Executor & WorkerThr
  * Starts threads that run plans, so that this thread stays free for signals and progress.
  *
  * @param systemsModule exports `systems`, the systems under test
- * @param entry a build of `sim/cli/worker.ts`, which must be in the same bundle as the cache that it runs
+ * @param entry a build of `sim/cli/worker.ts`, which must be in the same bundle as `systemsModule`
  */
 export function startWorkers<Task = KeptTask, Result = KeptRun>(
   workerCount = availableParallelism(),
