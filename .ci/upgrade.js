@@ -9,6 +9,7 @@ const SCENARIOS = ["rolling-upgrade", "rolling-upgrade-journal"];
 const POLICIES = ["abd", "quorum", "async-primary"];
 const LAST_RELEASE_WITHOUT_IDENTITY = "1932faf6";
 const LAST_RELEASE_WITHOUT_LIFECYCLE = "4d51bfce";
+const LAST_RELEASE = "60e47a4d";
 const PARTS = ["simulated", "servers"];
 
 const isFull = process.env.FULL === "1";
@@ -23,7 +24,7 @@ if (parts.includes("simulated")) await withRelease(oldest, simulateUpgrade);
 if (parts.includes("servers")) {
   for (const release of [
     LAST_RELEASE_WITHOUT_IDENTITY,
-    ...(isFull ? [LAST_RELEASE_WITHOUT_LIFECYCLE] : []),
+    ...(isFull ? [LAST_RELEASE_WITHOUT_LIFECYCLE, LAST_RELEASE] : []),
   ]) {
     await withRelease(release, async (folder) => {
       console.log(`from ${release} and back:`);

@@ -110,6 +110,14 @@ test("a wrong bound in a class is named by a switch, by the setting that runs it
   });
 });
 
+test("an error in the first step of a run has its line", async () => {
+  const plan = cachePlan({ policy: "./sweeper.mjs", invariants: ["no-unhandled-rejection"] });
+  const policy = SWEEPER.replace("const seen = new Set();", "const seen = table.missing.size;");
+  const cwd = writeProject({ "sweeper.mjs": policy, "plan.json": JSON.stringify(plan) });
+  const line = lineOf("table.missing", policy.split("\n"));
+  expect((await explained(cwd)).facts).toMatchObject([{ kind: "error", lines: [{ line }] }]);
+});
+
 test("the time limit ends the experiments, and the output says so", async () => {
   const cwd = writeWatchedRaft(planOfBug("always-truncates"), "always-truncates");
   const { stdout, code } = await cli(["explain", "plan.json", "--time-budget", "1ms"], { cwd });

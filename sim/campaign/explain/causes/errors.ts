@@ -20,6 +20,7 @@ export async function errorFacts(
 ): Promise<Fact[]> {
   const named: Fact[] = [];
   const others: Fact[] = [];
+  // The watch first reports when a node starts, before any code of the policy runs.
   let watch: NodeWatch | undefined;
   await withCallSites(
     (error, sites) => {
@@ -51,7 +52,7 @@ export async function errorFacts(
         lines: isShown ? lines : [thrown, ...lines],
       });
     },
-    () => runs.run(plan, { isWhole: true, listener: { handled: (_, own) => void (watch = own) } }),
+    () => runs.run(plan, { isWhole: true, listener: { lostMemory: (_, own) => void (watch = own) } }),
   );
   return named.length > 0 ? named : others;
 }
