@@ -112,10 +112,13 @@ test("a wrong bound in a class is named by a switch, by the setting that runs it
 
 test("an error in the first step of a run has its line", async () => {
   const plan = cachePlan({ policy: "./sweeper.mjs", invariants: ["no-unhandled-rejection"] });
-  const policy = SWEEPER.replace("const seen = new Set();", "const seen = table.missing.size;");
+  const greeting = 'kit.timers.soon(() => kit.messages.send(kit.self, { kind: "call", body: {} }));';
+  const policy = SWEEPER.replace("const seen = new Set();", `const seen = null; ${greeting}`);
   const cwd = writeProject({ "sweeper.mjs": policy, "plan.json": JSON.stringify(plan) });
-  const line = lineOf("table.missing", policy.split("\n"));
-  expect((await explained(cwd)).facts).toMatchObject([{ kind: "error", lines: [{ line }] }]);
+  const line = lineOf("seen.size", policy.split("\n"));
+  expect((await explained(cwd)).facts).toMatchObject([
+    { kind: "error", machine: "n1", timeUs: 0, lines: [{ line }, {}] },
+  ]);
 });
 
 test("the time limit ends the experiments, and the output says so", async () => {
