@@ -2,9 +2,11 @@
  * The entry point of the `fuzz` bundle. It exports the fuzzers that a plan runs through operations named
  * `edge`, `own` and `model`.
  */
-import { createPick, must } from "../workload/api/api-call.ts";
-import type { FuzzerName } from "../workload/fuzzer-names.ts";
-import { own } from "./cluster/index.ts";
+import type { FuzzerFailure } from "../../engine/contract/invariant.ts";
+import { createPick, must, problemOf } from "../workload/api/api-call.ts";
+import { DEFAULT_EDGES, type FuzzerName } from "../workload/fuzzer-names.ts";
+import { clusterFuzzerOf, own } from "./cluster/index.ts";
+import { oneOf } from "./harness/random.ts";
 import { compareWithModel } from "./model/compare.ts";
 import { runNamedFuzzer } from "./named-fuzzers.ts";
 
@@ -27,4 +29,16 @@ export const entry = {
    * simulated machine that runs this test must not be paused.
    */
   model: compareWithModel,
+  /** Names the fuzzer that an operation has run, and extracts its message from the operation's error. */
+  failureOf(
+    error: unknown,
+    { f, id, check, policy }: { f: string; id: string; check: FuzzerName | undefined; policy: string | null },
+  ): FuzzerFailure {
+    const message = problemOf(error);
+    // Only this fuzzer opens nodes with the plan's policy.
+    if (f === "model") return { name: `model of ${policy}`, message };
+    if (f === "own") return { name: clusterFuzzerOf(id).name, message };
+    const name = check ?? oneOf(createPick(id), DEFAULT_EDGES);
+    return { name, message: message.replace(` (edge check ${name})`, "") };
+  },
 };

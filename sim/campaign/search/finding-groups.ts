@@ -5,6 +5,7 @@ import { bugsAmong, principalsAmong, trialCauseOf } from "./finding-causes.ts";
 import type { Finding } from "./findings.ts";
 import { marksOf } from "./same-bug.ts";
 import { severityOf } from "./severity.ts";
+import { fuzzersLast } from "../../engine/shrink/failure.ts";
 import { comparableShape, formerShapeOf } from "../../engine/shrink/signature.ts";
 import { splitCause } from "../trials/trial-cause.ts";
 import { isTrialScenario } from "../trials/trials.ts";
@@ -25,7 +26,7 @@ export interface FindingGroup {
 }
 
 /**
- * Groups findings by cause, in the order in which the causes first occur. If trials have observed damage, the
+ * Groups findings by cause, in the order in which the causes first occur, with fuzzers last. If trials have observed damage, the
  * worst comes first.
  *
  * @param among all findings of the campaign, if `findings` is a part of them; they may show which causes are
@@ -51,7 +52,7 @@ export function groupFindings(
       seedCount: seedsOf(group.filter(({ name }) => name === toLookAt.name)),
     };
   });
-  const joined = joinedByBug(all);
+  const joined = joinedByBug(all).sort((a, b) => fuzzersLast(a.finding.violation, b.finding.violation));
   const hasDamage = findings.some(({ violation }) => violation?.damage !== undefined);
   return hasDamage ? joined.sort((a, b) => severityOf(a).rank - severityOf(b).rank) : joined;
 }

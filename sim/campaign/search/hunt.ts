@@ -106,7 +106,8 @@ export function createHunt({ jobs, isStrict, isExpected, shard, firstSeed = 1, e
  * Returns a one-element list with a key made of the failure's policy, kind and invariant name, or an empty
  * list if the violation is expected.
  */
-function failureName({ policy, kind, name, isExpected }: Finding): string[] {
+function failureName({ policy, kind, name, violation, isExpected }: Finding): string[] {
+  if (violation?.fuzzer !== undefined) return [violation.fuzzer.name];
   return isExpected ? [] : [JSON.stringify([policy, kind, name])];
 }
 

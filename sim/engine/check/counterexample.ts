@@ -5,7 +5,7 @@ import { byKey } from "./by-key.ts";
 
 /** A violation without the name of its invariant. By default it has no key, no operations and no notes. */
 export type Counterexample = Pick<Violation, "summary"> &
-  Partial<Pick<Violation, "key" | "operations" | "notes" | "error" | "cause">>;
+  Partial<Pick<Violation, "key" | "operations" | "notes" | "error" | "cause" | "fuzzer">>;
 
 export function defineInvariant(
   definition: Omit<Invariant, "check"> & { check(run: RunRecord): readonly Counterexample[] },
@@ -14,7 +14,7 @@ export function defineInvariant(
   return {
     ...definition,
     check: (run) =>
-      definition.check(run).map(({ key = null, summary, operations = [], notes = [], error, cause }) => ({
+      definition.check(run).map(({ key = null, summary, operations = [], notes = [], error, cause, fuzzer }) => ({
         invariant,
         key,
         summary,
@@ -22,6 +22,7 @@ export function defineInvariant(
         notes,
         ...(error !== undefined && { error }),
         ...(cause !== undefined && { cause }),
+        ...(fuzzer !== undefined && { fuzzer }),
       })),
   };
 }

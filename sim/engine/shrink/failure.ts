@@ -139,7 +139,7 @@ export function violationsOf(
 ): Failure[] {
   if (violations.length === 0) return [];
   const reasonFor = reasonOf(registry, plan, isStrict);
-  return violations.map((violation) => ({
+  return violations.toSorted(fuzzersLast).map((violation) => ({
     kind: "violation",
     violation,
     // A getter, because computing a fingerprint goes through the whole history, and most callers need at most
@@ -189,6 +189,10 @@ export function otherFailure(
     whyExpected: null,
   };
 }
+
+/** Sorts the failures that a client can see before those of fuzzers. */
+export const fuzzersLast = (a: Violation | null, b: Violation | null): number =>
+  Number(a?.fuzzer !== undefined) - Number(b?.fuzzer !== undefined);
 
 export const isUnexpected = ({ whyExpected }: Failure): boolean => whyExpected === null;
 

@@ -56,6 +56,9 @@ export const CLUSTER_FUZZERS: readonly ((call: FuzzCall) => Promise<void>)[] = [
   askTheDying,
 ];
 
+export const clusterFuzzerOf = (id: string): (typeof CLUSTER_FUZZERS)[number] =>
+  oneOf(createPick(`own ${id}`), CLUSTER_FUZZERS);
+
 export async function own(call: Omit<FuzzCall, "pick">): Promise<void> {
-  await oneOf(createPick(`own ${call.id}`), CLUSTER_FUZZERS)({ ...call, pick: createPick(call.id) });
+  await clusterFuzzerOf(call.id)({ ...call, pick: createPick(call.id) });
 }

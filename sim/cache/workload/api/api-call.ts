@@ -82,8 +82,10 @@ export interface ApiCall {
 
 const WRONG = "wrong answer: ";
 
+export const wrongAnswer = (problem: string): Error => new Error(WRONG + problem);
+
 export function must(isRight: boolean, problem: string): void {
-  if (!isRight) throw new Error(WRONG + problem);
+  if (!isRight) throw wrongAnswer(problem);
 }
 
 /**

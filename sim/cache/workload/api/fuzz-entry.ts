@@ -11,8 +11,10 @@ const OPERATIONS: ReadonlySet<string> = new Set<keyof FuzzEntry>(["edge", "own",
 
 let loaded: FuzzEntry | null = null;
 
+export const isFuzzerOperation = (f: string): boolean => OPERATIONS.has(f);
+
 export function needsFuzzEntry({ operations }: Pick<Plan, "operations">): boolean {
-  return operations.some(({ f }) => OPERATIONS.has(f));
+  return operations.some(({ f }) => isFuzzerOperation(f));
 }
 
 /** Imports the fuzzers. This reads files, so it must finish before a run starts. */

@@ -8,15 +8,16 @@ import { type Cache, IndeterminateError, LoadError } from "../../../../src/index
 import { type Data, NOT_SUPPORTED_ERROR } from "../../../engine/contract/history.ts";
 import type { OperationAnswer } from "../../../engine/contract/workload.ts";
 import { MODEL_DEADLINE_MS } from "../../../engine/plan/scenario/scenario-workload.ts";
+import { noteFuzzerFailure } from "../../../engine/run/rejections.ts";
 import type { EdgeInput, CacheRequest } from "../cache-input.ts";
 import type { ApiName } from "../api-names.ts";
-import { choiceOf, type ApiCall, isFailure, must, PATIENT_MS } from "./api-call.ts";
+import { choiceOf, type ApiCall, isFailure, must, PATIENT_MS, wrongAnswer } from "./api-call.ts";
 import { backup } from "./backups.ts";
 import { CALLERS } from "./load-callers.ts";
 import { crowd, batch, count, overtake } from "./several-keys.ts";
 import { loadWhenCutOff, SOURCES } from "./load-sources.ts";
 import { ended } from "./expired-values.ts";
-import { fuzzEntry } from "./fuzz-entry.ts";
+import { fuzzEntry, isFuzzerOperation } from "./fuzz-entry.ts";
 import { follow, listen } from "./listeners.ts";
 import { increment, near, outside } from "./judged-by-invariants.ts";
 import { lives } from "./ttl-changes.ts";
@@ -91,8 +92,16 @@ export async function runApiOperation(
   facts: ApiRunFacts,
 ): Promise<OperationAnswer> {
   const { value: id = "", check } = (input ?? {}) as Partial<EdgeInput>;
+  const withFuzzer = (error: unknown): unknown => {
+    if (isFuzzerOperation(f)) noteFuzzerFailure(error, fuzzEntry().failureOf(error, { f, id, check, policy: facts.policy }));
+    return error;
+  };
   if (f === "edge") {
-    await fuzzEntry().edge(id, check);
+    try {
+      await fuzzEntry().edge(id, check);
+    } catch (error) {
+      throw withFuzzer(error);
+    }
     return { result: "ok", output: null, error: null };
   }
   if (!facts.isRegular && !WITHOUT_PROMISES.has(f)) return { result: "fail", error: NOT_SUPPORTED_ERROR };
@@ -112,13 +121,13 @@ export async function runApiOperation(
     return { result: "ok", output, error: null };
   } catch (error) {
     // In a fault-free run, an unexpected `LoadError` is a bug.
-    if (!isFailure(error) || (facts.isUndisturbed && error instanceof LoadError)) throw error;
+    if (!isFailure(error) || (facts.isUndisturbed && error instanceof LoadError)) throw withFuzzer(error);
     const isRefused = error.code === NOT_SUPPORTED_ERROR;
     // Do not treat a failure in the second half of the deadline as a bug, since it may only mean that the run
     // is slow. A scenario's `expect` field can check for slowness.
     const hasTimeLeft = 2 * (untilMs - clock.now().monoMs) > deadlineMs;
     const isNeedless = facts.isUndisturbed && deadlineMs >= PATIENT_MS && !isRefused && hasTimeLeft;
-    must(!isNeedless, `nothing went wrong, and an operation ended with "${error.message}"`);
+    if (isNeedless) throw withFuzzer(wrongAnswer(`nothing went wrong, and an operation ended with "${error.message}"`));
     return { result: isRefused || isRead(f) ? "fail" : "indeterminate", error: error.code };
   }
 }

@@ -16,7 +16,10 @@ import { inWords } from "../run/operation-text.ts";
  */
 export function groupTitle({ finding, findings }: FindingGroup): string {
   const { scenarios, subjects } = placesOf(findings);
-  return `${[...(scenarios.length === 1 ? scenarios : []), ...subjects.map(subjectName)].join(", ")}: ${whatOf(finding)}`;
+  const { fuzzer } = finding.violation ?? {};
+  const places = [...(scenarios.length === 1 ? scenarios : []), ...(fuzzer ? [] : subjects.map(subjectName))];
+  const what = fuzzer ? `the fuzzer ${fuzzer.name}` : whatOf(finding);
+  return places.length === 0 ? what : `${places.join(", ")}: ${what}`;
 }
 
 /**
@@ -27,8 +30,8 @@ export function groupHeading(group: FindingGroup): string {
   const { finding, findings } = group;
   const alike = findings.filter(({ name }) => name === finding.name);
   const { scenarios, subjects } = placesOf(alike);
-  const title =
-    groupTitle(group) + (finding.kind === "violation" || finding.kind === "bound" ? " violated" : "");
+  const isOfRule = finding.kind === "violation" || finding.kind === "bound";
+  const title = groupTitle(group) + (finding.violation?.fuzzer ? " failed" : isOfRule ? " violated" : "");
   if (scenarios.length === 1 && subjects.length === 1) {
     const [share, example] = seedShare(finding, alike);
     return `${title} in ${share} (${example}${example === "such as" ? "" : ":"} seed ${finding.seed})`;

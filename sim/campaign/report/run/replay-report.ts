@@ -78,7 +78,7 @@ export function renderReplay(
   ]);
   const details = isBrief ? [] : [["digest", digest], ...statisticsFacts(statistics, plan)];
   // For Node.js programs, the explanation of their calls replaces the event log around the violation.
-  const logged = replay.calls.length > 0 ? undefined : shown[0];
+  const logged = replay.calls.length > 0 || shown[0]?.fuzzer ? undefined : shown[0];
   const warnings = warningsOf(outcome.record).map((warning) => ["", ...renderWarning(warning, page)]);
   const sections = [
     section([title, ...(isSame ? [] : ["", style.bad(notTheSame(plainDigest, digest))])]),

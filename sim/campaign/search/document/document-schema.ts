@@ -69,6 +69,10 @@ const violation = z.strictObject({
   rule: name.optional().describe("The detection rule that the trial violates."),
   suspect: suspectSchema.optional().describe("The interleaving or fault that the trial's plan tries first."),
   error: text.optional().describe("The error that nobody has caught, or that has ended a program."),
+  fuzzer: z
+    .strictObject({ name, message: text })
+    .optional()
+    .describe("The fuzzer of a component that has failed, and its own message."),
   isLater: z.boolean().optional().describe("True if the same run has an earlier violation."),
   notes: z.array(text),
   endedBy: name.optional().describe("The event that waived the policy's guarantee in that run."),

@@ -22,6 +22,7 @@ export const noUnhandledRejection = defineInvariant({
     return [...groups.values()].map(([rejection, ...others]) => ({
       summary: `${rejection.machine ?? "The system"} did not catch ${counted(1 + others.length, "error")}: ${withPlace(rejection.message, rejection.place)}`,
       error: rejection.message,
+      fuzzer: rejection.fuzzer,
     }));
   },
 });
