@@ -107,7 +107,8 @@ export function createHunt({ jobs, isStrict, isExpected, shard, firstSeed = 1, e
  * list if the violation is expected.
  */
 function failureName({ policy, kind, name, violation, isExpected }: Finding): string[] {
-  if (violation?.fuzzer !== undefined) return [violation.fuzzer.name];
+  // A fuzzer's failure must not delay the report of an error that a client can see.
+  if (violation?.fuzzer !== undefined) return ["a fuzzer"];
   return isExpected ? [] : [JSON.stringify([policy, kind, name])];
 }
 

@@ -111,7 +111,8 @@ function idLegend(id = ""): string {
   return client === undefined ? "" : `${id} is operation ${number} of client ${client}.`;
 }
 
-export function nameOf({ invariant, key }: PageViolation): string {
+export function nameOf({ invariant, key, fuzzer }: PageViolation): string {
+  if (fuzzer !== undefined) return `the fuzzer ${fuzzer}`;
   return key === null ? invariant : `${invariant} (key ${key})`;
 }
 

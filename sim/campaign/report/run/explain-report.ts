@@ -99,7 +99,6 @@ export function renderReruns(
   const { style, isBrief = false } = page;
   // A search of requests has no random choices, and its plan has only the requests that it needs.
   if (isBrief && explanation.plan.trials !== undefined) return [];
-  // A fuzzer takes its choices from its operation alone.
   if (explanation.violation.fuzzer !== undefined) return [];
   const method = isBrief
     ? " (from reruns with other random delays and losses):"

@@ -1,3 +1,4 @@
+import type { Violation } from "../../../engine/contract/invariant.ts";
 import { samplingRateText } from "../../../engine/contract/sampling.ts";
 import { clocksBeyondSkew } from "../../../engine/plan/clock-band.ts";
 import { scenarioOfTrials, TRIAL_SCENARIOS } from "../../trials/trials.ts";
@@ -54,7 +55,9 @@ type Facts = readonly (readonly [name: string, phrases: readonly string[]])[];
  *
  * @param ran a run of the plan, which shows when the phases actually ended and which fault stayed active
  */
-export function renderPlan(plan: Plan, page: Page, ran?: PlanRun): string[] {
+export function renderPlan(plan: Plan, page: Page, ran?: PlanRun, shown?: Violation): string[] {
+  // A fuzzer opens its own nodes, so the plan's policy and cluster play no part in its failure.
+  if (shown?.fuzzer !== undefined) return [page.style.strong(visible(`${plan.scenario}, seed ${plan.seed}`))];
   const { clients, network, protocol = DIRECT_CALLS } = plan;
   const choiceCount = Object.keys(plan.choices ?? {}).length;
   const facts: Facts = [
@@ -107,10 +110,10 @@ export function renderPlan(plan: Plan, page: Page, ran?: PlanRun): string[] {
   ];
   const faults = faultLines((ran?.plan ?? plan).faults, ran?.progress?.kept);
   const actions = actionLines(plan, ran?.events);
-  const shown = page.isBrief === true ? facts.filter(([name]) => BRIEF_FACTS.has(name)) : facts;
+  const shownFacts = page.isBrief === true ? facts.filter(([name]) => BRIEF_FACTS.has(name)) : facts;
   return [
     page.style.strong(visible(runName(plan))),
-    ...shown.flatMap(([name, words]) => factLines(name, wrapPhrases(words, page.width - FACT_WIDTH), page)),
+    ...shownFacts.flatMap(([name, words]) => factLines(name, wrapPhrases(words, page.width - FACT_WIDTH), page)),
     // Trials inject their own faults, so their plans have none to list.
     ...(plan.trials !== undefined || (faults.length === 0 && actions.length > 0)
       ? []

@@ -58,7 +58,7 @@ export function renderReplay(
   const events = showsKeys(plan) ? replay.events : replay.events.map(withoutKey);
   const ranked = failuresFirst(violations, whyExpected);
   const shown = ranked.slice(0, isBrief ? 1 : VIOLATIONS_SHOWN_MAX);
-  const [title = "", ...facts] = renderPlan(plan, page, { ...outcome.record, events });
+  const [title = "", ...facts] = renderPlan(plan, page, { ...outcome.record, events }, shown[0]);
   const values = shown[0] === undefined ? {} : valueNames(shown[0], outcome.record.history);
   const untested = untestedIn(outcome.record) ?? missingEvidence(outcome.evidence)[0] ?? null;
   const isSame = plainDigest === null || plainDigest === digest;
@@ -87,7 +87,7 @@ export function renderReplay(
     section(isBrief ? [] : hiddenLines(ranked.slice(shown.length), page)),
     section([], warnings, 4, "warnings"),
     section(untested === null ? [] : ["", ...wrap(visible(untested.summary), page.width).map(style.notable)]),
-    cuttable(["", ...facts], 2, 2),
+    cuttable(facts.length === 0 ? [] : ["", ...facts], 2, 2),
     section([...(isBrief ? [] : [""]), ...namedLines([["trace hash", traceHash], ...details], page)]),
     section([...handSetLines(outcome.choices, page), ...waitedLines(replay, page)]),
     section(log === "all" ? [] : remarkLines(events, page)),

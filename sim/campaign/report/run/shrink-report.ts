@@ -31,8 +31,9 @@ export function renderShrunk(
 ): string[] {
   const { plan, original, fingerprint, violation, counts, ended } = shrunk;
   const { style, width } = page;
-  const [title = "", ...facts] = renderPlan(plan, page, ran);
-  const preserved = wrap(visible(`Failure preserved: ${fingerprintText(fingerprint)}.`), width);
+  const [title = "", ...facts] = renderPlan(plan, page, ran, violation);
+  const failure = violation.fuzzer ? `that of the fuzzer ${violation.fuzzer.name}` : fingerprintText(fingerprint);
+  const preserved = wrap(visible(`Failure preserved: ${failure}.`), width);
   const [from, to] = [original.cluster.replication, plan.cluster.replication];
   const replication =
     from === to || ran?.ignoresReplication !== false

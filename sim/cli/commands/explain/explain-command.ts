@@ -128,10 +128,12 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
           "After you have changed the code, check your fix:",
           commandLine(["npx", "cache-sim", "verify", word]),
         ];
+  const { invariant, fuzzer } = shown.violation;
   // The exit code says that the explanation succeeded, so this line must not read as a failure of the
   // command.
-  const verdict = `${shown.skipped ? "Partly explained" : "Explained"} above: ${why === null ? "an unexpected failure" : "an expected violation"} (${visible(shown.violation.invariant)}).`;
-  if (isBrief) printLines(stdout, ["", page.style.strong(verdict), ...nextLines(text, command, page)]);
+  const verdict = `${shown.skipped ? "Partly explained" : "Explained"} above: ${why === null ? "an unexpected failure" : "an expected violation"} (${visible(fuzzer ? `the fuzzer ${fuzzer.name}` : invariant)}).`;
+  const repeat = fuzzer ? nextLines("To repeat it:", replayLine(word, flags), page) : [];
+  if (isBrief) printLines(stdout, ["", page.style.strong(verdict), ...repeat, ...nextLines(text, command, page)]);
   if (flags.html === undefined) return EXIT.ok;
   const options = { registry, command: replayLine(word, flags) };
   const problems = await writeExplainedPage(flags.html, explanation, options);
