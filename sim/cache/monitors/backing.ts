@@ -25,12 +25,19 @@ export interface Backing {
    * notification stream.
    */
   reliedOn(key: string): ReadonlyMap<string, ChannelState>;
+  /**
+   * For each replica that has agreed to invalidate the key's near copy, when the node sent the last request
+   * whose response showed that the agreement still held. A lease counts from then.
+   */
+  confirmedMs(key: string): number[];
 }
 
 interface Replica {
   latest: ChannelState;
   /** The positions of the notifications that the node has received. */
   readonly heard: Set<string>;
+  /** Each position that a response has reported, with the time at which the last such request was sent. */
+  readonly reported: Map<string, { readonly position: ChannelState; readonly sentMs: number }>;
 }
 
 /**
@@ -39,21 +46,21 @@ interface Replica {
  */
 type Agreements = Map<string, ChannelState>;
 
-export function createBacking(): Backing {
+export function createBacking(monoMs: () => number): Backing {
   const replicas = new Map<string, Replica>();
   const latestByKey = new Map<string, Agreements>();
-  const byRequest = new Map<number, Agreements>();
+  const byRequest = new Map<number, { agreements: Agreements; sentMs: number }>();
 
   function noteSent(message: Message): void {
     if (message.type !== "watch" && message.type !== "renew") return;
-    const agreements = memoized(byRequest, message.request, () => new Map());
+    const { agreements } = memoized(byRequest, message.request, () => ({ agreements: new Map(), sentMs: monoMs() }));
     if (message.type === "watch") latestByKey.set(message.key, agreements);
   }
 
   function noteArrived(from: string, message: Message): void {
     if (message.type !== "watch-reply" && message.type !== "renew-reply" && message.type !== "invalidate")
       return;
-    const agreements = byRequest.get(message.request);
+    const { agreements, sentMs = -Infinity } = byRequest.get(message.request) ?? {};
     // Ignore a response to an unknown request, which an earlier incarnation of this node may have sent.
     if (agreements === undefined && message.type !== "invalidate") return;
     const position = {
@@ -61,9 +68,11 @@ export function createBacking(): Backing {
       channel: message.channel,
       sequence: message.sequence,
     };
-    const replica = memoized(replicas, from, () => ({ latest: position, heard: new Set<string>() }));
+    const replica = memoized(replicas, from, () => ({ latest: position, heard: new Set<string>(), reported: new Map() }));
     if (isLater(position, replica.latest)) replica.latest = position;
     if (message.type === "invalidate") replica.heard.add(nameOf(position));
+    else if (sentMs > (replica.reported.get(nameOf(position))?.sentMs ?? -Infinity))
+      replica.reported.set(nameOf(position), { position, sentMs });
     if (message.type === "watch-reply" && message.isWatched && agreements?.has(from) === false) {
       agreements.set(from, position);
     }
@@ -73,7 +82,7 @@ export function createBacking(): Backing {
    * Whether the node has received every notification that the replica has sent since it agreed, up to the
    * latest.
    */
-  function hasReceivedAll({ heard, latest }: Replica, since: ChannelState): boolean {
+  function hasReceivedAll({ heard, latest }: Pick<Replica, "heard" | "latest">, since: ChannelState): boolean {
     if (!isLater(latest, since)) return true;
     if (latest.incarnation !== since.incarnation || latest.channel !== since.channel) return false;
     for (let sequence = since.sequence + 1; sequence <= latest.sequence; sequence++) {
@@ -95,6 +104,13 @@ export function createBacking(): Backing {
       }
       return positions;
     },
+    confirmedMs: (key) =>
+      Array.from(latestByKey.get(key) ?? [], ([name, since]) => {
+        const { heard, reported } = replicas.get(name) as Replica;
+        return [...reported.values()]
+          .filter(({ position }) => hasReceivedAll({ heard, latest: position }, since))
+          .reduce((last, { sentMs }) => Math.max(last, sentMs), -Infinity);
+      }),
   };
 }
 

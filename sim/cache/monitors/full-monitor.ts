@@ -15,6 +15,7 @@ import { createForgettingWatch } from "./forgetting.ts";
 import { forgottenWatch } from "./forgotten-watch.ts";
 import { missedWrite, tooFarAhead, votesTooEarly } from "./missed-write.ts";
 import { createRefusalWatch } from "./refusals.ts";
+import { unbackedCopy } from "./unbacked-copy.ts";
 import { type ReportIfAny, reporterOf } from "./watching.ts";
 import { type WriteEffect, createWriteOrder, type ExpiryClock } from "./write-order.ts";
 
@@ -25,6 +26,7 @@ const CHANGES: { readonly [Type in CacheEvent["type"]]?: WriteEffect } = {
 };
 
 export interface MonitorOptions extends BasicOptions, ExpiryClock {
+  readonly acknowledgedBy: (replication: number) => number;
   /** The size of a write quorum. */
   readonly writers: number;
   /** Whether nodes store every record that a peer offers during repair. */
@@ -34,7 +36,7 @@ export interface MonitorOptions extends BasicOptions, ExpiryClock {
 
 export function createFullMonitor(machine: MachineEnv, plan: Plan, options: MonitorOptions): NodeMonitor {
   const report = reporterOf(machine);
-  const backing = options.hasNear ? createBacking() : null;
+  const backing = options.hasNear ? createBacking(() => machine.clock.now().monoMs) : null;
   const basic = createBasicMonitor(machine, plan, options, backing);
   const { view, self } = basic;
   const epochNow = plan.protocol === "flushes" ? () => standingOf(self)?.epoch ?? 0 : undefined;
@@ -47,7 +49,7 @@ export function createFullMonitor(machine: MachineEnv, plan: Plan, options: Moni
 
   function look(key: string): void {
     report(missedWrite(view, key, options.readers));
-    if (backing !== null) report(forgottenWatch(view, key));
+    if (backing !== null) report(forgottenWatch(view, key) ?? unbackedCopy(view, key, options.acknowledgedBy));
     if (options.recoversAll) report(votesTooEarly(view, key));
   }
 

@@ -220,6 +220,7 @@ function monitorOptionsOf({
     readers: parameters["read"] ?? majority,
     writesBack: policy.name === "abd",
     writers,
+    acknowledgedBy: (replication) => policy.acknowledgedBy?.(replication, parameters) ?? replication,
     takesAll,
     recoversAll: takesAll && writers >= majority,
     isKept,
