@@ -7,6 +7,9 @@ import { outcomeOf, repeatedly } from "../support/api-runs.ts";
 import { runNamedFuzzer, NAMED_FUZZERS } from "../../sim/cache/fuzzers/named-fuzzers.ts";
 import { DEFAULT_EDGES, FUZZER_NAMES } from "../../sim/cache/workload/fuzzer-names.ts";
 import { problemsOf } from "../../sim/cache/workload/index.ts";
+import { failuresFirst, renderViolation } from "../../sim/campaign/report/run/certificate.ts";
+import { plainPage } from "../../sim/campaign/report/text/page.ts";
+import { defined } from "../support/defined.ts";
 import type { Plan } from "../../sim/engine/contract/plan.ts";
 
 afterEach(() => void vi.restoreAllMocks());
@@ -29,6 +32,22 @@ describe("the name of a fuzzer", () => {
     vi.spyOn(NAMED_FUZZERS, "takeovers").mockReturnValue("nobody leads");
     const { violations } = await outcomeOf(planWith("takeovers"), () => ({}));
     expect(JSON.stringify(violations)).toContain("nobody leads (edge check takeovers)");
+  });
+
+  test("is the title of its failure, which keeps its invariant and summary, and comes after others", async () => {
+    vi.spyOn(NAMED_FUZZERS, "takeovers").mockReturnValue("nobody leads");
+    const violation = defined((await outcomeOf(planWith("takeovers"), () => ({}))).violations[0]);
+    expect(violation).toMatchObject({
+      invariant: "no-unhandled-rejection",
+      summary: expect.stringContaining("wrong answer: nobody leads (edge check takeovers)"),
+      fuzzer: { name: "takeovers", message: "nobody leads" },
+    });
+    expect(renderViolation(violation, null, plainPage)).toEqual([
+      "the fuzzer takeovers failed  UNEXPECTED",
+      "  nobody leads",
+    ]);
+    const other = { ...violation, fuzzer: undefined };
+    expect(failuresFirst([violation, other], () => null)).toEqual([other, violation]);
   });
 
   test("if omitted, is picked from the same default list as in earlier releases", async () => {

@@ -53,7 +53,10 @@ export function createBacking(monoMs: () => number): Backing {
 
   function noteSent(message: Message): void {
     if (message.type !== "watch" && message.type !== "renew") return;
-    const { agreements } = memoized(byRequest, message.request, () => ({ agreements: new Map(), sentMs: monoMs() }));
+    const { agreements } = memoized(byRequest, message.request, () => ({
+      agreements: new Map(),
+      sentMs: monoMs(),
+    }));
     if (message.type === "watch") latestByKey.set(message.key, agreements);
   }
 
@@ -68,7 +71,11 @@ export function createBacking(monoMs: () => number): Backing {
       channel: message.channel,
       sequence: message.sequence,
     };
-    const replica = memoized(replicas, from, () => ({ latest: position, heard: new Set<string>(), reported: new Map() }));
+    const replica = memoized(replicas, from, () => ({
+      latest: position,
+      heard: new Set<string>(),
+      reported: new Map(),
+    }));
     if (isLater(position, replica.latest)) replica.latest = position;
     if (message.type === "invalidate") replica.heard.add(nameOf(position));
     else if (sentMs > (replica.reported.get(nameOf(position))?.sentMs ?? -Infinity))
@@ -82,7 +89,10 @@ export function createBacking(monoMs: () => number): Backing {
    * Whether the node has received every notification that the replica has sent since it agreed, up to the
    * latest.
    */
-  function hasReceivedAll({ heard, latest }: Pick<Replica, "heard" | "latest">, since: ChannelState): boolean {
+  function hasReceivedAll(
+    { heard, latest }: Pick<Replica, "heard" | "latest">,
+    since: ChannelState,
+  ): boolean {
     if (!isLater(latest, since)) return true;
     if (latest.incarnation !== since.incarnation || latest.channel !== since.channel) return false;
     for (let sequence = since.sequence + 1; sequence <= latest.sequence; sequence++) {

@@ -49,7 +49,8 @@ export function createFullMonitor(machine: MachineEnv, plan: Plan, options: Moni
 
   function look(key: string): void {
     report(missedWrite(view, key, options.readers));
-    if (backing !== null) report(forgottenWatch(view, key) ?? unbackedCopy(view, key, options.acknowledgedBy));
+    if (backing !== null)
+      report(forgottenWatch(view, key) ?? unbackedCopy(view, key, options.acknowledgedBy));
     if (options.recoversAll) report(votesTooEarly(view, key));
   }
 

@@ -22,7 +22,9 @@ export function unbackedCopy(
     if (backing === null || copy === null || copy.untilMs <= clock.now().monoMs) continue;
     const replicas = ask(node, ({ members }) => members?.().ownersOf(key));
     if (replicas === null) continue;
-    const leases = backing.confirmedMs(key).filter((sentMs) => copy.untilMs <= sentMs + NEAR_STALE_MS + TICK_MS);
+    const leases = backing
+      .confirmedMs(key)
+      .filter((sentMs) => copy.untilMs <= sentMs + NEAR_STALE_MS + TICK_MS);
     // A replica needs no lease from itself.
     const otherCount = replicas.filter((name) => name !== id).length - leases.length;
     if (otherCount >= acknowledgedBy(replicas.length))

@@ -26,8 +26,8 @@ export interface FindingGroup {
 }
 
 /**
- * Groups findings by cause, in the order in which the causes first occur, with fuzzers last. If trials have observed damage, the
- * worst comes first.
+ * Groups findings by cause, in the order in which the causes first occur, with fuzzers last. If trials have
+ * observed damage, the worst comes first.
  *
  * @param among all findings of the campaign, if `findings` is a part of them; they may show which causes are
  *   the same

@@ -14,16 +14,18 @@ export function defineInvariant(
   return {
     ...definition,
     check: (run) =>
-      definition.check(run).map(({ key = null, summary, operations = [], notes = [], error, cause, fuzzer }) => ({
-        invariant,
-        key,
-        summary,
-        operations,
-        notes,
-        ...(error !== undefined && { error }),
-        ...(cause !== undefined && { cause }),
-        ...(fuzzer !== undefined && { fuzzer }),
-      })),
+      definition
+        .check(run)
+        .map(({ key = null, summary, operations = [], notes = [], error, cause, fuzzer }) => ({
+          invariant,
+          key,
+          summary,
+          operations,
+          notes,
+          ...(error !== undefined && { error }),
+          ...(cause !== undefined && { cause }),
+          ...(fuzzer !== undefined && { fuzzer }),
+        })),
   };
 }
 

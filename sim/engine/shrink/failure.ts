@@ -43,8 +43,7 @@ export interface Failure {
 
 /** How a run ended: with an outcome or with an error. `mismatch` is set if a second run differed. */
 export type EndedRun = { readonly mismatch?: Mismatch | null } & (
-  | { readonly outcome: Outcome; readonly error?: null }
-  | { readonly outcome: null; readonly error: Error }
+  { readonly outcome: Outcome; readonly error?: null } | { readonly outcome: null; readonly error: Error }
 );
 
 export type JudgedRun = EndedRun & { readonly failures: readonly Failure[] };

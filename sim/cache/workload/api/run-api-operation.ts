@@ -93,7 +93,8 @@ export async function runApiOperation(
 ): Promise<OperationAnswer> {
   const { value: id = "", check } = (input ?? {}) as Partial<EdgeInput>;
   const withFuzzer = (error: unknown): unknown => {
-    if (isFuzzerOperation(f)) noteFuzzerFailure(error, fuzzEntry().failureOf(error, { f, id, check, policy: facts.policy }));
+    if (isFuzzerOperation(f))
+      noteFuzzerFailure(error, fuzzEntry().failureOf(error, { f, id, check, policy: facts.policy }));
     return error;
   };
   if (f === "edge") {
@@ -127,7 +128,8 @@ export async function runApiOperation(
     // is slow. A scenario's `expect` field can check for slowness.
     const hasTimeLeft = 2 * (untilMs - clock.now().monoMs) > deadlineMs;
     const isNeedless = facts.isUndisturbed && deadlineMs >= PATIENT_MS && !isRefused && hasTimeLeft;
-    if (isNeedless) throw withFuzzer(wrongAnswer(`nothing went wrong, and an operation ended with "${error.message}"`));
+    if (isNeedless)
+      throw withFuzzer(wrongAnswer(`nothing went wrong, and an operation ended with "${error.message}"`));
     return { result: isRefused || isRead(f) ? "fail" : "indeterminate", error: error.code };
   }
 }

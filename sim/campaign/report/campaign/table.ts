@@ -162,7 +162,9 @@ function unseenLines({ tally }: CampaignRow, findings: readonly Finding[], { wid
  * finding is named only if it is the one unexpected finding.
  */
 function findingLines(findings: readonly Finding[], width: number, { style, isBrief }: Page): string[] {
-  const all = seedsByName(findings.map((each) => (each.violation?.fuzzer ? { ...each, name: "a fuzzer" } : each)));
+  const all = seedsByName(
+    findings.map((each) => (each.violation?.fuzzer ? { ...each, name: "a fuzzer" } : each)),
+  );
   const named = isBrief === true ? all.filter(({ isExpected }) => !isExpected) : all;
   const items = named.map(
     ({ name, seedCount, isExpected }) =>

@@ -24,7 +24,11 @@ export function htmlPage(replay: Replay, options: PageOptions, givenScript: Page
   // The trace has nothing of a fuzzer's nodes, so there is no diagram.
   if (first?.fuzzer !== undefined) {
     const texts = [first.fuzzer.message, ...(options.explanation?.facts ?? []).map(({ text }) => text)];
-    return problemPage(`${scenario}, seed ${seed}: the fuzzer ${first.fuzzer.name} failed`, texts, options.command);
+    return problemPage(
+      `${scenario}, seed ${seed}: the fuzzer ${first.fuzzer.name} failed`,
+      texts,
+      options.command,
+    );
   }
   const explanation = replay.hideSecrets?.(options.explanation) ?? options.explanation;
   const shown = withoutSecrets(replay);
@@ -57,7 +61,11 @@ export function errorPage(
   command: string,
   facts: PageOptions["facts"] = [],
 ): string {
-  return problemPage(`${scenario}, ${policy}, seed ${seed}`, facts.map(([, text]) => text), command);
+  return problemPage(
+    `${scenario}, ${policy}, seed ${seed}`,
+    facts.map(([, text]) => text),
+    command,
+  );
 }
 
 function problemPage(title: string, texts: readonly string[], command: string): string {

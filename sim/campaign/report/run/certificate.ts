@@ -48,7 +48,10 @@ export function renderViolation(
   const { style } = page;
   const { invariant, key, fuzzer } = violation;
   if (fuzzer !== undefined)
-    return [style.bad(`the fuzzer ${visible(fuzzer.name)} failed  UNEXPECTED`), ...counterexampleLines(violation, page, names)];
+    return [
+      style.bad(`the fuzzer ${visible(fuzzer.name)} failed  UNEXPECTED`),
+      ...counterexampleLines(violation, page, names),
+    ];
   const shownKey = key === null ? "" : ` key ${visibleAtMost(key, KEY_LENGTH_MAX)}`;
   // The name of an error begins with a capital letter.
   const isCheck = !/^[A-Z]/.test(invariant) && invariant !== MISMATCH;

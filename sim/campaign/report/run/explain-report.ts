@@ -72,7 +72,11 @@ export function renderSteps(
       3,
     ),
     // A violation that lists its own steps needs no second list on one screen. A fuzzer's nodes have none.
-    cuttable(violation.fuzzer === undefined && (isFull || violation.steps === undefined) ? ["", ...story] : [], keptCount, 12),
+    cuttable(
+      violation.fuzzer === undefined && (isFull || violation.steps === undefined) ? ["", ...story] : [],
+      keptCount,
+      12,
+    ),
     section(facts),
   ];
   return screenLines(sections, STEP_LINES_MAX + Math.min(facts.length, FACT_LINES_EXTRA), page);

@@ -113,7 +113,9 @@ export function renderPlan(plan: Plan, page: Page, ran?: PlanRun, shown?: Violat
   const shownFacts = page.isBrief === true ? facts.filter(([name]) => BRIEF_FACTS.has(name)) : facts;
   return [
     page.style.strong(visible(runName(plan))),
-    ...shownFacts.flatMap(([name, words]) => factLines(name, wrapPhrases(words, page.width - FACT_WIDTH), page)),
+    ...shownFacts.flatMap(([name, words]) =>
+      factLines(name, wrapPhrases(words, page.width - FACT_WIDTH), page),
+    ),
     // Trials inject their own faults, so their plans have none to list.
     ...(plan.trials !== undefined || (faults.length === 0 && actions.length > 0)
       ? []

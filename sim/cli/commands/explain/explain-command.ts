@@ -27,6 +27,7 @@ import { requireInvariant } from "../../require-invariant.ts";
 import type { ExplainFlags } from "../../routes/explain.ts";
 import { UsageError } from "../../usage-error.ts";
 import { withSystem } from "../../user-subjects.ts";
+import type { Plan } from "../../../engine/contract/plan.ts";
 import { describerOf } from "../../../campaign/report/run/explanation.ts";
 import { writeExplainedPage } from "./explained-page.ts";
 import { warningAdvice } from "./warning-advice.ts";
@@ -120,25 +121,29 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
     const callStory = shown.callStory && reporter?.describeCalls(shown.callStory);
     stdout.write(`${JSON.stringify({ ...shown, callStory }, infinityAsText, 2)}\n`);
   } else printLines(stdout, renderReruns(shown, printed ?? shown, describe, page, printedCount));
-  // `verify` needs a saved plan that records its failure, so any other plan is shrunk first.
-  const [text, command] =
-    savedFailureOf(plan) === undefined
-      ? ["To reduce the run and save it:", replayLine(word, flags).replace(" replay ", " shrink ")]
-      : [
-          "After you have changed the code, check your fix:",
-          commandLine(["npx", "cache-sim", "verify", word]),
-        ];
+  const [text, command] = nextStepOf(plan, word, flags);
   const { invariant, fuzzer } = shown.violation;
   // The exit code says that the explanation succeeded, so this line must not read as a failure of the
   // command.
   const verdict = `${shown.skipped ? "Partly explained" : "Explained"} above: ${why === null ? "an unexpected failure" : "an expected violation"} (${visible(fuzzer ? `the fuzzer ${fuzzer.name}` : invariant)}).`;
   const repeat = fuzzer ? nextLines("To repeat it:", replayLine(word, flags), page) : [];
-  if (isBrief) printLines(stdout, ["", page.style.strong(verdict), ...repeat, ...nextLines(text, command, page)]);
+  if (isBrief)
+    printLines(stdout, ["", page.style.strong(verdict), ...repeat, ...nextLines(text, command, page)]);
   if (flags.html === undefined) return EXIT.ok;
   const options = { registry, command: replayLine(word, flags) };
   const problems = await writeExplainedPage(flags.html, explanation, options);
   printLines(stderr, problems);
   return problems.length === 0 ? EXIT.ok : EXIT.usage;
+}
+
+function nextStepOf(plan: Plan, word: string, flags: ExplainFlags): [text: string, command: string] {
+  // `verify` needs a saved plan that records its failure, so any other plan is shrunk first.
+  return (    savedFailureOf(plan) === undefined
+      ? ["To reduce the run and save it:", replayLine(word, flags).replace(" replay ", " shrink ")]
+      : [
+          "After you have changed the code, check your fix:",
+          commandLine(["npx", "cache-sim", "verify", word]),
+        ] );
 }
 
 /** Writes Infinity as a string, because `JSON.stringify` would turn it into null. */
