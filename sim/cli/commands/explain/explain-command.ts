@@ -138,12 +138,9 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
 
 function nextStepOf(plan: Plan, word: string, flags: ExplainFlags): [text: string, command: string] {
   // `verify` needs a saved plan that records its failure, so any other plan is shrunk first.
-  return (    savedFailureOf(plan) === undefined
-      ? ["To reduce the run and save it:", replayLine(word, flags).replace(" replay ", " shrink ")]
-      : [
-          "After you have changed the code, check your fix:",
-          commandLine(["npx", "cache-sim", "verify", word]),
-        ] );
+  return savedFailureOf(plan) === undefined
+    ? ["To reduce the run and save it:", replayLine(word, flags).replace(" replay ", " shrink ")]
+    : ["After you have changed the code, check your fix:", commandLine(["npx", "cache-sim", "verify", word])];
 }
 
 /** Writes Infinity as a string, because `JSON.stringify` would turn it into null. */
