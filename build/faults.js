@@ -29,6 +29,7 @@ async function main() {
   const folder = mkdtempSync("dist/faults-");
   process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
   process.once("SIGINT", () => process.exit(130));
+  process.once("SIGTERM", () => process.exit(143));
   const { worker, systems } = modules;
   await buildHunter(folder, texts, { campaign: "test/faults/campaign.ts", worker, systems });
   const bundle = pathToFileURL(`${folder}/`);

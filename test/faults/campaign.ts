@@ -14,7 +14,7 @@ import { Reach } from "./reach.ts";
 import { changeText, failureLines, failureMarkdown, failureText, reachLines, verdictText } from "./report.ts";
 import { cpuMs, replayRegressions, type Search, searchScenarios } from "./search.ts";
 
-/** After an internal failure, the search has this many runs to find one that a client can see. */
+/** After any other failure, the search has this many runs to find one that a client can see. */
 const RUNS_FOR_VISIBLE = 200;
 
 const PROGRESS_EVERY_MS = 10_000;
@@ -51,7 +51,7 @@ export async function runFaults(
       const before = mostTelling(found);
       found.push(...failures);
       const best = mostTelling(found);
-      if (best?.kind === "internal") runsSinceFailure++;
+      if (best !== undefined && best.kind !== "outdated") runsSinceFailure++;
       if (best !== undefined && best !== before) print(`After ${spentText()}, ${failureText(best)}`);
       if (cpuMs() < progressMs) return;
       progressMs = cpuMs() + PROGRESS_EVERY_MS;

@@ -19,12 +19,18 @@ export const FILES = { plan: "failure.plan.json", shrunk: "failure.shrunk.plan.j
 
 /** The work is limited by numbers of runs, so that a busy computer gives the same explanation. */
 const CANDIDATES = "600";
+/** A fuzzer's runs are slow, and shrinking only has to find the one operation that started it. */
+const CANDIDATES_OF_FUZZER = "20";
 const RERUNS = "10";
 /** The real time for shrinking, and again for explaining, if the runs are very slow. */
 const TIME_BUDGET = "90s";
 
 /** @param commit the commit with which `explain` compares the sources, to mark the changed code */
-export function explainFailure({ plan, command }: Found, reports: string, commit: string | null): Explained {
+export function explainFailure(
+  { plan, command, kind }: Found,
+  reports: string,
+  commit: string | null,
+): Explained {
   if (plan === null) return { text: "", page: null, command };
   const whole = join(reports, FILES.plan);
   const shrunk = join(reports, FILES.shrunk);
@@ -37,7 +43,8 @@ export function explainFailure({ plan, command }: Found, reports: string, commit
   }
 
   writeFileWholeSync(whole, planText(plan));
-  const shrinking = cacheSim("shrink", whole, "--out", shrunk, "--candidates", CANDIDATES);
+  const candidates = kind === "fuzzer" ? CANDIDATES_OF_FUZZER : CANDIDATES;
+  const shrinking = cacheSim("shrink", whole, "--out", shrunk, "--candidates", candidates);
   const file = existsSync(shrunk) ? shrunk : whole;
   const explanation = cacheSim("explain", file, "--html", page, "--runs", RERUNS);
   return {

@@ -8,7 +8,8 @@ export interface Found {
   readonly summary: string;
   /**
    * - `visible`: a client can see it.
-   * - `internal`: a monitor or a fuzzer reported it, or the run could not finish.
+   * - `internal`: another check of the run reported it, or the run could not finish.
+   * - `fuzzer`: a component failed its own test, in which the run's policy and faults play no part.
    * - `outdated`: a regression no longer tests what it was saved for, so there is nothing to explain.
    */
   readonly kind: (typeof KINDS)[number];
@@ -18,9 +19,10 @@ export interface Found {
   readonly command: string;
 }
 
-const KINDS = ["visible", "internal", "outdated"] as const;
+const KINDS = ["visible", "internal", "fuzzer", "outdated"] as const;
 
 export function kindOf(violation: Violation | null): Found["kind"] {
+  if (violation?.fuzzer !== undefined) return "fuzzer";
   return violation !== null && violation.operations.length > 0 ? "visible" : "internal";
 }
 

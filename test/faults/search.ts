@@ -20,6 +20,7 @@ import {
 import type { FileJob } from "../../sim/cli/commands/run/step-types.ts";
 import { registry, soundPolicies } from "../../sim/cli/known.ts";
 import { scenarioFiles } from "../../sim/cli/scenario-files.ts";
+import type { Violation } from "../../sim/engine/contract/invariant.ts";
 import { subjectProblem } from "../../sim/engine/contract/subject-text.ts";
 import { expectedViolations } from "../../sim/engine/registry/expected-violations.ts";
 import { SEEDS_MAX } from "../../sim/engine/registry/job.ts";
@@ -82,7 +83,7 @@ export function regressionFailures(
   if (isError || failures.length > 0)
     return failures.map((failure) => ({
       ...run,
-      summary: `${failure.violation.invariant}: ${summaryText({ ...failure.violation, violation: failure.violation })}`,
+      summary: describe(failure.violation.invariant, failure.violation.summary, failure.violation),
       kind: kindOf(failure.violation),
       plan: withUnshrunkFailure((isError ? undefined : ran.substitute) ?? plan, failure),
     }));
@@ -150,10 +151,16 @@ export async function searchScenarios(search: Search, budget: Budget, firstSeed:
 function foundIn(job: FileJob, finding: Finding): Found {
   const { scenario, policy, seed, name, violation } = finding;
   return {
-    where: `${scenario} under ${policy}, seed ${seed}`,
-    summary: `${name}: ${summaryText(finding)}`,
+    where: `${scenario}${violation?.fuzzer ? "" : ` under ${policy}`}, seed ${seed}`,
+    summary: describe(name, finding.summary, violation),
     kind: kindOf(violation),
     plan: findingPlans(registry, [job], [finding], { runLimitMs: RUN_LIMIT_MS }).failingPlanOf(finding),
     command: replayLine(scenario, { policy, seed, monitors: "all" }),
   };
+}
+
+function describe(name: string, summary: string, violation: Violation | null): string {
+  const { fuzzer } = violation ?? {};
+  if (fuzzer !== undefined) return `the fuzzer ${fuzzer.name} failed: ${fuzzer.message}`;
+  return `${name}: ${summaryText({ summary, violation })}`;
 }
