@@ -20,7 +20,7 @@ test("a restart that forgets the term is shown with the old value, and its step 
   expect(story.filter(({ label }) => label === "field reset")).toMatchObject([{ isRequired: true }]);
 });
 
-test("a stall names the line at which the operation waits, and the message that leads to nothing", async () => {
+test("a stall names the line at which the operation waits, and the variable that it waits for", async () => {
   const operations = [{ id: "c1#1", client: "c1", atMs: 10, f: "set", key: "k", input: { value: "a" } }];
   const base = cachePlan({ policy: "./watched.mjs", invariants: ["operations-end"], operations });
   const cluster = { ...base.cluster, durability: "journal" };
@@ -31,7 +31,6 @@ test("a stall names the line at which the operation waits, and the message that 
   expect((await explained(cwd)).facts).toMatchObject([
     { kind: "wait", condition: "`knownLeader` was false", lines: [{ line: lineOf("knownLeader && send") }] },
     { kind: "last-change", variable: "knownLeader", value: "null" },
-    { kind: "wait", message: "voted", lines: [{ function: "voted" }] },
   ]);
 });
 

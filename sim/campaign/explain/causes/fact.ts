@@ -127,11 +127,9 @@ interface ErrorFact extends Located {
   readonly error: string;
 }
 
-/** The line at which a node finished handling an input of the stalled operation, or of background work. */
+/** The line at which a node finished handling an input of the stalled operation. */
 export interface WaitFact extends Located {
   readonly kind: "wait";
-  /** Whether the stalled operation led to this. Otherwise background work did. */
-  readonly isOfOperation: boolean;
   readonly count: number;
   /** The kind of the message that the node handled. Absent for a timer or a client's call. */
   readonly message?: string | undefined;

@@ -129,10 +129,8 @@ function confirmedText({ independentCount }: Confirmation): string {
   return ` So ${independentCount === 1 ? "does" : "do"} ${counted(independentCount, "failing run")} of other seeds.`;
 }
 
-function waitText({ machine, isOfOperation, count: times, message, condition, lines }: WaitFact): string {
-  const subject = isOfOperation
-    ? `${machine} handles the stalled operation${message === undefined ? "" : `'s message "${message}"`} up to ${stackText(lines)}`
-    : `Meanwhile, the message "${message}" leads to nothing on ${machine}, after ${stackText(lines)}`;
+function waitText({ machine, count: times, message, condition, lines }: WaitFact): string {
+  const subject = `${machine} handles the stalled operation${message === undefined ? "" : `'s message "${message}"`} up to ${stackText(lines)}`;
   return `${subject}${condition === undefined ? "" : `: ${condition}`}. That line ran ${counted(times, "time")} during the wait.`;
 }
 
