@@ -4,6 +4,7 @@ import { soundPolicies } from "../../sim/cli/known.ts";
 import { policyNamed, type Problem } from "../../src/index.ts";
 import { KeyvPhyxius } from "../../src/keyv/index.ts";
 import { createCluster, type ManualOptions } from "./cluster.ts";
+import { defined } from "../support/defined.ts";
 
 function start(count: number, options: ManualOptions) {
   const problems: Problem[] = [];
@@ -32,7 +33,7 @@ test.each(soundPolicies)("full nodes are reported at the first rejection only, u
   for (const key of ["secret 1", "secret 2", "secret 3"]) await set(key);
   expect(codes()).toEqual(["store-full"]);
   expect(problems[0]?.message).toMatch(/2 records \(limits.recordsMax is 2\).*eviction: "lru"/);
-  expect(problems[0]?.message).not.toContain("secret");
+  expect(defined(problems[0]).message).not.toContain("secret");
 });
 
 test("a full node is reported again only after it has had capacity", async () => {

@@ -125,7 +125,7 @@ describe.each([
     await expect(keyv.setMany(entries)).rejects.toMatchObject({ code: "invalid-value" });
     expect(await keyv.get(keys)).toEqual(keys.map((_, index) => (index % 2 === 0 ? undefined : "new")));
     expect(problems).toEqual([expect.stringMatching(/^dropped-write: .*limits.valueBytesMax/)]);
-    expect(problems[0]).not.toContain("secret");
+    expect(defined(problems[0])).not.toContain("secret");
   });
 
   test("on a full node, deletes a value that cannot grow, and leaves no record of a rejected new key", async () => {

@@ -41,6 +41,10 @@ const KNOWN: Readonly<Record<string, string>> = {
   "sim/cache/adapter/message-names.ts utf8": "a text decoder that never streams, so it keeps nothing",
   "src/storage/wal/file-system.ts PENDING_WRITES":
     "only calls on real files enter it, and a run has a simulated computer",
+  "sim/engine/run/rejections.ts fuzzerFailures": "weak: an error of one run is met by no other",
+  "sim/cache/checkout/cache-copies.ts VIRTUAL": "constant, and read only while a copy is built",
+  "sim/cache/checkout/cache-copies.ts LAZY_PARTS": "constant, and read only while a copy is built",
+  "sim/cache/checkout/main.ts loading": "a module, which a run that needs it always finds loaded",
   "src/base/state.ts setBackTotalsMs": "weak, and by the state of one node",
   "src/storage/wal/reserved-space.ts filler": "constant bytes, computed on first use",
   "sim/engine/kernel/quiescence.ts hasTicked": "at worst, the next run waits for one more tick",
