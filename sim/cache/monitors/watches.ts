@@ -225,7 +225,8 @@ function monitorOptionsOf({
     recoversAll: takesAll && writers >= majority,
     isKept,
     isEvicting: settings.eviction !== "refuse",
-    hasNear,
+    // A node that finds its cluster has a transport of its own, whose messages the monitor does not see.
+    hasNear: hasNear && !isJoining(plan, policy),
     isRelative: ttlMode === "relative",
     nowMs,
   };
