@@ -5,14 +5,13 @@
 import { createRequire } from "node:module";
 import { setTimeout as sleep } from "node:timers/promises";
 import KeyvRedis from "@keyv/redis";
-import fc from "fast-check";
 import { Keyv } from "keyv";
 import { afterAll, beforeAll, describe, expect } from "vitest";
 import { createCache, createInMemoryNetwork } from "../../src/index.ts";
 import { KeyvPhyxius } from "../../src/keyv/index.ts";
 import { defined } from "../support/defined.ts";
 import { amount } from "../support/depth.ts";
-import { testProperty } from "../support/property.ts";
+import { fc, testProperty } from "../support/property.ts";
 import { hasRedis, type RedisServer, startRedis } from "../support/redis-server.ts";
 
 const load6 = createRequire(new URL("keyv6/package.json", import.meta.url));

@@ -20,3 +20,6 @@ export function testProperty<Values extends [unknown, ...unknown[]]>(
     test(title, () => fc.assert(property, { seed, ...parameters }));
   };
 }
+
+/** For tests in `test/clients`, where a client library has installed another version of fast-check. */
+export { fc };
