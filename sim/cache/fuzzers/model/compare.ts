@@ -20,7 +20,7 @@ import { getCutOff, TTLS_MS, useKeys } from "./operations.ts";
 import { race } from "./race.ts";
 import { recover } from "./recovery.ts";
 import { drawNode, eventually, partOf, Session } from "./session.ts";
-import { drawWorld, type EventName, STALE_MS, worldText } from "./world.ts";
+import { drawWorld, type EventName, STALE_MS, type World, worldText } from "./world.ts";
 
 export const STEPS = 32;
 /** The number of steps in a test with long values, where each step is expensive. */
@@ -47,8 +47,10 @@ const WAITS_MS = [30, 200, 1300];
  * instead of the keys.
  */
 const HARMLESS: ReadonlySet<EventName> = new Set(["sleep", "setBack", "deleteTag"]);
-/** A change feed subscriber must be notified within this time. */
+/** A change feed subscriber must be notified within this time, if one response holds all changes. */
 const NOTIFICATION_MS = 30;
+/** The subscriber's pause before it requests more changes. */
+const POLL_PAUSE_MS = 2;
 const LAST_TTL_MS = 100;
 const SHOWN = 12;
 
@@ -106,10 +108,17 @@ async function takeSteps(session: Session, draws: Draw, followers: Followers): P
     const changed = await takeStep(session, draws.at(step));
     await pass(world.hasNear ? STALE_MS + 1 : NOTIFICATION_MS);
     if (changed.length === 0 || [...happened].some((name) => !HARMLESS.has(name))) continue;
+    if (followers.unreported(changed) !== undefined) await pass(furtherPollsMs(world, changed.length));
     must(!followers.areLost(), "nothing was wrong, and a follower heard that everything may have changed");
     const unreported = followers.unreported(changed);
     must(unreported === undefined, `"${unreported}" had changed, and a follower did not hear of it`);
   }
+}
+
+/** The time that a subscriber needs for the changes that do not fit into the first response. */
+function furtherPollsMs({ sizes, latencyMs }: World, changes: number): number {
+  const responses = Math.ceil(changes / (sizes["changesPerAnswer"] ?? changes));
+  return (responses - 1) * (2 * latencyMs + POLL_PAUSE_MS);
 }
 
 /** Runs one random step, and resolves with the keys that it changed. */
