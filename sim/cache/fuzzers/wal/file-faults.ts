@@ -14,6 +14,7 @@ import { createVirtualTime, type VirtualTime } from "../harness/virtual-time.ts"
 import { POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { intercepted, DISK_FAULTS, systemError, FaultyComputer } from "./faulty-computer.ts";
+import { checkLargeLog } from "./large-logs.ts";
 
 const FOLDER = "/data/of/node";
 const LOG = `${FOLDER}/log`;
@@ -50,6 +51,7 @@ export async function checkJournalFaults(pick: RandomInt): Promise<string | null
 async function liveAll(story: Story): Promise<void> {
   for (let incarnation = 1; incarnation <= INCARNATIONS; incarnation++) await live(story, incarnation);
   await noticeDamage(story.pick, computerOf(story.files));
+  await checkLargeLog(story.pick, story.time, story.policy);
 }
 
 async function live(story: Story, incarnation: number): Promise<void> {
