@@ -42,8 +42,8 @@ async function shownOrder(page: Page, key: string) {
   await page.selectOption("#order-key", key);
   const rows = await page.locator("#order g.operation").evaluateAll((groups) =>
     groups.map((group) => {
-      const [name, number] = [...group.querySelectorAll("text")].map(({ textContent }) => textContent ?? "");
-      return { id: name ?? "", number: Number(number), isBlocked: group.classList.contains("blocked") };
+      const [, number] = [...group.querySelectorAll("text")].map(({ textContent }) => textContent ?? "");
+      return { id: group.getAttribute("data-id") ?? "", number: Number(number), isBlocked: group.classList.contains("blocked") };
     }),
   );
   const verdict = (await page.locator("#order-verdict").textContent()) ?? "";

@@ -149,7 +149,7 @@ function rowOf(
   const said = words(isBlocked ? `${text}  ✗` : text, from, to);
   const group = svgElement(
     "g",
-    { class: isBlocked ? "operation blocked" : "operation" },
+    { class: isBlocked ? "operation blocked" : "operation", "data-id": id },
     svgElement(
       "title",
       {},
