@@ -40,12 +40,14 @@ export async function runFaults(
   const takeHits = shareHits(probes.length);
   const workers = startWorkers(1, new URL("systems.js", bundle), new URL("worker.js", bundle));
   const reach = new Reach(probes);
+  const fuzzerReach = new Reach(probes);
   const found: Found[] = [];
   let runsSinceFailure = 0;
   let progressMs = PROGRESS_EVERY_MS;
   const search: Search = {
     workers,
     reach,
+    fuzzerReach,
     takeHits,
     onRun(failures) {
       const before = mostTelling(found);
@@ -57,6 +59,7 @@ export async function runFaults(
       progressMs = cpuMs() + PROGRESS_EVERY_MS;
       process.stderr.write(`${spentText()}: ${counted(found.length, "failure")}\n`);
     },
+    hasFailed: () => runsSinceFailure > 0,
     hasEnough: () =>
       mostTelling(found)?.kind === "visible" ||
       runsSinceFailure > RUNS_FOR_VISIBLE ||
@@ -67,16 +70,21 @@ export async function runFaults(
   let nextSeed: number;
   try {
     const replayed = await replayRegressions(search, isStrict);
-    const { runs, scenariosRun, scenarioCount } = await searchScenarios(search, budget, firstSeed);
+    const { runs, fuzzerRuns, scenariosRun, scenarioCount } = await searchScenarios(
+      search,
+      budget,
+      firstSeed,
+    );
     nextSeed = firstSeed + runs;
-    amount = `${counted(replayed, "regression")}, and ${counted(runs, "run")} of ${scenariosRun} of ${scenarioCount} scenarios, in ${spentText()}`;
+    const fuzzed = fuzzerRuns > 0 ? `${counted(fuzzerRuns, "run")} of single fuzzers, ` : "";
+    amount = `${counted(replayed, "regression")}, ${fuzzed}and ${counted(runs, "run")} of ${scenariosRun} of ${scenarioCount} scenarios, in ${spentText()}`;
   } finally {
     await workers.close();
   }
 
   const failure = mostTelling(found);
   if (failure === undefined) {
-    const verdict = [...reachLines(reach), `OK: no failure in ${amount}`];
+    const verdict = [...reachLines(reach, fuzzerReach), `OK: no failure in ${amount}`];
     print(
       ...verdict,
       "To try more seeds:",

@@ -10,6 +10,8 @@ import type { Found } from "./found.ts";
 export interface Explained {
   /** The output of `cache-sim explain`, and of `cache-sim shrink` if that failed. */
   readonly text: string;
+  /** The sentence of `explain` that the failure occurs without the change too. It is not in `text`. */
+  readonly baseNote: string | null;
   readonly page: string | null;
   readonly command: string;
 }
@@ -31,7 +33,7 @@ export function explainFailure(
   reports: string,
   commit: string | null,
 ): Explained {
-  if (plan === null) return { text: "", page: null, command };
+  if (plan === null) return { text: "", baseNote: null, page: null, command };
   const whole = join(reports, FILES.plan);
   const shrunk = join(reports, FILES.shrunk);
   const page = join(reports, FILES.page);
@@ -48,8 +50,19 @@ export function explainFailure(
   const file = existsSync(shrunk) ? shrunk : whole;
   const explanation = cacheSim("explain", file, "--html", page, "--runs", RERUNS);
   return {
-    text: (file === shrunk ? explanation : `${shrinking}\n${explanation}`).trim(),
+    ...splitBaseNote(file === shrunk ? explanation : `${shrinking}\n${explanation}`),
     page: existsSync(page) ? page : null,
     command: commandLine(["npx", "cache-sim", "replay", file]),
   };
+}
+
+/** Takes the sentence about the base commit out of its list of facts, with the heading if no other fact is left. */
+export function splitBaseNote(output: string): Pick<Explained, "text" | "baseNote"> {
+  const lines = output.trim().split("\n");
+  const at = lines.findIndex((line) => /^ {2}- .* also fails with the code of \S+$/.test(line));
+  if (at < 0) return { text: lines.join("\n"), baseNote: null };
+  const baseNote = (lines[at] as string).slice("  - ".length);
+  const isAlone = !lines[at - 1]?.startsWith(" ") && !lines[at + 1];
+  lines.splice(isAlone ? at - 1 : at, isAlone ? 3 : 1);
+  return { text: lines.join("\n"), baseNote };
 }

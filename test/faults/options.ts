@@ -5,7 +5,8 @@ export const HELP = `npm run faults -- [FLAGS]
 
 Injects faults into the cache as it is in this checkout. It replays the regressions, and then searches the
 built-in policies with all monitors. Each run records which changed lines of src/ it executed,
-and the scenarios and policies that execute them get most of the time.
+and the scenarios and policies that execute them get most of the time. A quarter of the time goes to the named
+fuzzers, chosen in the same way, or half if they execute a changed line that hardly any scenario does.
 
 It shrinks and explains the first failure that a client can see, or else the first other one. That takes extra
 time. The plan, the page and the explanation stay in the reports folder.
@@ -13,7 +14,8 @@ time. The plan, the page and the explanation stay in the reports folder.
   --since COMMIT    compare with this commit; uncommitted changes count too
                     (CACHE_SIM_CHANGED_SINCE, or else the merge base with main)
   --seconds N       CPU time for the regressions and the search (60)
-  --runs N          search with this many runs instead, which are the same on every computer
+  --runs N          search with this many runs instead, which are the same on every computer;
+                    the fuzzers then get no time of their own
   --seed N          the first seed, or "random" (1)
   --strict          also fail if a regression sets random choices that its run no longer makes
   --reports FOLDER  (reports/faults)

@@ -68,6 +68,11 @@ export class Reach {
     return [...totals].sort(([, one], [, other]) => other - one).map(([name]) => name);
   }
 
+  /** The share of a scenario's runs that hit the probe, on average over the scenarios. */
+  rate(probe: number): number {
+    return meanRate(this.counts[probe]?.scenario as Counts);
+  }
+
   /** The changed statements that no run has executed. */
   missed(): Probe[] {
     return this.probes.filter(

@@ -23,12 +23,16 @@ export function changeText({ commit, lines }: Change): string {
 }
 
 /** Says which runs executed the change, and which of its lines none did. */
-export function reachLines(reach: Reach): string[] {
+export function reachLines(reach: Reach, fuzzerReach: Reach): string[] {
   const [scenarios, policies] = [reach.reaching("scenario"), reach.reaching("policy")];
-  const missed = [...new Set(reach.missed().map(({ file, line }) => `${file}:${line}`))];
+  const fuzzers = fuzzerReach.reaching("scenario");
+  const missedByFuzzers = new Set(fuzzerReach.missed());
+  const missedByAll = reach.missed().filter((probe) => missedByFuzzers.has(probe));
+  const missed = [...new Set(missedByAll.map(({ file, line }) => `${file}:${line}`))];
   return [
     ...(scenarios.length > 0 ? [`Scenarios that executed the change: ${someOf(scenarios)}`] : []),
     ...(policies.length > 0 ? [`Policies that executed the change: ${someOf(policies)}`] : []),
+    ...(fuzzers.length > 0 ? [`Fuzzers that executed the change: ${someOf(fuzzers)}`] : []),
     ...(missed.length > 0 ? [visible(`Not tested, because no run executed them: ${someOf(missed)}`)] : []),
   ];
 }
@@ -39,11 +43,12 @@ export function verdictText(failure: Found, count: number): string {
   return `FAILED: ${failureText(failure)}${count > 1 ? ` (and ${counted(count - 1, "other failure")})` : ""}`;
 }
 
-export function failureLines(verdict: string, { text, page, command }: Explained): string[] {
+export function failureLines(verdict: string, { text, baseNote, page, command }: Explained): string[] {
   return [
     ...(text === "" ? [] : ["", text]),
     "",
     verdict,
+    ...(baseNote === null ? [] : [baseNote]),
     ...(page === null ? [] : [`The page of the run: ${page}`]),
     "To replay it:",
     `  ${command}`,
@@ -52,12 +57,13 @@ export function failureLines(verdict: string, { text, page, command }: Explained
 
 export function failureMarkdown(
   failure: Found,
-  { text, command }: Explained,
+  { text, baseNote, command }: Explained,
   facts: readonly string[],
 ): string {
   const lines = [
     "## Fault injection failed",
     escapeMarkdown(failureText(failure)),
+    ...(baseNote === null ? [] : [escapeMarkdown(baseNote)]),
     ...facts.map(escapeMarkdown),
     ...(text === "" ? [] : [fenced(text, "text").join("\n")]),
     ...(failure.plan === null
