@@ -56,7 +56,10 @@ export function explainFailure(
   };
 }
 
-/** Takes the sentence about the base commit out of its list of facts, with the heading if no other fact is left. */
+/**
+ * Takes the sentence about the base commit out of its list of facts, with the heading if no other fact is
+ * left.
+ */
 export function splitBaseNote(output: string): Pick<Explained, "text" | "baseNote"> {
   const lines = output.trim().split("\n");
   const at = lines.findIndex((line) => /^ {2}- .* also fails with the code of \S+$/.test(line));

@@ -1,6 +1,7 @@
 /**
- * Runs the named fuzzers one at a time, so that the probes tell which of them execute the change. The scenario
- * `edges` runs dozens of them at once, and draws each too seldom to find a bug that only one can see.
+ * Runs the named fuzzers one at a time, so that the probes tell which of them execute the change. The
+ * scenario `edges` runs dozens of them at once, and draws each too seldom to find a bug that only one can
+ * see.
  */
 import { FUZZER_NAMES } from "../../sim/cache/workload/fuzzer-names.ts";
 import type { Plan } from "../../sim/engine/contract/plan.ts";

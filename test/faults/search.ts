@@ -174,7 +174,7 @@ export async function searchScenarios(search: Search, budget: Budget, firstSeed:
     if (fuzzing !== null) roundEndMs = cpuMs() + ROUND_MS;
     await runCampaign({ jobs, seeds, schedule, executor: workers, runLimitMs: RUN_LIMIT_MS });
     while (fuzzing?.isDue() === true && !isOver()) await fuzzing.runNext();
-  } while (fuzzing !== null && !isOver());
+  } while (!isOver() && cpuMs() >= roundEndMs);
   const scenarioCount = new Set(jobs.map(({ scenario }) => scenario.name)).size;
   return { runs, fuzzerRuns: fuzzing?.runs() ?? 0, scenariosRun: scenariosRun.size, scenarioCount };
 }
