@@ -7,15 +7,8 @@ import type { SourceOutline } from "../contract/source-tally.ts";
 import { instrumentConditions } from "./conditions.ts";
 import { functionName, type Wrapper } from "./counters.ts";
 import { functionAround, isNamedFunction } from "./functions.ts";
+import type { ProbeOutline } from "./recorded-code.ts";
 import type { SourceTree } from "./source-tree.ts";
-
-/** What the probes of one file refer to. Plain data. */
-export interface ProbeOutline {
-  /** The statements that can be skipped, indexed by the number that `ProbedRecording.skips` receives. */
-  readonly statements: readonly (readonly [line: number, text: string])[];
-  /** The names that occur in each named function. */
-  readonly functionNames: readonly (readonly [name: string, inside: readonly string[]])[];
-}
 
 const WRITE = /^(?:Assignment|Update)Expression$/;
 const CALL = /^(?:Call|Chain)Expression$/;

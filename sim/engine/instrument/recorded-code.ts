@@ -1,7 +1,14 @@
 import type { SourceOutline } from "../contract/source-tally.ts";
 import type { CheckoutMarks, FunctionExtent, SourcePlace } from "../contract/source-trace.ts";
-import type { ProbeOutline } from "./probes.ts";
 import type { FileRecording } from "./recording.ts";
+
+/** What the probes of one file refer to. Plain data. */
+export interface ProbeOutline {
+  /** The statements that can be skipped, indexed by the number that `ProbedRecording.skips` receives. */
+  readonly statements: readonly (readonly [line: number, text: string])[];
+  /** The names that occur in each named function. */
+  readonly functionNames: readonly (readonly [name: string, inside: readonly string[]])[];
+}
 
 /** A source file that was loaded with instrumentation. */
 export interface RecordedFile extends CheckoutMarks {
