@@ -68,6 +68,7 @@ export async function runFaults(
 
   let amount: string;
   let nextSeed: number;
+  let knownBugs: string[];
   try {
     const replayed = await replayRegressions(search, isStrict);
     const { runs, fuzzerRuns, scenariosRun, scenarioCount } = await searchScenarios(
@@ -76,15 +77,18 @@ export async function runFaults(
       firstSeed,
     );
     nextSeed = firstSeed + runs;
+    knownBugs = replayed
+      .filter(({ plan }) => plan.regression.expected === "fails")
+      .map(({ file }) => `A known bug still fails, as expected: ${file}`);
     const fuzzed = fuzzerRuns > 0 ? `${counted(fuzzerRuns, "run")} of single fuzzers, ` : "";
-    amount = `${counted(replayed, "regression")}, ${fuzzed}and ${counted(runs, "run")} of ${scenariosRun} of ${scenarioCount} scenarios, in ${spentText()}`;
+    amount = `${counted(replayed.length, "regression")}, ${fuzzed}and ${counted(runs, "run")} of ${scenariosRun} of ${scenarioCount} scenarios, in ${spentText()}`;
   } finally {
     await workers.close();
   }
 
   const failure = mostTelling(found);
   if (failure === undefined) {
-    const verdict = [...reachLines(reach, fuzzerReach), `OK: no failure in ${amount}`];
+    const verdict = [...reachLines(reach, fuzzerReach), ...knownBugs, `OK: no new failure in ${amount}`];
     print(
       ...verdict,
       "To try more seeds:",

@@ -68,11 +68,11 @@ export function cpuMs(): number {
   return (user + system) / 1000;
 }
 
-/** Returns the number of regressions that it replayed. */
-export async function replayRegressions(search: Search, isStrict: boolean): Promise<number> {
+/** Returns the regressions that it replayed. */
+export async function replayRegressions(search: Search, isStrict: boolean): Promise<LoadedPlan[]> {
   const regressions = await loadRegressions(regressionFiles(["scenarios/regressions"]));
   for (const [index, regression] of regressions.entries()) {
-    if (search.hasEnough()) return index;
+    if (search.hasEnough()) return regressions.slice(0, index);
     const { plan } = regression;
     const [ran] = await runWatched([{ kind: "kept", plan } as const], search.workers, {
       limitMs: RUN_LIMIT_MS,
@@ -80,7 +80,7 @@ export async function replayRegressions(search: Search, isStrict: boolean): Prom
     search.reach.add(null, plan.policy, search.takeHits());
     search.onRun(regressionFailures(regression, ran as KeptRun | Error, isStrict));
   }
-  return regressions.length;
+  return regressions;
 }
 
 export function regressionFailures(
