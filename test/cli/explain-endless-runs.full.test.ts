@@ -66,15 +66,19 @@ test("shrink writes its HTML page even if the system calls process.exit on a mod
   expect(existsSync(join(cwd, "a.html"))).toBe(true);
 });
 
-test("Ctrl-C ends explain while a changed plan loops for ever", async () => {
+// An experiment with the code reaches the loop before the steps are printed, and a changed plan after them.
+test.for([
+  ["an experiment", /looping/, "there was a result"],
+  ["a changed plan", /operations-end[^]*looping/, "the reruns ended"],
+] as const)("Ctrl-C ends explain while %s loops forever", async ([, output, unfinished]) => {
   let isSent = false;
   const { code, stderr } = await cli(["explain", "a.plan.json"], {
     cwd: folderWith('process.stdout.write("looping\\n"); for (;;);'),
     onOutput(child, printed) {
-      if (printed.includes("looping")) isSent ||= child.kill("SIGINT");
+      if (output.test(printed)) isSent ||= child.kill("SIGINT");
     },
   });
-  expect({ code, stderr }).toEqual({ code: 130, stderr: "interrupted before the reruns ended\n" });
+  expect({ code, stderr }).toEqual({ code: 130, stderr: `interrupted before ${unfinished}\n` });
 });
 
 test("explain finds the same point of no return for a policy file as for a built-in policy", async () => {

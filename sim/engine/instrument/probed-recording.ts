@@ -13,6 +13,8 @@ export interface Probe {
   /** Whether to invert a condition's result. `isTie` is true for an order comparison of equal values. */
   inverts(condition: number, result: boolean, isTie: boolean): boolean;
   skips(statement: number): boolean;
+  /** Called at the start of each iteration of a loop. It may throw to end the loop. */
+  looped(): void;
   /** Called after each expression that may have changed the node's state. */
   acted(): void;
   entered(variables: readonly Accessor[]): void;
@@ -38,6 +40,10 @@ export class ProbedRecording extends FileRecording {
 
   skips(statement: number): boolean {
     return this.probe?.skips(statement) === true;
+  }
+
+  looped(): void {
+    this.probe?.looped();
   }
 
   acted(value: unknown): unknown {

@@ -12,6 +12,7 @@ import type { SourceTree } from "./source-tree.ts";
 
 const WRITE = /^(?:Assignment|Update)Expression$/;
 const CALL = /^(?:Call|Chain)Expression$/;
+const LOOP = /^(?:For|While|DoWhile)Statement$/;
 const RESULT = /^(?:ReturnStatement|ArrowFunctionExpression)$/;
 
 /** @param text the file's text as reports may show it, with all positions unchanged */
@@ -57,6 +58,9 @@ export function instrumentWithProbes(
 
   function wrappersOf(node: Node): Wrapper[] {
     const parent = tree.parentOf(node);
+    // An endless loop may contain no other probe that could stop it.
+    if (parent !== undefined && LOOP.test(parent.type) && "body" in parent && parent.body === node)
+      return [{ before: `{${runtime}.looped();`, after: "}" }];
     if (parent === undefined) return [];
     if (node.type === "ClassBody") {
       const fields = privateFieldsOf(node.body);

@@ -36,6 +36,7 @@ function runWith(
   recording.probe = {
     inverts: () => false,
     skips: () => false,
+    looped() {},
     acted() {},
     entered: (variables) => state.declare(0, variables),
     created(instance, line, fields) {
@@ -104,3 +105,19 @@ test("a value is not found inside a longer one", () => {
   const texts = ['["c1:12","c1:1"]', '"c1:12"', '"t2c1:1"', '"c1:1~2"', '"c1:1...."'];
   expect(texts.map((text) => isValueIn("c1:1", text))).toEqual([true, false, false, false, true]);
 });
+
+test.each(["for (;;);", "while (true) {}", "do continue; while (1)", "outer: for (;;) for (;;) break"])(
+  "a probe can end the loop %s",
+  (loop) => {
+    const instrumented = instrumentWithProbes(defined(parseSource("loop.js", loop)), "$recording", loop);
+    const recording = new ProbedRecording(instrumented.outline);
+    let iterations = 0;
+    recording.probe = {
+      inverts: () => false,
+      looped() {
+        if (++iterations === 5) throw new RangeError("cut off");
+      },
+    } as unknown as Probe;
+    expect(() => compileFunction(instrumented.code, ["$recording"])(recording)).toThrow("cut off");
+  },
+);

@@ -73,7 +73,9 @@ export class ProbedRuns {
     if (this.isSpent) return { plan, outcome: null, failures: [], counts: [], probeCount: 0, isCutOff: true };
     const { listener, isWhole = false } = intervention;
     const watch = listener && new NodeWatch(plan.cluster.machines, listener);
-    const probesMax = (unchanged?.probeCount ?? Infinity) * WORK_FACTOR + PROBES_MIN;
+    // Unchanged code may not end on a changed plan either. Such a run can at most use up the whole budget.
+    const probesMax =
+      unchanged === undefined ? COST_MAX / COST.probe : unchanged.probeCount * WORK_FACTOR + PROBES_MIN;
     const eventCount = unchanged?.outcome?.statistics.eventCount;
     let probeCount = 0;
     const isCounted = (): boolean => {
@@ -85,6 +87,7 @@ export class ProbedRuns {
       inverts: (id, result, isTie) =>
         isCounted() && intervention.inverts?.(file, id, result, isTie, watch) === true,
       skips: (id) => isCounted() && intervention.skips?.(file, id, watch) === true,
+      looped: () => void isCounted(),
       acted: () => watch?.acted(),
       entered: (variables) => watch?.entered(file, variables),
       created: (...instance) => watch?.created(file, ...instance),
