@@ -43,7 +43,11 @@ async function shownOrder(page: Page, key: string) {
   const rows = await page.locator("#order g.operation").evaluateAll((groups) =>
     groups.map((group) => {
       const [, number] = [...group.querySelectorAll("text")].map(({ textContent }) => textContent ?? "");
-      return { id: group.getAttribute("data-id") ?? "", number: Number(number), isBlocked: group.classList.contains("blocked") };
+      return {
+        id: group.getAttribute("data-id") ?? "",
+        number: Number(number),
+        isBlocked: group.classList.contains("blocked"),
+      };
     }),
   );
   const verdict = (await page.locator("#order-verdict").textContent()) ?? "";

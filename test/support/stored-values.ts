@@ -33,7 +33,11 @@ export async function storedValues(steps: FailureSteps, registry: Registry) {
       if (first === undefined) continue;
       stored.add(value);
       const time = (first.step.timeUs / 1000).toFixed(3);
-      if (!printed.some((step) => step.startsWith(time) && step.includes(`holds ${steps.valueNames?.[value] ?? value} `)))
+      if (
+        !printed.some(
+          (step) => step.startsWith(time) && step.includes(`holds ${steps.valueNames?.[value] ?? value} `),
+        )
+      )
         missing.add(value);
     }
   return { stored: [...stored], missing: [...missing] };
