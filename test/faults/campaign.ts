@@ -68,7 +68,7 @@ export async function runFaults(
 
   let amount: string;
   let nextSeed: number;
-  let knownBugs: string[];
+  let knownFailures: string[];
   try {
     const replayed = await replayRegressions(search, isStrict);
     const { runs, fuzzerRuns, scenariosRun, scenarioCount } = await searchScenarios(
@@ -77,9 +77,9 @@ export async function runFaults(
       firstSeed,
     );
     nextSeed = firstSeed + runs;
-    knownBugs = replayed
+    knownFailures = replayed
       .filter(({ plan }) => plan.regression.expected === "fails")
-      .map(({ file }) => `A known bug still fails, as expected: ${file}`);
+      .map(({ file, plan }) => `Still fails under ${plan.policy}, as saved: ${file}`);
     const fuzzed = fuzzerRuns > 0 ? `${counted(fuzzerRuns, "run")} of single fuzzers, ` : "";
     amount = `${counted(replayed.length, "regression")}, ${fuzzed}and ${counted(runs, "run")} of ${scenariosRun} of ${scenarioCount} scenarios, in ${spentText()}`;
   } finally {
@@ -88,7 +88,7 @@ export async function runFaults(
 
   const failure = mostTelling(found);
   if (failure === undefined) {
-    const verdict = [...reachLines(reach, fuzzerReach), ...knownBugs, `OK: no new failure in ${amount}`];
+    const verdict = [...reachLines(reach, fuzzerReach), ...knownFailures, `OK: no new failure in ${amount}`];
     print(
       ...verdict,
       "To try more seeds:",
