@@ -36,7 +36,7 @@ const VIRTUAL = new Map([
     }`,
   ],
 ]);
-/** The parts that only some plans load. */
+/** Modules that the simulator imports only when a plan needs them. */
 const LAZY_PARTS = new Set(["sim/cache/fuzzers/index.ts", "src/server/server.ts"]);
 
 const pathOf = (id: string): string => relative(ROOT, id).replaceAll(sep, "/");

@@ -73,7 +73,8 @@ export class ProbedRuns {
     if (this.isSpent) return { plan, outcome: null, failures: [], counts: [], probeCount: 0, isCutOff: true };
     const { listener, isWhole = false } = intervention;
     const watch = listener && new NodeWatch(plan.cluster.machines, listener);
-    // Unchanged code may not end on a changed plan either. Such a run can at most use up the whole budget.
+    // A policy can loop forever on a modified plan. If there is no earlier run to compare with, the limit is
+    // the budget of all experiments.
     const probesMax =
       unchanged === undefined ? COST_MAX / COST.probe : unchanged.probeCount * WORK_FACTOR + PROBES_MIN;
     const eventCount = unchanged?.outcome?.statistics.eventCount;

@@ -32,7 +32,7 @@ export async function searchServices(
   steps: SearchSteps,
 ): Promise<SearchResult> {
   const { context, flags, budget, workers } = run;
-  // The pairs and faults that were not tried again, because an unfinished search had tried them.
+  // Counts the races and faults that this command skips, because an earlier, unfinished search tried them.
   let reusedCount = 0;
   let stagedCount = 0;
   async function search(stage: Stage, earlier?: SearchResult): Promise<StageResult> {
