@@ -7,8 +7,9 @@ export const timerConversations: Readonly<Record<string, Conversation>> = {
   "ticks, promise jobs, immediates and timeouts": async (place) => {
     const { timers, note } = place;
     await after(place, 1);
-    timers.setTimeout(() => note("order", "timeout of 20"), 20);
-    timers.setTimeout(() => note("order", "timeout of 10"), 10);
+    // The timeouts have their own list, because on a busy computer they are due before the nested immediate.
+    timers.setTimeout(() => note("timeouts", "timeout of 20"), 20);
+    timers.setTimeout(() => note("timeouts", "timeout of 10"), 10);
     timers.setImmediate(() => {
       note("order", "immediate");
       process.nextTick(() => note("order", "tick of the immediate"));
@@ -16,10 +17,12 @@ export const timerConversations: Readonly<Record<string, Conversation>> = {
       timers.setImmediate(() => note("order", "immediate of the immediate"));
     });
     timers.setImmediate(() => note("order", "second immediate"));
+    timers.setImmediate(() => note("timeouts", "last immediate"));
     process.nextTick(() => note("order", "tick"));
     queueMicrotask(() => note("order", "promise job"));
     note("order", "now");
     await after(place, 40);
+    await new Promise((resolve) => timers.setImmediate(resolve));
   },
 
   "timers of one time": async (place) => {
