@@ -103,19 +103,36 @@ describe("verify of two findings, a race and a partial failure,", () => {
   });
 });
 
-test("verify does not report a two-route finding as repaired while one route is buggy or untested", async () => {
-  const system = ["--system", "./two-routes.sim.mjs", "--variant", "none", "--workers", "1"];
-  const { stdout } = await cli(["run", "races", ...system, "--reports", "routes", "--json"], { cwd });
-  const [finding] = published<{ findings: { id: string }[] }>("run", stdout).findings;
-  const plan = textOf(`routes/findings/${finding?.id}.plan.json`);
-  const files = ["likes", "views", "likes-only", "views-only"].map((repair) => after(repair, plan));
+/** Searches the system for races, and returns the verdicts on its findings after each incomplete repair. */
+async function verdictsAfterRepairs(name: string): Promise<string[]> {
+  const system = ["--system", `./${name}.sim.mjs`, "--variant", "none", "--workers", "1"];
+  const { stdout } = await cli(["run", "races", ...system, "--reports", name, "--json"], { cwd });
+  const ids = published<{ findings: { id: string }[] }>("run", stdout).findings.map(({ id }) => id);
+  const files = ["likes", "views", "likes-only", "views-only"].flatMap((repair) =>
+    ids.map((id) => after(repair, textOf(`${name}/findings/${id}.plan.json`), `${repair}-${id}.plan.json`)),
+  );
   const { findings } = await verify(...files, "--reports", "nowhere");
-  expect(findings.map(({ verdict }) => verdict)).toEqual([
+  return findings.map(({ verdict }) => verdict);
+}
+
+test("verify does not report a two-route finding as repaired while one route is buggy or untested", async () => {
+  expect(await verdictsAfterRepairs("two-routes-and-store")).toEqual([
     "still-fails",
     "still-fails",
     "not-tested",
     "not-tested",
   ]);
+});
+
+test("two routes that race on a local file have one finding each, and verify repairs only that of the fixed route", async () => {
+  expect(await verdictsAfterRepairs("two-routes")).toEqual(
+    [
+      ["repaired", "still-fails"],
+      ["still-fails", "repaired"],
+      ["repaired", "not-tested"],
+      ["not-tested", "repaired"],
+    ].flat(),
+  );
 });
 
 describe("verify of a plan whose fault targets a specific call", () => {
