@@ -124,7 +124,7 @@ test("verify does not report a two-route finding as repaired while one route is 
   ]);
 });
 
-test("two routes that race on a local file have one finding each, and verify repairs only that of the fixed route", async () => {
+test("two routes that race on a local file have one finding each, and only the fixed route's is reported as repaired", async () => {
   expect(await verdictsAfterRepairs("two-routes")).toEqual(
     [
       ["repaired", "still-fails"],

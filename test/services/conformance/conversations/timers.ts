@@ -7,7 +7,7 @@ export const timerConversations: Readonly<Record<string, Conversation>> = {
   "ticks, promise jobs, immediates and timeouts": async (place) => {
     const { timers, note } = place;
     await after(place, 1);
-    // The timeouts have their own list, because on a busy computer they are due before the nested immediate.
+    // Note the timeouts separately, because a busy computer may run them before the nested immediate.
     timers.setTimeout(() => note("timeouts", "timeout of 20"), 20);
     timers.setTimeout(() => note("timeouts", "timeout of 10"), 10);
     timers.setImmediate(() => {
