@@ -3,7 +3,7 @@ import { closeSync, openSync, readSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { constants, gunzipSync } from "node:zlib";
 import { decodeText, isGzip } from "@phyxius/text";
-import { commandLine } from "../campaign/report/text/command-line.ts";
+import { ownCommand } from "../campaign/report/text/command-line.ts";
 import { visible } from "../campaign/report/text/visible.ts";
 import { isSubjectFile, systemFileOf } from "../engine/contract/subject-file.ts";
 import { subjectBaseName } from "../engine/contract/subject-text.ts";
@@ -167,6 +167,6 @@ export function withRightCommand(lines: readonly string[], given: GivenArguments
 /** Says that a file is of another kind than the command takes, and what to do with it. */
 export function otherKindText(file: string, kind: InputKind, wanted: InputKind): string {
   const { what, advice, command } = KINDS[kind];
-  const next = command === undefined ? [] : commandLine(["npx", "cache-sim", ...command.split(" "), file]);
+  const next = command === undefined ? [] : ownCommand(...command.split(" "), file);
   return visible([`${file} is ${what}, not ${KINDS[wanted].what}.`, advice, next].flat().join(" "));
 }

@@ -5,7 +5,7 @@
 import { subscribe } from "node:diagnostics_channel";
 import { relative } from "node:path";
 import { type RunnerTask, TestRunner } from "vitest";
-import { commandLine } from "../../sim/campaign/report/text/command-line.ts";
+import { commandLine, ownCommand } from "../../sim/campaign/report/text/command-line.ts";
 import type { EndedRunMessage } from "../../sim/engine/run/run.ts";
 import { DURATION_MS_MAX } from "../../sim/engine/world/quantities/quantity-text.ts";
 import { seedSettings } from "./depth.ts";
@@ -71,7 +71,7 @@ export default class WithReplayHints extends TestRunner {
 async function replayHint(title: string, { plan, result }: RunSummary, test: TestName): Promise<string> {
   const which = `${title} was ${plan.scenario} under ${plan.policy}, seed ${plan.seed}.`;
   const file = await savedIfSame({ plan, result }).catch(() => null);
-  if (file !== null) return `${which} To replay it:\n  ${commandLine(["npx", "cache-sim", "replay", file])}`;
+  if (file !== null) return `${which} To replay it:\n  ${ownCommand("replay", file)}`;
   const pattern = test.name.replaceAll(/[$()*+.?[\\\]^{|}]/g, "\\$&");
   const command = seedSettings + commandLine(["npx", "vitest", "run", test.file, "-t", pattern]);
   return `${which} It needs code of the test, so to repeat it:\n  ${command}`;

@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { commandLine } from "../../sim/campaign/report/text/command-line.ts";
+import { ownCommand } from "../../sim/campaign/report/text/command-line.ts";
 import { registry } from "../../sim/cli/known.ts";
 import type { FailingPlan } from "../../sim/engine/failure/failure.ts";
 import { writeFileWholeSync } from "../../sim/engine/files/write-file.ts";
@@ -74,6 +74,6 @@ export function explainFailure(
   return {
     text: `${shrunk.problem}\n${explanation}`.trim(),
     page: existsSync(page) ? page : null,
-    command: commandLine(["npx", "cache-sim", "replay", shrunk.file]),
+    command: ownCommand("replay", shrunk.file),
   };
 }

@@ -2,8 +2,7 @@
 import { basename, relative } from "node:path";
 import { FUZZER_NAMES } from "../../test/fuzz/fuzzer-names.ts";
 import { summaryText } from "../../sim/campaign/report/campaign/group-text.ts";
-import { keptPlanCommand } from "../../sim/campaign/report/campaign/kept-plans.ts";
-import { replayLine } from "../../sim/campaign/report/text/command-line.ts";
+import { replayLine, ownCommand } from "../../sim/campaign/report/text/command-line.ts";
 import { runCampaign } from "../../sim/campaign/search/campaign.ts";
 import { type Finding, rowFindings } from "../../sim/campaign/search/findings.ts";
 import { runWatched } from "../../sim/campaign/search/watched-runs.ts";
@@ -250,7 +249,7 @@ export function regressionFailures(
     where: `the regression ${basename(file, ".json")}`,
     file: pathOf(file),
     regression: plan,
-    command: keptPlanCommand({ file }),
+    command: ownCommand("replay", file),
   };
   const isError = ran instanceof Error;
   const { expected, invariant } = plan.regression;

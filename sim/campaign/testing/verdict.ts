@@ -6,7 +6,7 @@ import { type Finding, idleReasons } from "../search/findings.ts";
 import { emptyTally, type JobTally } from "../search/tally.ts";
 import type { Job } from "../../engine/registry/job.ts";
 import { relative } from "node:path";
-import { commandLine } from "../report/text/command-line.ts";
+import { ownCommand } from "../report/text/command-line.ts";
 import { renderViolation } from "../report/run/certificate.ts";
 import { shownViolation } from "../report/run/without-keys.ts";
 import { storyText } from "../report/campaign/cases.ts";
@@ -140,5 +140,5 @@ export function errorText(
 
 /** The command that replays a plan. Paths are relative to the folder in which the tests were started. */
 export function replayLineOf(file: string): string {
-  return commandLine(["npx", "cache-sim", "replay", relative(process.cwd(), file)]);
+  return ownCommand("replay", relative(process.cwd(), file));
 }

@@ -9,7 +9,7 @@ import { type Release, releaseText } from "../../engine/contract/release.ts";
 import { packageFile } from "../../engine/files/package-files.ts";
 import { countSeeds, type SeedRange } from "../../engine/registry/job.ts";
 import { renderCompared } from "../../experiments/report/compared-table.ts";
-import { commandLine, overrideFlags, subjectFlags } from "../../campaign/report/text/command-line.ts";
+import { overrideFlags, subjectFlags, ownCommand } from "../../campaign/report/text/command-line.ts";
 import { startWorkers } from "../../campaign/search/worker-pool.ts";
 import { type CliContext, pageFor, printLines, toAction, printText } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
@@ -73,12 +73,14 @@ async function compareBuilds(
     work.clear();
     const rows = tallyDifferences(jobs, compared);
     const commandOf = (job: FileJob, seed: number): string =>
-      commandLine(
-        ["npx", "cache-sim", "compare", path, job.file].concat(
-          subjectFlags(job),
-          ["--seeds", String(seed)],
-          overrideFlags(job),
-        ),
+      ownCommand(
+        "compare",
+        path,
+        job.file,
+        ...subjectFlags(job),
+        "--seeds",
+        String(seed),
+        ...overrideFlags(job),
       );
     const isPartial = compared.length < jobs.length * countSeeds(seeds);
     printLines(stdout, renderCompared(rows, { commandOf, isPartial }, page));

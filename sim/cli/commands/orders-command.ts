@@ -9,7 +9,7 @@ import { reportStore } from "../../campaign/search/plan-store.ts";
 import { RunawayError } from "../../engine/kernel/kernel.ts";
 import { NondeterminismError } from "../../engine/kernel/tripwire.ts";
 import { findSubject, type Registry } from "../../engine/registry/registry.ts";
-import { commandLine } from "../../campaign/report/text/command-line.ts";
+import { ownCommand } from "../../campaign/report/text/command-line.ts";
 import { limitsOf, lineOf, ORDERS_HEAD, summaryOf } from "../../experiments/report/orders-report.ts";
 import { counted } from "../../campaign/report/text/units.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
@@ -149,7 +149,7 @@ function foundLines({ violation, plan, reason }: Found, folder: string): string[
   const title = `${violation.invariant}${reason === null ? " is BROKEN" : ` (expected: ${reason})`}`;
   try {
     const file = reportStore(useReportFolder(folder)).keep(name, plan);
-    return ["", title, visible(violation.summary), `  ${commandLine(["npx", "cache-sim", "replay", file])}`];
+    return ["", title, visible(violation.summary), `  ${ownCommand("replay", file)}`];
   } catch (error) {
     return ["", title, violation.summary, writeProblem(folder, error)];
   }

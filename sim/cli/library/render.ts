@@ -1,7 +1,7 @@
 import { optionsGiven } from "../../engine/plan/given.ts";
 import { shown } from "../../engine/plan/load/load-problem.ts";
 import { didYouMean, oneOf } from "../../engine/text/suggest.ts";
-import { commandLine } from "../../campaign/report/text/command-line.ts";
+import { ownCommand } from "../../campaign/report/text/command-line.ts";
 import { exportLines as linesOf } from "../../campaign/report/export/index.ts";
 import { EXPORT_KINDS, type ExportKind } from "../../campaign/report/export/kinds.ts";
 import { htmlPage as pageOf, type PageOptions } from "../../campaign/report/html/index.ts";
@@ -36,7 +36,7 @@ export function htmlPage(replay: Replay, options?: Partial<PageOptions>): string
   const { command, whyExpected, writer, ...others } = given;
   return pageOf(replay, {
     ...others,
-    command: command ?? commandLine(["npx", "cache-sim", "replay", `${plan.scenario}.plan.json`]),
+    command: command ?? ownCommand("replay", `${plan.scenario}.plan.json`),
     whyExpected: whyExpected ?? reasonOf(registryOf(replay.outcome, registry), plan, false),
     writer: writer ?? thisWriter(),
   });

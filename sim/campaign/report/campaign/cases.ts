@@ -10,7 +10,7 @@ import { type FindingGroup, groupFindings, groupFingerprints } from "../../searc
 import { type Finding, untestedReasons } from "../../search/findings.ts";
 import { SERVER_NONDETERMINISM } from "../../search/tally.ts";
 import { isUnchanged } from "../../trials/trial-tally.ts";
-import { commandLine, releaseFlags, replayCommand, overrideFlags } from "../text/command-line.ts";
+import { releaseFlags, replayCommand, overrideFlags, ownCommand } from "../text/command-line.ts";
 import { type Diagnosis, type FindingStory, ownStoryOf } from "../../search/diagnosis.ts";
 import { counted } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
@@ -199,7 +199,7 @@ export function findingCommand(
   file: string,
   invariantFiles: readonly string[] = isInvariantFile(name) ? [name] : [],
 ): string {
-  if (savedPlan !== undefined) return commandLine(["npx", "cache-sim", "replay", savedPlan]);
+  if (savedPlan !== undefined) return ownCommand("replay", savedPlan);
   const named = violation?.isLater === true && invariantFiles.length === 0 ? [name] : invariantFiles;
   const invariants = named.flatMap((each) => ["--invariant", each]);
   return replayCommand(file, { policy, system }, seed, [

@@ -9,7 +9,7 @@ import {
   type ListedWarning,
 } from "../../search/document/document.ts";
 import { subjectName } from "../../../engine/contract/subject.ts";
-import { commandLine, replayCommand, overrideFlags, subjectFlags } from "../text/command-line.ts";
+import { replayCommand, overrideFlags, subjectFlags, ownCommand } from "../text/command-line.ts";
 import type { Page } from "../text/page.ts";
 import { counted } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
@@ -32,7 +32,7 @@ export function listedWarnings({
       const identity = JSON.stringify([policy, name, shape]);
       const twice = name === SERVER_NONDETERMINISM ? ["--twice"] : [];
       const replay = isSurveyCut(row)
-        ? commandLine(["npx", "cache-sim", "run", scenario, ...subjectFlags(row)])
+        ? ownCommand("run", scenario, ...subjectFlags(row))
         : replayCommand(file, row, seed, [...overrideFlags(row), ...twice]);
       const first = listed.get(identity) ?? { name, policy, summary, seedCount: 0, scenario, seed, replay };
       listed.set(identity, { ...first, seedCount: first.seedCount + seedCount });

@@ -1,5 +1,5 @@
 import type { KeptPlan } from "../../search/document/document.ts";
-import { commandLine } from "../text/command-line.ts";
+import { ownCommand } from "../text/command-line.ts";
 import type { Page } from "../text/page.ts";
 import { visible } from "../text/visible.ts";
 import { paragraph } from "../text/wrap.ts";
@@ -13,7 +13,7 @@ export function keptPlanTitle({ from, file }: KeptPlan): string {
 }
 
 export function keptPlanCommand({ file, copy }: Pick<KeptPlan, "file" | "copy">): string {
-  return commandLine(["npx", "cache-sim", "replay", copy ?? file]);
+  return ownCommand("replay", copy ?? file);
 }
 
 export function renderKeptPlans(plans: readonly KeptPlan[], page: Page): string[] {

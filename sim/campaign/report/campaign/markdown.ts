@@ -24,6 +24,7 @@ import { escapeMarkdown, fenced } from "../text/markdown-text.ts";
 import { INDENT, indented } from "../text/wrap.ts";
 import { RESULT_COLUMNS, resultRows } from "./result-columns.ts";
 import { jobColumns, markdownTable } from "./table-formats.ts";
+import { ownCommand } from "../text/command-line.ts";
 
 /**
  * GitHub drops a step's whole summary if it exceeds 1 MiB, including what the step's other commands wrote.
@@ -162,7 +163,7 @@ function shrunkPlanLines({ diagnosis }: Finding): string[] {
   return [
     INDENT + escapeMarkdown(`The reports have the shrunk plan${page}. To replay it:`),
     "",
-    ...commandLines(keptPlanCommand({ file: diagnosis.plan })),
+    ...commandLines(ownCommand("replay", diagnosis.plan)),
   ];
 }
 

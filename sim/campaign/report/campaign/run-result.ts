@@ -9,7 +9,7 @@ import type { ListedWarning } from "../../search/document/document.ts";
 import { evidenceSchema } from "../../search/document/document-schema.ts";
 import { evidenceBySubject, FINDING_KINDS, untestedReasons } from "../../search/findings.ts";
 import type { TerminalOptions } from "./terminal.ts";
-import { verifyCommand } from "../text/command-line.ts";
+import { verifyCommand, ownCommand } from "../text/command-line.ts";
 import { listedWarnings } from "./check-warnings.ts";
 import { keptPlanCommand } from "./kept-plans.ts";
 import { listedFindings } from "./outputs.ts";
@@ -147,6 +147,6 @@ function problemOf({
     explanation,
     isCertain,
     notes,
-    replay: plan === undefined ? replay : keptPlanCommand({ file: plan }),
+    replay: plan === undefined ? replay : ownCommand("replay", plan),
   };
 }

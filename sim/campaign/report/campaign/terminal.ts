@@ -9,11 +9,11 @@ import { type CampaignDocument, documentFindings } from "../../search/document/d
 import { type Finding } from "../../search/findings.ts";
 import type { CampaignRow } from "../../search/ledger.ts";
 import {
-  commandLine,
   releaseFlags,
   overrideFlags,
   subjectFlags,
   verifyCommand,
+  ownCommand,
 } from "../text/command-line.ts";
 import type { Page } from "../text/page.ts";
 import { cuttable, nextLines, SCREEN, screenLines, type Section, section } from "../text/screen.ts";
@@ -27,7 +27,6 @@ import { visible } from "../text/visible.ts";
 import { renderExpectations } from "./expectations.ts";
 import { renderFailures, verifyLine } from "./failures.ts";
 import { clearestOf, expectedLines, expectedSection } from "./findings.ts";
-import { keptPlanCommand } from "./kept-plans.ts";
 import { renderRecoveries } from "./recovery.ts";
 import { campaignLegend, createCampaignTable } from "./table.ts";
 import { sourceSections } from "./source-report.ts";
@@ -147,8 +146,7 @@ export function findingNextLines(options: TerminalOptions, page: Page): string[]
   const [first] = groupCompared(comparison).news;
   const [kept] = document.keptPlans;
   const plan = first === undefined ? (kept?.copy ?? kept?.file) : findingFiles?.get(first.id);
-  if (plan !== undefined)
-    return nextLines("To replay the first failure:", keptPlanCommand({ file: plan }), page);
+  if (plan !== undefined) return nextLines("To replay the first failure:", ownCommand("replay", plan), page);
   const example = first?.finding ?? clearestOf(notableViolations(document));
   if (example === undefined) return [];
   const text = `To replay ${first === undefined ? "an expected violation" : "the first failure"} (add --open for a diagram):`;
@@ -225,6 +223,6 @@ function shrinkLines(options: TerminalOptions, page: Page): string[] {
     ...overrideFlags(finding),
     ...releaseFlags(releases),
   ];
-  const words = ["npx", "cache-sim", "shrink", fileOf(finding, options), ...flags, "--invariant", name];
-  return ["", ...nextLines("To shrink the first failure:", commandLine(words), page)];
+  const command = ownCommand("shrink", fileOf(finding, options), ...flags, "--invariant", name);
+  return ["", ...nextLines("To shrink the first failure:", command, page)];
 }

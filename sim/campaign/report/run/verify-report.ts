@@ -3,7 +3,7 @@ import { basename, dirname } from "node:path";
 import { z } from "zod";
 import { findingStorySchema } from "../../search/diagnosis.ts";
 import { searchTitle, storyLines, withoutIds } from "../calls/finding-text.ts";
-import { commandLine } from "../text/command-line.ts";
+import { ownCommand } from "../text/command-line.ts";
 import { nextLines } from "../text/screen.ts";
 import type { Page } from "../text/page.ts";
 import { counted } from "../text/units.ts";
@@ -156,6 +156,6 @@ function nextStepLines(findings: readonly VerifiedFinding[], page: Page): string
   if (failure !== undefined) return nextLines("To replay the first failure:", failure.replay, page);
   const { id, plan = "" } = findings.find((each) => each.verdict === "repaired" && !each.regression) ?? {};
   if (basename(dirname(plan)) !== "findings") return [];
-  const command = commandLine(["npx", "cache-sim", "verify", plan, "--save", `bug-${id?.split(".")[0]}`]);
+  const command = ownCommand("verify", plan, "--save", `bug-${id?.split(".")[0]}`);
   return nextLines("To keep a repaired finding as a regression test:", command, page);
 }

@@ -9,8 +9,12 @@ import { containerFlag } from "../../../engine/files/container.ts";
  * run on a laptop.
  */
 export function commandLine(words: readonly string[]): string {
-  const isOwn = words[0] === "npx" && words[1] === "cache-sim";
-  return [...words, ...(isOwn ? containerFlag() : [])].map(shellQuoted).join(" ");
+  return words.map(shellQuoted).join(" ");
+}
+
+/** A `cache-sim` command. Inside a container, it has the flag that starts one. */
+export function ownCommand(...words: readonly string[]): string {
+  return commandLine(["npx", "cache-sim", ...words, ...containerFlag()]);
 }
 
 function shellQuoted(word: string): string {
@@ -42,8 +46,7 @@ export function replayCommand(
   seed: number,
   flags: readonly string[] = [],
 ): string {
-  const words = ["npx", "cache-sim", "replay", file, ...subjectFlags(subject), "--seed", String(seed)];
-  return commandLine([...words, ...flags]);
+  return ownCommand("replay", file, ...subjectFlags(subject), "--seed", String(seed), ...flags);
 }
 
 /** The command-line flags that select the tested policy, or system and variant. */
@@ -87,7 +90,7 @@ export function replayLine(source: string, words: SeedWords): string {
     seed === undefined
       ? []
       : [...subject, "--seed", String(seed), ...underFlag(under), ...overrideFlags(words)];
-  return commandLine(["npx", "cache-sim", "replay", source, ...run, ...flags]);
+  return ownCommand("replay", source, ...run, ...flags);
 }
 
 /**
@@ -97,5 +100,5 @@ export function replayLine(source: string, words: SeedWords): string {
 export function verifyCommand(plan: string, id?: string): string {
   const reports = dirname(dirname(plan));
   const flags = reports === "reports" ? [] : ["--reports", reports];
-  return commandLine(["npx", "cache-sim", "verify", ...(id === undefined ? [] : [id]), ...flags]);
+  return ownCommand("verify", ...(id === undefined ? [] : [id]), ...flags);
 }

@@ -8,7 +8,7 @@ import { visible } from "../../../campaign/report/text/visible.ts";
 import type { CallReporter } from "../../../campaign/report/calls/call-reporter.ts";
 import { reporterFor } from "../../../engine/trace/recording.ts";
 import { knownSecrets } from "../../../engine/text/secrets.ts";
-import { commandLine, replayLine } from "../../../campaign/report/text/command-line.ts";
+import { replayLine, ownCommand } from "../../../campaign/report/text/command-line.ts";
 import {
   explainProgressText,
   renderReruns,
@@ -152,7 +152,7 @@ function nextStepOf(plan: Plan, word: string, flags: ExplainFlags): [text: strin
   // `verify` needs a saved plan that records its failure, so any other plan is shrunk first.
   return savedFailureOf(plan) === undefined
     ? ["To reduce the run and save it:", replayLine(word, flags).replace(" replay ", " shrink ")]
-    : ["After you have changed the code, check your fix:", commandLine(["npx", "cache-sim", "verify", word])];
+    : ["After you have changed the code, check your fix:", ownCommand("verify", word)];
 }
 
 /** Writes Infinity as a string, because `JSON.stringify` would turn it into null. */

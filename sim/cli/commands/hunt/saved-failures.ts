@@ -1,7 +1,6 @@
 /** Before a hunt resumes, replays the failures that it has found, and retires those that now pass. */
 import { join } from "node:path";
 import { findingCommand } from "../../../campaign/report/campaign/cases.ts";
-import { keptPlanCommand } from "../../../campaign/report/campaign/kept-plans.ts";
 import { counted } from "../../../campaign/report/text/units.ts";
 import { visible } from "../../../campaign/report/text/visible.ts";
 import { type CampaignDocument, documentFindings } from "../../../campaign/search/document/document.ts";
@@ -20,6 +19,7 @@ import type { HuntFlags } from "../../routes/hunt.ts";
 import { findingPlans } from "../run/save/save-findings.ts";
 import { failuresOfPlans, type LoadedPlan } from "../run/search/replay-saved-plans.ts";
 import type { FindingPlans, PreparedCampaign } from "../run/run-types.ts";
+import { ownCommand } from "../../../campaign/report/text/command-line.ts";
 
 /** How many of its failing seeds each finding must pass. */
 const SEEDS_MAX = 3;
@@ -82,7 +82,7 @@ function savedRuns(finding: Finding, { registry }: FindingPlans, folder: string)
       registry,
       finding,
       plan: withBoundOf(finding, loaded.value),
-      command: keptPlanCommand({ file }),
+      command: ownCommand("replay", file),
     };
   });
 }

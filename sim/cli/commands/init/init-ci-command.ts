@@ -19,7 +19,7 @@ import type { InitCiFlags, CiServer } from "../../routes/init.ts";
 import { UsageError } from "../../usage-error.ts";
 import { relativePath, subjectPath } from "../../user-subjects.ts";
 import { prepareCampaign } from "../run/prepare/prepare-campaign.ts";
-import { commandLine } from "../../../campaign/report/text/command-line.ts";
+import { ownCommand } from "../../../campaign/report/text/command-line.ts";
 import { writeOrThrow } from "../../write-problem.ts";
 import { plugin } from "../../plugin/registered.ts";
 
@@ -160,10 +160,7 @@ function testedIn({ systems, policies }: ProjectFiles): CiSubject[] {
 function targetLines({ name, args, jobs }: Target): string[] {
   const scenarios = counted(new Set(jobs.map(({ scenario }) => scenario.name)).size, "scenario");
   const subjects = [...new Set(jobs.map(({ policy }) => subjectName(policy)))].join(", ");
-  return [
-    `  ${name}: ${scenarios} with ${subjects}`,
-    `    ${commandLine(["npx", "cache-sim", "run", ...args])}`,
-  ];
+  return [`  ${name}: ${scenarios} with ${subjects}`, `    ${ownCommand("run", ...args)}`];
 }
 
 /** Writes the files. Without `force`, nothing is written if any of them already exists. */

@@ -9,7 +9,7 @@ import type { KernelEvent } from "../../../engine/kernel/trace-sink.ts";
 import { reporterOf } from "../../../campaign/report/calls/call-reporter.ts";
 import { storyJson } from "../../../campaign/report/calls/story-json.ts";
 import { withoutSecrets } from "../../../engine/trace/without-secrets.ts";
-import { commandLine, replayLine } from "../../../campaign/report/text/command-line.ts";
+import { replayLine, ownCommand } from "../../../campaign/report/text/command-line.ts";
 import type { Page } from "../../../campaign/report/text/page.ts";
 import { nextLines } from "../../../campaign/report/text/screen.ts";
 import { renderPlan } from "../../../campaign/report/run/plan-summary.ts";
@@ -303,7 +303,7 @@ class ReplayOutput {
     isGone: boolean,
   ): void {
     const { page, source, flags } = this;
-    const verify = commandLine(["npx", "cache-sim", "verify", source]);
+    const verify = ownCommand("verify", source);
     // Say how little a passing plan proves, since an incomplete fix may pass it.
     if (problem === null && isGone) {
       const count = variationCountOf(outcome.plan);

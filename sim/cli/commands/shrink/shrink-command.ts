@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { useReportFolder } from "../../../engine/files/report-folders.ts";
 import type { Plan, PlanRegression } from "../../../engine/contract/plan.ts";
 import { AbortedError, RunawayError } from "../../../engine/kernel/kernel.ts";
-import { commandLine, replayLine } from "../../../campaign/report/text/command-line.ts";
+import { replayLine, ownCommand } from "../../../campaign/report/text/command-line.ts";
 import { explainProgressText } from "../../../campaign/report/run/explain-report.ts";
 import { nextLines } from "../../../campaign/report/text/screen.ts";
 import { partTexts, renderShrunk, shrinkProgressText } from "../../../campaign/report/run/shrink-report.ts";
@@ -99,7 +99,7 @@ async function shrinkPlan(context: CliContext, given: ShrinkFlags, word: string)
     printLines(stderr, problems);
     return EXIT.usage;
   }
-  const command = (name: string): string => commandLine(["npx", "cache-sim", name, file]);
+  const command = (name: string): string => ownCommand(name, file);
   printLines(stdout, ["", visible(`written to ${file}`)]);
   if (flags.full)
     printLines(

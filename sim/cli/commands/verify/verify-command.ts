@@ -1,7 +1,6 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { useReportFolder } from "../../../engine/files/report-folders.ts";
-import { keptPlanCommand } from "../../../campaign/report/campaign/kept-plans.ts";
 import {
   renderVerified,
   type VerifiedFinding,
@@ -35,6 +34,7 @@ import { tryWrite } from "../../write-problem.ts";
 import type { Verified, VerifyTask } from "./verify-task.ts";
 import { showWhile } from "../../status-line.ts";
 import { beginProgress } from "../../interrupt.ts";
+import { ownCommand } from "../../../campaign/report/text/command-line.ts";
 
 interface Saved {
   readonly id: string;
@@ -319,7 +319,7 @@ async function written(
   const isSame =
     was === undefined ||
     (saved.trials === undefined ? was.invariant === invariant : isSameFailure(failure, was));
-  const replay = keptPlanCommand({ file: shownBy });
+  const replay = ownCommand("replay", shownBy);
   const state = isSaved ? "Its saved run now fails as shown above" : "Its saved run did not show it again";
   const original = `The original finding (${was?.invariant}) was: ${was?.story} ${state}. It counts as repaired only when no related run fails.`;
   return {

@@ -2,7 +2,7 @@
  * The output of a study in the terminal. By default it fits one screen: the figures and the assumptions, and
  * then the recommendation and the next command.
  */
-import { commandLine } from "../../../campaign/report/text/command-line.ts";
+import { ownCommand } from "../../../campaign/report/text/command-line.ts";
 import type { Page } from "../../../campaign/report/text/page.ts";
 import { fitted, SCREEN, type Section, section } from "../../../campaign/report/text/screen.ts";
 import { visible } from "../../../campaign/report/text/visible.ts";
@@ -137,8 +137,7 @@ function nextStep(
   report: StudyReport,
   { file, isQuick, hasReports }: Invocation,
 ): [verdict: string, command: string] {
-  const explore = (...flags: string[]): string =>
-    commandLine(["npx", "cache-sim", "explore", file, ...flags]);
+  const explore = (...flags: string[]): string => ownCommand("explore", file, ...flags);
   const { search, rows } = report;
   const seeds = Math.max(report.seeds, ...rows.map((row) => row.seeds ?? 0));
   const winner = recommendedIn(search).length === 0 ? null : alternatives(recommendedIn(search));

@@ -43,7 +43,7 @@ import {
 import { parseAnswers, type Terminal, interactiveTerminal } from "./read-answers.ts";
 import { writeNewFile } from "../../../cli/commands/init/write-skeleton.ts";
 import { basename, dirname, extname, hostPath, join, relative, resolve } from "../../nodejs/host/paths.ts";
-import { commandLine } from "../../../campaign/report/text/command-line.ts";
+import { commandLine, ownCommand } from "../../../campaign/report/text/command-line.ts";
 import { rewrite } from "../../init/existing/rewrite.ts";
 import { ANSWER_FLAGS, type InitServiceFlags } from "../routes.ts";
 
@@ -191,7 +191,7 @@ async function goOn(conversation: Conversation, answers: Answers): Promise<Round
       ? `${command} --write`
       : isBlocked
         ? null
-        : commandLine(["npx", "cache-sim", "run", "--system", path, "--time-budget", "2m"]),
+        : ownCommand("run", "--system", path, "--time-budget", "2m"),
   };
   print(trialLines(result));
   // For compatibility, `init service FILE` exits with 0 whenever it creates a new definition file for the
@@ -286,7 +286,7 @@ function commandOf({ flags, program }: Conversation, answers: Answers, path = fl
     ...(answers.package === undefined ? [] : ["--package", answers.package]),
     ...(flags.system === undefined || path === undefined ? [] : ["--system", path]),
   ];
-  return commandLine(["npx", "cache-sim", "init", ...words]);
+  return ownCommand("init", ...words);
 }
 
 function questionOf({ problem, ways, choices = [] }: Question, command: string): InitResult["question"] {
@@ -306,7 +306,7 @@ function nextLines({ file, next }: InitResult): string[] {
   if (next === null)
     return [
       "Or edit the file, and run init again: it keeps your edits. To see a run:",
-      `  ${commandLine(["npx", "cache-sim", "run", "calm", "--system", file, "--seed", "1"])}`,
+      `  ${ownCommand("run", "calm", "--system", file, "--seed", "1")}`,
     ];
   return [
     next.endsWith(" --write")

@@ -2,7 +2,7 @@
  * Suggests `--container` when the replay of a recording fails because this computer cannot run the recorded
  * database servers.
  */
-import { commandLine } from "../../../campaign/report/text/command-line.ts";
+import { ownCommand } from "../../../campaign/report/text/command-line.ts";
 import { containerFlag } from "../../../engine/files/container.ts";
 import { SystemFileError } from "../../../engine/registry/custom/own-system.ts";
 import { findMissingServers } from "../../machine-file/fallbacks.ts";
@@ -31,7 +31,7 @@ export async function containerAdvice(path: string, next: readonly string[]): Pr
     return {
       lines: [
         `The recording is kept. This computer cannot simulate the real ${names}, so continue in a container:`,
-        `  ${commandLine(["npx", "cache-sim", ...next, "--system", path, "--container"])}`,
+        `  ${ownCommand(...next, "--system", path, "--container")}`,
       ],
       // Exit successfully if a missing database server has no substitute. In that case the recording was
       // never replayed, so nothing has failed.

@@ -3,7 +3,7 @@
  * simulation.
  */
 import { existsSync, readdirSync } from "node:fs";
-import { commandLine } from "../../../campaign/report/text/command-line.ts";
+import { ownCommand } from "../../../campaign/report/text/command-line.ts";
 import { readUserText, UnreadableError } from "../../../engine/files/env-file.ts";
 import { stemOf } from "../../init/code-text.ts";
 import { InitError, isFile } from "../../init/draft.ts";
@@ -102,7 +102,7 @@ async function writeTests(
       works
         ? "Next, search for races and partial failures:"
         : "No write works. The recording is kept. After a repair, such as an edit of the file or another --entry FILE, this replays it again:",
-      `  ${commandLine(["npx", "cache-sim", works ? "run" : "record", "--system", path])}`,
+      `  ${ownCommand(works ? "run" : "record", "--system", path)}`,
     ]),
   ];
   printShown(context.process.stdout, lines, root);
@@ -191,11 +191,11 @@ async function writeAndReplay(
           hasNoWrite
             ? "No write was recorded. Record again, and create, change and delete something."
             : "The recording is kept. After a repair, such as an edit of the file, this replays it again:",
-          ...(hasNoWrite ? [] : [`  ${commandLine(["npx", "cache-sim", "record", "--system", path])}`]),
+          ...(hasNoWrite ? [] : [`  ${ownCommand("record", "--system", path)}`]),
         ]
       : [
           "Next, look for bugs. This searches for races and partial failures, then injects random faults:",
-          `  ${commandLine(["npx", "cache-sim", "run", "--system", path, "--time-budget", budget])}`,
+          `  ${ownCommand("run", "--system", path, "--time-budget", budget)}`,
         ]),
   ]);
   return isBlocked ? EXIT.violation : EXIT.ok;

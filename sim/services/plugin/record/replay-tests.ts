@@ -2,7 +2,7 @@
  * Takes requests that were recorded from a user's tests, writes the file that describes the simulated
  * machines, replays the requests on them, and reports which requests the search for bugs can use.
  */
-import { commandLine } from "../../../campaign/report/text/command-line.ts";
+import { ownCommand } from "../../../campaign/report/text/command-line.ts";
 import { readUserText } from "../../../engine/files/env-file.ts";
 import { rewrite } from "../../init/existing/rewrite.ts";
 import { hasGuard, withGuards } from "../../init/existing/working-writes.ts";
@@ -45,7 +45,7 @@ export async function replayTests(
   if (recorded.programs[0].entry === "")
     throw new UsageError([
       "The tests are recorded, but they do not show which file starts the service, and no script leads to one. Name it:",
-      `  ${commandLine(["npx", "cache-sim", "record", "--system", path, "--entry", "./src/server.js"])}`,
+      `  ${ownCommand("record", "--system", path, "--entry", "./src/server.js")}`,
     ]);
   async function attempt(recording: ServiceRecording, round = 1): Promise<Attempt> {
     const written = await writeFiles(root, file, recording);

@@ -4,7 +4,7 @@
  */
 import { join } from "node:path";
 import { shownWarnings } from "../../../campaign/report/campaign/check-warnings.ts";
-import { commandLine } from "../../../campaign/report/text/command-line.ts";
+import { ownCommand } from "../../../campaign/report/text/command-line.ts";
 import { type Diagnosis, ownStoryOf } from "../../../campaign/search/diagnosis.ts";
 import { type CampaignDocument, documentFindings } from "../../../campaign/search/document/document.ts";
 import { groupFindings, type FindingGroup } from "../../../campaign/search/finding-groups.ts";
@@ -150,9 +150,7 @@ class Diagnoser {
     const shrinkMs = flags.shrink ? 0 : this.shrinkMsOf(symptom);
     // Only a shrunk plan needs a new HTML page. An unshrunk plan uses the page of its original run.
     const pageCommand =
-      flags.html && shrinkMs > 0
-        ? commandLine(["npx", "cache-sim", "replay", join(this.store.folder, planNameOf(symptom))])
-        : null;
+      flags.html && shrinkMs > 0 ? ownCommand("replay", join(this.store.folder, planNameOf(symptom))) : null;
     const leftMs = this.timeLimitMsOf(symptom);
     const isStrict = flags.strict;
     const task = { kind: "diagnose", plan, name, summary, shrinkMs, pageCommand, isStrict } as const;

@@ -8,7 +8,7 @@ import type { FindingGroup } from "../../../campaign/search/finding-groups.ts";
 import { subjectName } from "../../../engine/contract/subject.ts";
 import { escapeHtml } from "../../../campaign/report/html/document.ts";
 import { textHtml } from "../../../campaign/report/html/table.ts";
-import { commandLine, verifyCommand } from "../../../campaign/report/text/command-line.ts";
+import { verifyCommand, ownCommand } from "../../../campaign/report/text/command-line.ts";
 import { counted } from "../../../campaign/report/text/units.ts";
 import { findingCommand, scenarioFileOf } from "../../../campaign/report/campaign/cases.ts";
 import {
@@ -58,7 +58,7 @@ export function findingHtml(
     verify: diagnosis?.plan === undefined ? null : verifyCommand(diagnosis.plan, id),
     command:
       diagnosis?.shrunk && diagnosis.plan !== undefined
-        ? commandLine(["npx", "cache-sim", "replay", diagnosis.plan])
+        ? ownCommand("replay", diagnosis.plan)
         : findingCommand(finding, scenarioFileOf(document, finding)),
   };
   return entryHtml(entry, isOpen);

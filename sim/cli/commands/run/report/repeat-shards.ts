@@ -1,7 +1,7 @@
 /** A shard's report records its command, so that `merge` can say how to repeat a shard that is missing. */
 import { spawnSync } from "node:child_process";
 import { basename, dirname, join } from "node:path";
-import { commandLine } from "../../../../campaign/report/text/command-line.ts";
+import { ownCommand } from "../../../../campaign/report/text/command-line.ts";
 import type { Page } from "../../../../campaign/report/text/page.ts";
 import { nextLines } from "../../../../campaign/report/text/screen.ts";
 import type { CampaignDocument } from "../../../../campaign/search/document/document.ts";
@@ -48,21 +48,8 @@ export function repeatShardLines({ parts, missing }: Shards, page: Page): string
       return `To repeat shard ${index}, run the campaign's command with --shard ${shard}.`;
     const path = join(dirname(first.file), `shard-${index}-of-${count}`);
     const folder = shared[0] === "hunt" ? ["--folder", path] : [];
-    const words = [
-      "npx",
-      "cache-sim",
-      ...shared,
-      "--shard",
-      shard,
-      ...folder,
-      "--output",
-      `json=${path}.json`,
-    ];
-    return nextLines(
-      `Repeat shard ${index}, and then merge its report with the others:`,
-      commandLine(words),
-      page,
-    );
+    const command = ownCommand(...shared, "--shard", shard, ...folder, "--output", `json=${path}.json`);
+    return nextLines(`Repeat shard ${index}, and then merge its report with the others:`, command, page);
   });
   return indexes.length > COMMANDS_MAX
     ? [...lines, "Repeat the other missing shards in the same way."]

@@ -10,7 +10,7 @@ import {
   renderCampaign,
   type TerminalOptions,
 } from "../../../../campaign/report/campaign/terminal.ts";
-import { commandLine } from "../../../../campaign/report/text/command-line.ts";
+import { ownCommand } from "../../../../campaign/report/text/command-line.ts";
 import type { Page } from "../../../../campaign/report/text/page.ts";
 import { nextLines, SCREEN } from "../../../../campaign/report/text/screen.ts";
 import { visible } from "../../../../campaign/report/text/visible.ts";
@@ -122,7 +122,7 @@ function nextStepLines(
   const lines = findingNextLines(shown, page);
   if (lines.length > 0 || flags.shard !== undefined) return lines;
   const suggest = (text: string, words: readonly string[]): string[] =>
-    nextLines(text, commandLine(["npx", "cache-sim", ...words]), page);
+    nextLines(text, ownCommand(...words), page);
   function withFlag(flag: string, value: string): string[] {
     const isOld = (word = ""): boolean => word === flag || `${word}s` === flag;
     const words = context.process.argv.slice(2).flatMap((word) => word.split(/(?<=^--[\w-]+)=/));

@@ -9,7 +9,7 @@ import { describerOf } from "../../../../campaign/report/run/explanation.ts";
 import { comparisonText, diffLines } from "../../../../campaign/report/run/edit-text.ts";
 import { factTexts } from "../../../../campaign/report/run/fact-text.ts";
 import { listedParts, partText } from "../../../../campaign/report/run/part-text.ts";
-import { commandLine } from "../../../../campaign/report/text/command-line.ts";
+import { ownCommand } from "../../../../campaign/report/text/command-line.ts";
 import { plainPage } from "../../../../campaign/report/text/page.ts";
 import { SCREEN } from "../../../../campaign/report/text/screen.ts";
 import { visible } from "../../../../campaign/report/text/visible.ts";
@@ -79,7 +79,7 @@ async function diagnose(
   if (explained === null) return null;
 
   const page = file.replace(/\.plan\.json$/, ".html");
-  const command = commandLine(["npx", "cache-sim", "replay", file]);
+  const command = ownCommand("replay", file);
   const problems = await writeExplainedPage(page, explained, { registry, command });
   const screen = { ...plainPage, width: SCREEN.width, isBrief: true };
   const { violation, facts = [] } = explained;

@@ -6,10 +6,10 @@ import { join } from "node:path";
 import { findingCommand } from "../../../../campaign/report/campaign/cases.ts";
 import { renderFailures, verifyLine } from "../../../../campaign/report/campaign/failures.ts";
 import {
-  commandLine,
   releaseFlags,
   replayCommand,
   overrideFlags,
+  ownCommand,
 } from "../../../../campaign/report/text/command-line.ts";
 import { plainPage } from "../../../../campaign/report/text/page.ts";
 import { partTexts } from "../../../../campaign/report/run/shrink-report.ts";
@@ -334,10 +334,7 @@ async function keepShrunk(
     const name = shrunkFileName(plan, finding.name);
     const text = `${finding.name} shrunk to ${partTexts(shrinking.plan).join(" and ")}`;
     try {
-      lines.push(
-        visible(text),
-        `  ${commandLine(["npx", "cache-sim", "explain", store.keep(name, shrinking.plan)])}`,
-      );
+      lines.push(visible(text), `  ${ownCommand("explain", store.keep(name, shrinking.plan))}`);
     } catch (error) {
       return [...lines, writeProblem(join(store.folder, name), error)];
     }

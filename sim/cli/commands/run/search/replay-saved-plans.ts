@@ -47,6 +47,7 @@ import { registryOfPlan } from "../../../user-subjects.ts";
 import { requireWritableFolder, writeProblem } from "../../../write-problem.ts";
 import type { RunFlags } from "../../../routes/run.ts";
 import type { FileJob, CorpusFailure } from "../run-types.ts";
+import { ownCommand } from "../../../../campaign/report/text/command-line.ts";
 
 export interface LoadedPlan<Kept extends Plan = RegressionPlan> {
   readonly file: string;
@@ -184,7 +185,7 @@ export async function runRegressions(
     const isBuiltIn = resolve(file).startsWith(shipped);
     // Hide the coverage gaps of built-in plans, because a user cannot fix them.
     const result = isBuiltIn ? { ...judged, gaps: [] } : judged;
-    return { file, name: basename(file, ".json"), command: keptPlanCommand({ file }), isBuiltIn, result };
+    return { file, name: basename(file, ".json"), command: ownCommand("replay", file), isBuiltIn, result };
   });
   const wrong = rows.filter(({ result }) => !result.isAsExpected);
   printLines(
