@@ -1,4 +1,5 @@
 /** Defines the cache as a `System` that the simulator can run, from the parts in `adapter/`. */
+import { memoized } from "../engine/kernel/collections.ts";
 import {
   CRASHPOINTS,
   createCache,
@@ -209,10 +210,17 @@ function primariesOf(key: string, plan: Plan): readonly string[] {
   return askedKeysOf(plan, key).flatMap((asked) => placement.ownersOf(asked).slice(0, 1));
 }
 
-function placementOf(
-  plan: Plan,
-  nodes: readonly string[] = membersAtLast(plan),
-): ReturnType<typeof createPlacement> {
+type Placement = ReturnType<typeof createPlacement>;
+
+/** The search for a key with certain owners asks about thousands of names in each plan. */
+const placements = new WeakMap<Plan, Map<string | undefined, Placement>>();
+
+function placementOf(plan: Plan, nodes?: readonly string[]): Placement {
+  const known = memoized(placements, plan, () => new Map());
+  return memoized(known, nodes?.join(), () => placementAmong(nodes ?? membersAtLast(plan), plan));
+}
+
+function placementAmong(nodes: readonly string[], plan: Plan): Placement {
   const { replication } = plan.cluster;
   const zones = new Map(zonesOf(plan));
   for (const name of nodes) {

@@ -119,7 +119,8 @@ export function collectRecord(simulation: Simulation, phases: Phases): RunRecord
     pairs,
   } = phases;
   const unmadeChange = simulation.operator.unmade();
-  const made = withMembers(plan, latestMembers(machines), unmadeChange);
+  const members = latestMembers(machines);
+  const made = withMembers(plan, members, unmadeChange);
   const ownersByKey = new Map<string, ReturnType<RunRecord["owners"]>>();
   const history = phases.performed?.history ?? clients.history();
   const { hits, steps, leadership } = simulation.observed;
@@ -158,8 +159,7 @@ export function collectRecord(simulation: Simulation, phases: Phases): RunRecord
         ...(owesOnlyRecovery(plan, guarantees) && { owesOnlyRecovery: true }),
       },
     }),
-    owners: (key) =>
-      memoized(ownersByKey, key, () => system.owners(key, made, latestMembers(machines)?.names)),
+    owners: (key) => memoized(ownersByKey, key, () => system.owners(key, made, members?.names)),
     ...clocksOf(plan, system.clockBoundsOf?.(plan)),
     ownersLost: guarantees?.faultBudget?.ownersLost?.(plan.cluster.replication, parameters),
     replicasNeeded: guarantees?.faultBudget?.replicasNeeded?.(plan.cluster.replication, parameters ?? {}),
