@@ -10,7 +10,7 @@ import { SEEDS_FEW } from "./looks.ts";
 import { isAbout, partNames, scenariosOf, type Study } from "./study.ts";
 import {
   allowsNoException,
-  lacksGuarantee,
+  missingGuarantee,
   isWithinCalibrationError,
   seedsToDecide,
   type BoundOutcome,
@@ -344,8 +344,9 @@ export function judgeInEach(study: Study, bound: Bound, rows: readonly StudyRow[
   const { text, measure } = bound;
   return boundedEstimates(study, bound, rows).map(({ condition, estimate: own, restsOn }) => {
     const verdict = verdictOf(bound, own);
-    const reason = `no run showed an exception, but ${own.unguaranteed}. Bound a share instead, if some are acceptable`;
-    const isUnproven = verdict === "undecided" && lacksGuarantee(bound, own) && !own.isPending;
+    const missing = missingGuarantee(bound, own);
+    const reason = `no run showed an exception, but ${missing}. Bound a share instead, if some are acceptable`;
+    const isUnproven = verdict === "undecided" && missing !== undefined && !own.isPending;
     const estimate = isUnproven ? { shortRun: { reason }, ...own } : own;
     const seeds = rows.find((row) => row.condition === restsOn[0])?.seeds ?? study.seeds;
     const seedsNeeded = verdict === "undecided" ? seedsToDecide(bound, estimate, seeds) : null;

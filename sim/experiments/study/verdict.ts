@@ -8,21 +8,26 @@ export type BoundOutcome = "met" | "missed" | "undecided" | "no-evidence";
 
 /**
  * Judges an estimate against a bound. If the runs ended too early, the bound is met only if longer runs would
- * meet it too. A bound that allows no violation of a guarantee is met only if the policy gives that
- * guarantee.
+ * meet it too. A bound that allows no failure or violation is met only if the policy guarantees that.
  */
 export function verdictOf(bound: Bound, estimate: Estimate): BoundOutcome {
   if (estimate.shortRun?.isAboveZero === true && bound.limit === 0) return "missed";
   if (estimate.shortRun?.isNoise === true || estimate.isPending) return "undecided";
   const verdict = measuredVerdict(bound, estimate);
-  if (verdict === "met" && lacksGuarantee(bound, estimate)) return "undecided";
+  if (verdict === "met" && missingGuarantee(bound, estimate) !== undefined) return "undecided";
   if (verdict !== "met" || estimate.shortRun === undefined) return verdict;
   const { atMost } = estimate.shortRun;
   return atMost !== undefined && meets(bound, atMost) ? "met" : "undecided";
 }
 
-export function lacksGuarantee(bound: Bound, { unguaranteed }: Estimate): boolean {
-  return unguaranteed !== undefined && allowsNoException(bound);
+/**
+ * Says why runs without an exception do not meet a bound, in words that follow "but". A worst case needs no
+ * guarantee, because its bound is only about the runs, and the report says how many others could miss it.
+ */
+export function missingGuarantee(bound: Bound, { unguaranteed }: Estimate): string | undefined {
+  if (!allowsNoException(bound)) return undefined;
+  const { guarantee, countsFailures, isOfRun } = measureByName(bound.measure) ?? {};
+  return guarantee === undefined && countsFailures && !isOfRun ? "no guarantee rules one out" : unguaranteed;
 }
 
 /**

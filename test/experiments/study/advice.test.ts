@@ -27,6 +27,8 @@ describe("a bound that allows no exception, which no run shows,", () => {
     ["expired-keys = 0", "naive", [], "undecided"],
     ["t-visibility-10ms = 100%", "quorum(read=1,write=1)", [], "undecided"],
     ["origin-stale-reads = 0", "abd", [], "undecided"],
+    ["availability = 100%", "abd", CRASH, "undecided"],
+    ["cross-zone-bytes = 0", "abd", CRASH, "met"],
     ["lost-writes < 1%", "quorum(read=2,write=1)", CRASH, "met"],
   ])("%s under %s with the faults %j is %s", async (bound, policy, faults, verdict) => {
     const [measure = ""] = bound.split(" ");
