@@ -17,7 +17,7 @@ describe("cache-sim explore", () => {
     ]);
     expect(one).toMatchObject({
       code: 0,
-      stderr: expect.stringMatching(/^small: first figures, from 2 seeds/),
+      stderr: expect.stringMatching(/^small: first figures, from one seed/),
     });
     expect(two.stdout.replaceAll("two/", "one/")).toBe(one.stdout);
     const formats = ["csv", "html", "json", "md"].map((extension) => `small.${extension}`);

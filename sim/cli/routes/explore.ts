@@ -12,7 +12,7 @@ from a baseline.
 
 A study is a YAML file that lists policies, parameters, networks, faults,
 workloads and measures. It may also set bounds, such as a maximum latency. The
-first figures appear after two seeds, and Ctrl-C then ends the study with a
+first figures appear after one seed, and Ctrl-C then ends the study with a
 report. The report is one screen: a table of all policies against the bounds,
 the assumptions and defaults, and the policies that meet the bounds.
 

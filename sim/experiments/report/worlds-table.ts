@@ -36,15 +36,15 @@ function estimateText(measure: Measure, outcomes: readonly Outcome[]): string {
   const estimated = createSampler(outcomes.length).estimate(measure, outcomes.map(measure.figure));
   const ranked = withFailures(estimated);
   if (ranked.value === Infinity) return "failed";
-  return ranked.value === null ? "-" : text(measure, ranked);
+  return ranked.value === null ? "-" : text(measure, ranked, outcomes.length > 1);
 }
 
-function text({ unit }: Measure, { value, low, high }: Estimate): string {
+function text({ unit }: Measure, { value, low, high }: Estimate, hasInterval: boolean): string {
   const [scale, word] = unit === "share" ? [100, "%"] : [1, "ms"];
   const digits = (number: number): string => {
     if (number === Infinity) return "failed";
     const scaled = number * scale;
     return scaled < 10 ? scaled.toFixed(1) : scaled.toFixed(0);
   };
-  return `${digits(value ?? 0)} ${word} (${digits(low)} to ${digits(high)})`;
+  return `${digits(value ?? 0)} ${word}${hasInterval ? ` (${digits(low)} to ${digits(high)})` : ""}`;
 }

@@ -84,18 +84,18 @@ export interface ExploreOptions extends RunnerOptions {
   /** Like `onProgress`, for the searches for the highest safe load, which follow the runs. */
   readonly onSearchProgress?: SearchContext["onProgress"];
   /**
-   * Receives the figures of the first seeds, without verdicts. Not called for a study of only those seeds.
+   * Receives the figures of the first seed, without verdicts. Not called for a study of only two seeds.
    */
   readonly onFirstTable?: ((report: StudyReport) => void) | undefined;
 }
 
-/** Thrown if a study is stopped before enough seeds have finished for any result. */
+/** Thrown if a study is stopped before every candidate has finished a seed. */
 export class NothingToReportError extends Error {
   override readonly name = "NothingToReportError";
 }
 
 /**
- * Runs a study. It first measures a few seeds as cheaply as it can. Then all candidates run the seeds that
+ * Runs a study. It first measures one seed as cheaply as it can. Then all candidates run the seeds that
  * the study states, or with a `precision` twice as many in each round until that is reached. Further seeds go
  * only to open bounds, and to the candidates that it would recommend.
  *
@@ -126,13 +126,12 @@ export async function explore(stated: Study, options: ExploreOptions): Promise<S
 
   const skipped = costlyMeasures(study);
   const checksFromSeed = firstCheckedSeed(study);
-  const isReusable = skipped.length === 0 && checksFromSeed > SEEDS_MIN;
+  const isReusable = skipped.length === 0 && checksFromSeed > 1;
   const hasFirstLook = study.seeds > SEEDS_MIN;
   const firstLook = hasFirstLook
-    ? await runAll(empty, { firstSeed: 1, lastSeed: SEEDS_MIN, checksFromSeed: UNCHECKED, skipped })
+    ? await runAll(empty, { firstSeed: 1, lastSeed: 1, checksFromSeed: UNCHECKED, skipped })
     : empty;
-  if (seedsIn(firstLook) === SEEDS_MIN)
-    onFirstTable?.(reportOf(study, firstLook, null, tableOf(study, firstLook)));
+  if (seedsIn(firstLook) > 0) onFirstTable?.(reportOf(study, firstLook, null, tableOf(study, firstLook)));
 
   let cells = isReusable ? firstLook : empty;
   const checked = { lastSeed: Math.min(study.seeds, LAST_CHECKED_SEED), checksFromSeed };
@@ -151,8 +150,8 @@ export async function explore(stated: Study, options: ExploreOptions): Promise<S
       lastSeed === study.seeds ||
       precisionOf(study, tableOf(study, cells))?.isReached === true;
   }
-  if (seedsIn(cells) < SEEDS_MIN) cells = firstLook;
-  if (seedsIn(cells) < SEEDS_MIN) throw new NothingToReportError("no seed was run with every policy");
+  if (seedsIn(cells) === 0) cells = firstLook;
+  if (seedsIn(cells) === 0) throw new NothingToReportError("no seed was run with every policy");
   const { search, rows } = isDecision(study)
     ? await decide({ ...study, seeds: seedsIn(cells) }, { cells, exclusions }, runSeeds, signal)
     : { search: null, rows: tableOf(study, cells) };

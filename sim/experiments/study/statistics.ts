@@ -163,6 +163,7 @@ export function createSampler(runCount: number, tail = TAIL): Sampler {
       sumOf(pairs, ([ours, theirs]) => (of(ours) ?? Number.NaN) - (of(theirs) ?? Number.NaN)) / pairs.length;
     const value = meanOf((figures) => estimate(measure, figures));
     if (!Number.isFinite(value) || pairs.flat(2).some(isEndless)) return NO_ESTIMATE;
+    if (runCount === 1) return { ...NO_ESTIMATE, value };
     const differences = resamples.map((_, index) => meanOf((figures) => resampled(measure, figures)[index]));
     const { low, high } = widened(value, differences, stretchOf(runCount));
     // Failed operations count as infinitely slow, so a confidence limit may not be finite. Report it as NaN
@@ -191,7 +192,7 @@ export function createSampler(runCount: number, tail = TAIL): Sampler {
       };
       // A single run with a value gives no estimate of the variation between runs, so leave the interval
       // open.
-      const isSingle = evidenceCount === 1 && runCount > 1 && rare === null;
+      const isSingle = evidenceCount === 1 && rare === null;
       return {
         ...withoutInfinity(value, isSingle ? { ...interval, low: 0 } : interval),
         ...((isSingle || hasTooFew(measure, figures)) && { isOpen: true as const }),

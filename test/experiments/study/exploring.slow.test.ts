@@ -67,12 +67,12 @@ describe("running a policy comparison", () => {
 
   test("keeps only the seeds that all policies finished when it is interrupted, and says so", async () => {
     const stop = new AbortController();
-    let left = 12 + 15;
+    let left = 6 + 15;
     const pool = localPool(1);
     const counting: typeof pool = {
       ...pool,
       perform(task) {
-        // Six tasks are one seed with every policy under every condition. The first table takes two seeds.
+        // Six tasks are one seed with every policy under every condition. The first table takes one seed.
         if (--left === 0) stop.abort();
         return pool.perform(task);
       },

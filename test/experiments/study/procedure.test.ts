@@ -11,7 +11,7 @@ const LOSSES = { bounds: ["lost-writes = 0"], seeds: 5, confirmSeeds: 20 };
 const NO_LOSS = { "lost-writes": ratio(0, 100) };
 const isChecked = (seed: number, { checksFromSeed = 0 }: CellTask): boolean => seed >= checksFromSeed;
 
-test("the first table comes after two seeds without checks or further runs", async () => {
+test("the first table comes after one seed without checks or further runs", async () => {
   const runs: string[] = [];
   let first: { report: StudyReport; runs: string[] } | undefined;
   const figuresOf = (seed: number, task: CellTask) => {
@@ -20,7 +20,7 @@ test("the first table comes after two seeds without checks or further runs", asy
     return NO_LOSS;
   };
   await reportOn(LOSSES, figuresOf, 10, { onFirstTable: (report) => (first = { report, runs: [...runs] }) });
-  expect(first?.runs).toEqual(["abd 1 plain", "quorum 1 plain", "abd 2 plain", "quorum 2 plain"]);
+  expect(first?.runs).toEqual(["abd 1 plain", "quorum 1 plain"]);
   const text = first && firstTableLines(first.report, { bounds: [], cost: "messages" }, plainPage).join("\n");
   expect(text).toMatch(/^abd +9\nquorum +5\nNot measured yet: lost-writes\.$/m);
 });
@@ -55,11 +55,11 @@ test("further seeds go only to the condition in which a bound is open", async ()
   expect(rows.map(({ seeds = 5 }) => seeds)).toEqual([5, 40]);
 });
 
-// Two candidates make 4 plain runs, then 10 that measure lost writes, and then the winner's 20 fresh ones.
+// Two candidates make 2 plain runs, then 10 that measure lost writes, and then the winner's 20 fresh ones.
 test.each([
-  [5, "undecided", 'is undecided on "lost-writes = 0", because the study ended before it measured that'],
-  [11, "choose quorum, provisionally", "Interrupted: these results are from the 3 seeds that finished"],
-  [20, "choose quorum, provisionally", "has not been confirmed on fresh seeds"],
+  [3, "undecided", 'is undecided on "lost-writes = 0", because the study ended before it measured that'],
+  [9, "choose quorum, provisionally", "Interrupted: these results are from the 3 seeds that finished"],
+  [18, "choose quorum, provisionally", "has not been confirmed on fresh seeds"],
 ])("an interruption in run %d leaves the verdict: %s", async (stopAt, verdict, remark) => {
   const stop = new AbortController();
   let runCount = 0;
@@ -72,4 +72,25 @@ test.each([
     `Verdict: ${verdict}. It was interrupted`,
   );
   expect(textOf(report)).toContain(remark);
+});
+
+test("one seed before an interruption decides neither a bound nor a ranking", async () => {
+  const searchWith = async (bound: string) => {
+    const stop = new AbortController();
+    const options = { signal: stop.signal, onFirstTable: () => stop.abort() };
+    const report = await reportOn(
+      { bounds: [bound] },
+      () => ({ availability: ratio(9000, 9000) }),
+      10,
+      options,
+    );
+    expect(report).toMatchObject({ seeds: 1, isInterrupted: true });
+    expect(textOf(report)).not.toContain("NaN");
+    return report.search;
+  };
+  expect((await searchWith("messages < 7"))?.candidates.map(({ bounds }) => bounds[0]?.verdict)).toEqual([
+    "undecided",
+    "undecided",
+  ]);
+  expect((await searchWith("availability > 90%"))?.recommended).toEqual(["quorum", "abd"]);
 });

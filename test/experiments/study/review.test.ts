@@ -192,6 +192,13 @@ describe("the summary of a policy comparison", () => {
   });
 
   const folder = new URL("../../../reports/examples/", import.meta.url);
+  test("shows every bound and the cost side by side, and the counts of operations in a note", () => {
+    const report = JSON.parse(readFileSync(new URL("quorum-sizes.json", folder), "utf8")) as StudyReport;
+    const text = screenOf(report).join("\n");
+    expect(text).toMatch(/^quorum\(read=1,write=3\) +met: [\d.]+ms +none seen +met: [\d.]+% +0ms/m);
+    expect(text).toMatch(/^In the first row: read-p99 \([\d,]+ ops, \d+ not cached\)/m);
+  });
+
   test.each(readdirSync(folder).filter((file) => file.endsWith(".json")))(
     "fits one screen for %s",
     (file) => {

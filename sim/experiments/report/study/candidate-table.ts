@@ -12,6 +12,7 @@ import { dollars, measured, operationsText } from "./figures.ts";
 import type { NotedTable, RichCell } from "./noted-table.ts";
 
 export interface CandidateTable extends NotedTable {
+  readonly rows: readonly (readonly RichCell[])[];
   /** How many of the last columns play no part in the decision. A screen leaves out those that do not fit. */
   readonly optionalCount: number;
 }

@@ -4,9 +4,10 @@
  */
 import { ownCommand } from "../../../campaign/report/text/command-line.ts";
 import type { Page } from "../../../campaign/report/text/page.ts";
-import { fitted, SCREEN, type Section, section } from "../../../campaign/report/text/screen.ts";
+import { cuttable, fitted, SCREEN, type Section, section } from "../../../campaign/report/text/screen.ts";
 import { visible } from "../../../campaign/report/text/visible.ts";
 import { hanging, paragraph, wrap } from "../../../campaign/report/text/wrap.ts";
+import { without } from "../../../engine/kernel/collections.ts";
 import { alternatives } from "../../../engine/text/suggest.ts";
 import { isUndecided, type JudgedBound, recommendedIn, standingBounds } from "../../study/cheapest.ts";
 import type { StudyReport } from "../../study/explore.ts";
@@ -28,7 +29,7 @@ interface Invocation {
   readonly hasReports?: boolean;
 }
 
-/** Renders the figures of a study's first seeds, which come before any verdict. */
+/** Renders the figures of a study's first seed, which come before any verdict. */
 export function firstTableLines(
   report: StudyReport,
   { bounds, cost }: Pick<Study, "bounds" | "cost">,
@@ -36,8 +37,11 @@ export function firstTableLines(
 ): string[] {
   const page = narrowed(given);
   const table = candidateTable(report, [...bounds.map(({ measure }) => measure), ...(cost ? [cost] : [])]);
-  const title = `${report.name}: first figures, from ${report.seeds} seeds. The study goes on, and Ctrl-C ends it with a report.`;
-  return [...fitted([tableSection({ ...table, title }, page)], SCREEN.lineCount, page), ""];
+  const title = `${report.name}: first figures, from one seed. The study goes on, and Ctrl-C ends it with a report.`;
+  return [
+    ...fitted(tableSections({ ...withFittingCounts(table, page), title }, page), SCREEN.lineCount, page),
+    "",
+  ];
 }
 
 /**
@@ -57,7 +61,7 @@ export function renderStudy(report: StudyReport, invocation: Invocation, given: 
   ];
   const { strong } = page.style;
   const sections = [
-    tableSection(isFull ? table : withFittingColumns(table, page), page),
+    ...tableSections(isFull ? table : withFittingColumns(withFittingCounts(table, page), page), page),
     section(
       ["", strong(`Assumptions of the study ${visible(report.name)}`)],
       assumptions.map(bullet),
@@ -91,31 +95,51 @@ function narrowed(page: Page): Page {
   return { ...page, width: Math.min(page.width, SCREEN.width) };
 }
 
+function upTo(table: NotedTable, count: number): NotedTable {
+  return { ...table, head: table.head.slice(0, count), rows: table.rows.map((row) => row.slice(0, count)) };
+}
+
+/**
+ * If the counts of operations would push a deciding column into a further table, which the screen may have to
+ * cut, then a note gives those of the first row instead.
+ */
+function withFittingCounts(table: CandidateTable, page: Page): CandidateTable {
+  const { head, rows, notes, optionalCount } = table;
+  const plain = { ...table, rows: rows.map((row) => row.map((cell) => without(cell, "details"))) };
+  const lineCountOf = (each: NotedTable): number =>
+    tableLines(upTo(each, head.length - optionalCount), page).length;
+  if (lineCountOf(table) === lineCountOf(plain)) return table;
+  const counts = (rows[0] ?? [])
+    .slice(0, head.length - optionalCount)
+    .flatMap(({ details = [] }, column) => details.map((text) => `${head[column]?.split(" ")[0]} ${text}`));
+  return counts.length === 0
+    ? plain
+    : { ...plain, notes: [`In the first row: ${counts.join(", ")}.`, ...notes] };
+}
+
 /** Leaves out the optional columns that would make a table take more lines. */
 function withFittingColumns(table: CandidateTable, page: Page): NotedTable {
-  const { head, rows, notes, optionalCount } = table;
-  const upTo = (count: number): NotedTable => ({
-    ...table,
-    head: head.slice(0, count),
-    rows: rows.map((row) => row.slice(0, count)),
-  });
-  const lineCount = tableLines(upTo(head.length - optionalCount), page).length;
+  const { head, notes, optionalCount } = table;
+  const lineCount = tableLines(upTo(table, head.length - optionalCount), page).length;
   let count = head.length;
-  while (tableLines(upTo(count), page).length > lineCount) count--;
+  while (tableLines(upTo(table, count), page).length > lineCount) count--;
   const left = head.slice(count);
   return left.length === 0
     ? table
     : {
-        ...upTo(count),
+        ...upTo(table, count),
         notes: [...notes, `--full adds ${left.map((title) => title.replace(/,.*/, "")).join(", ")}.`],
       };
 }
 
-function tableSection(table: NotedTable, page: Page): Section {
+function tableSections(table: NotedTable, page: Page): Section[] {
   const { width, style } = page;
+  const rows = tableLines(table, page).map((line) => [line]);
   const notes = table.notes.length === 0 ? [] : wrap(visible(table.notes.join(" ")), width).map(style.faint);
-  const items = [...tableLines(table, page), ...notes].map((line) => [line]);
-  return section(wrap(visible(table.title), width).map(style.strong), items, 12, "lines of the table");
+  return [
+    section(wrap(visible(table.title), width).map(style.strong), rows, 16, "lines of the table"),
+    cuttable(notes, 2, 3),
+  ];
 }
 
 export function verdictLines(report: StudyReport, invocation: Invocation, { style, width }: Page): string[] {
