@@ -72,10 +72,11 @@ function visible(
   const gridMs = GRID_MS[column] ?? 1;
   const { trialCount } = visibility;
   // The relative error in the measured share of stale reads, which is large because few trials are stale.
-  const doubt = Math.min(0.9, deviations(CONFIDENCE) / Math.sqrt(SHARE * trialCount));
+  const doubt = deviations(CONFIDENCE) / Math.sqrt(SHARE * trialCount);
   const interval: Interval = {
-    low: firstPassage(visibility, gridMs, (1 - CONFIDENCE) / 2, 1 - doubt),
-    high: firstPassage(visibility, gridMs, (1 + CONFIDENCE) / 2, 1 + doubt),
+    low: firstPassage(visibility, gridMs, (1 - CONFIDENCE) / 2, Math.max(0.1, 1 - doubt)),
+    // With so few trials, even the longest wait among them may be below the quantile.
+    high: doubt >= 1 ? Infinity : firstPassage(visibility, gridMs, (1 + CONFIDENCE) / 2, 1 + doubt),
   };
   const what = `${name}: t-visibility 99.9%, ms`;
   const ours = firstPassage(visibility, gridMs, 0.5, 1);

@@ -1,5 +1,6 @@
 import { beforeAll, describe, expect, test } from "vitest";
 import { shareInterval } from "../../../sim/cache/validation/comparison.ts";
+import { validateCell } from "../../../sim/cache/validation/pbs-cell.ts";
 import { runTrials } from "../../../sim/cache/validation/pbs-trials.ts";
 import { findVisibility, staleAfter } from "../../../sim/cache/validation/pbs-visibility.ts";
 import { holdGuards } from "../../../sim/engine/kernel/guards.ts";
@@ -27,5 +28,13 @@ describe("the cache with the message latencies published by Bailis et al.", () =
     const early = await runTrials(cacheSystem, setting, trials, () => visibility.fromMs);
     const stale = early.consistent.filter((isConsistent) => !isConsistent).length;
     expect(stale / trials.length).toBe(staleAfter(visibility, visibility.fromMs));
+  });
+
+  test.each([
+    ["LNKD-DISK", "agrees"],
+    ["LNKD-SSD", "differs"],
+  ])("with only 1,000 trials on disks, the t-visibility published for %s %s", async (column, verdict) => {
+    const found = await validateCell(cacheSystem, { model: disk, column, read: 1, write: 2 }, 1000);
+    expect(found.find(({ what }) => what.endsWith("first of a grid"))?.verdict).toBe(verdict);
   });
 });
