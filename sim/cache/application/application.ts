@@ -106,7 +106,16 @@ export class SimulatedApplication implements Application {
 
   record(): OriginRecord {
     const { requests, origin } = this;
-    return { requests, arrivalsUs: origin?.arrivalsUs ?? [], waits: origin?.waits ?? [] };
+    return {
+      requests,
+      arrivalsUs: origin?.arrivalsUs ?? [],
+      waits: origin?.waits ?? [],
+      ...(origin && { isCurrent: ({ key, value, callUs }) => this.isCurrent(key, String(value), callUs) }),
+    };
+  }
+
+  protected isCurrent(key: string, stored: string, atUs: number): boolean {
+    return this.data.staleUs(key, stored, atUs) === 0;
   }
 
   sendToCache(operation: LoadingOperation, then: (response: CacheResponse) => void): void {

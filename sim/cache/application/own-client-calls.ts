@@ -66,6 +66,12 @@ export function createClientCalls(context: CallContext, request: Request, kinds:
   };
 }
 
+/** Translates a stored value. One that the client did not write comes from `application.warm`. */
+export function meaningOf({ values, origin }: CallContext, stored: string): StoredValue {
+  const [id = ""] = stored.split(".", 1);
+  return values.get(id) ?? (origin === undefined ? { value: id, version: null } : ofVersion(0));
+}
+
 class RequestCalls {
   private readonly context: CallContext;
   private readonly request: Request;
@@ -126,7 +132,7 @@ class RequestCalls {
         operation.load = (machine) => loads.load(machine, { id, onStart });
       context.sendToCache(operation, ({ error, hit, loaded }) => {
         const stored = f === "set" ? id : (hit ?? loaded);
-        const found = error === null && stored !== undefined ? this.meaningOf(stored) : {};
+        const found = error === null && stored !== undefined ? meaningOf(context, stored) : {};
         respond({ ...found, error, isHit: hit !== undefined });
       });
     });
@@ -151,13 +157,6 @@ class RequestCalls {
         },
       });
     });
-  }
-
-  /** Translates a stored value. One that the client did not write comes from `application.warm`. */
-  private meaningOf(stored: string): StoredValue {
-    const { values, origin } = this.context;
-    const [id = ""] = stored.split(".", 1);
-    return values.get(id) ?? (origin === undefined ? { value: id, version: null } : ofVersion(0));
   }
 
   /** @param send starts the call, and may return a function that abandons it */

@@ -18,7 +18,7 @@ import { shown } from "../../engine/plan/load/load-problem.ts";
 import { importedStudy } from "../../engine/registry/study-modules.ts";
 import type { World } from "../../engine/world/world.ts";
 import { SimulatedApplication } from "./application.ts";
-import { type CallContext, createClientCalls, type StoredValue } from "./own-client-calls.ts";
+import { type CallContext, createClientCalls, meaningOf, type StoredValue } from "./own-client-calls.ts";
 
 /**
  * These handle the rejection of a promise that loses, so nobody would hear of an error in a hedged branch.
@@ -47,6 +47,12 @@ export class OwnClientApplication extends SimulatedApplication implements CallCo
     this.code = { ...code, client: code.client };
     this.point = pointOf(reference);
     this.draw = createDraw(plan.seed).at("own-client");
+  }
+
+  /** A value that the client made up is no copy of the origin's. */
+  protected override isCurrent(key: string, stored: string, atUs: number): boolean {
+    const { value, version } = meaningOf(this, stored);
+    return version !== null && value === version && this.data.outdatedUs(key, version, atUs) === 0;
   }
 
   override start(): void {

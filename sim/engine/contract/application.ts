@@ -92,4 +92,6 @@ export interface OriginRecord {
   /** When each query arrived at the origin, in ascending order, including the rejected ones. */
   readonly arrivalsUs: readonly number[];
   readonly waits: readonly QueueWait[];
+  /** Whether a hit returned what the origin held when the read was called. */
+  readonly isCurrent?: (hit: Operation) => boolean;
 }

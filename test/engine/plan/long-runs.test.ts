@@ -101,7 +101,7 @@ test("lazily generated traffic causes the same origin queries as a list of opera
   const [lazy, listed] = lazyAndListed({ origin, application: { warm: true, ttl: "300ms" } }, 10);
   const [drawn, expected] = [await runChecked(lazy), await runChecked(listed)];
   expect(drawn.record.origin).toBeDefined();
-  expect(drawn.record.origin).toEqual(expected.record.origin);
+  expect(drawn.record.origin).toEqual({ ...expected.record.origin, isCurrent: expect.any(Function) });
   expect(drawn.record.history).toEqual(expected.record.history);
   expect(drawn.statistics.operations).toEqual(expected.statistics.operations);
   expect([drawn.digest, drawn.violations]).toEqual([expected.digest, expected.violations]);

@@ -136,7 +136,7 @@ const DEFINITIONS: readonly Definition[] = [
   {
     name: "stale-hits",
     summary:
-      "Share of hits whose value had certainly been replaced before the read was called. Each fill from an origin counts as a new value, even if the origin has not changed, so use origin-stale-reads for outdated data.",
+      "Share of hits whose value had certainly been replaced before the read was called. With an origin, a hit counts only if the origin had changed too.",
     unit: "share",
     figure: staleHits,
     opportunities: STALE_READS,

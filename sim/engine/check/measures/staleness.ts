@@ -1,3 +1,4 @@
+import type { Operation } from "../../contract/history.ts";
 import type { Outcome } from "../../run/outcome.ts";
 import { byKey } from "../by-key.ts";
 import { type StaleRead, staleReads } from "../register/register-staleness.ts";
@@ -66,7 +67,7 @@ export interface ObservedHit {
 export function observedHits({ record }: Outcome): readonly ObservedHit[] {
   const inWindow = hitIdsOf(record);
   return [...byKey(withoutCalls(record).history).values()].flatMap((operations) => {
-    const stale = new Set(staleReads(operations).map(({ read }) => read));
+    const stale = new Set(outdatedReads(operations, record).map(({ read }) => read));
     const ends = operations
       .filter((operation) => !isGet(operation) && operation.result === "ok")
       .map(({ returnUs }) => returnUs)
@@ -85,8 +86,13 @@ export function observedHits({ record }: Outcome): readonly ObservedHit[] {
 function staleOf({ record }: Outcome): readonly StaleRead[] {
   const inWindow = hitIdsOf(record);
   return [...byKey(withoutCalls(record).history).values()]
-    .flatMap(staleReads)
+    .flatMap((operations) => outdatedReads(operations, record))
     .filter(({ read }) => inWindow.has(read.id));
+}
+
+/** Each fill stores a unique value, but a later fill of the same data makes no earlier one stale. */
+function outdatedReads(operations: readonly Operation[], { origin }: Outcome["record"]): StaleRead[] {
+  return staleReads(operations).filter(({ read }) => origin?.isCurrent?.(read) !== true);
 }
 
 function hitIdsOf(record: Outcome["record"]): Set<string> {
