@@ -10,7 +10,7 @@ import { readUserText, UnreadableError } from "../../../engine/files/env-file.ts
 import { shippedFile } from "../../../engine/files/shipped-files.ts";
 import { SystemFileError } from "../../../engine/registry/custom/own-system.ts";
 import { mapLeaves } from "../../../engine/text/secrets.ts";
-import { InitError, isFile } from "../../init/draft.ts";
+import { InitError, isFile, pathFrom } from "../../init/draft.ts";
 import type { Change } from "../../init/existing/merge.ts";
 import { isUneditedStub } from "../../init/existing/stub.ts";
 import { hasGuard, withGuards } from "../../init/existing/working-writes.ts";
@@ -143,7 +143,7 @@ async function goOn(conversation: Conversation, answers: Answers): Promise<Round
     return { result, question, code: EXIT.usage };
   }
   const { discovery, before, text } = proposal;
-  const path = relative(cwd, join(root, proposal.file)).replace(/^(?!\.\.)/, "./");
+  const path = pathFrom(cwd, join(root, proposal.file));
   const isAnswered = Object.keys(answers).some((way) => way !== "package");
   const willWrite = before === undefined || isUneditedStub(before) || flags.write || isAnswered;
   print(proposalLines(proposal, willWrite));

@@ -6,14 +6,14 @@ import { existsSync, readdirSync } from "node:fs";
 import { ownCommand } from "../../../campaign/report/text/command-line.ts";
 import { readUserText, UnreadableError } from "../../../engine/files/env-file.ts";
 import { stemOf } from "../../init/code-text.ts";
-import { InitError, isFile } from "../../init/draft.ts";
+import { InitError, isFile, pathFrom } from "../../init/draft.ts";
 import { rewrite } from "../../init/existing/rewrite.ts";
 import { hasGuard, withRaisedGuards } from "../../init/existing/working-writes.ts";
 import { libraryWrites } from "../../init/observe/library-routes.ts";
 import { writingRoutes } from "../../init/observe/registered.ts";
 import { prove } from "../../init/prove.ts";
 import { writesOf } from "../../machine-file/tested/writes.ts";
-import { basename, dirname, hostPath, join, relative, resolve } from "../../nodejs/host/paths.ts";
+import { basename, dirname, hostPath, join, resolve } from "../../nodejs/host/paths.ts";
 import { isOfTests, isRecorded, replaceEntry } from "../../record/existing-file.ts";
 import { proveWithLateProviders } from "../../record/late-providers.ts";
 import { routesOf } from "../../record/never-called.ts";
@@ -69,7 +69,7 @@ const wroteLines = ({ files, machines }: Pick<Written, "files" | "machines">): s
 ];
 
 const pathOf = ({ process }: CliContext, root: string, file: string): string =>
-  relative(process.cwd(), join(root, file)).replace(/^(?!\.\.)/, "./");
+  pathFrom(process.cwd(), join(root, file));
 
 /** @param entry the absolute path given with `--entry` */
 async function writeTests(
