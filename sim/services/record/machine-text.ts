@@ -87,7 +87,7 @@ function backendsOf(
     // Disable MongoDB's TTL expiry: its clock is not reset for each restored state, so it would delete
     // earlier tests' fixtures.
     const config = tests && machine.call === "mongodb" && { config: { ttlMonitorEnabled: "false" } };
-    add(same[0]?.peer.protocol ?? "", {
+    add(same[0].peer.protocol, {
       call: machine.call,
       options: { ...machine.options, ...config },
       ports,

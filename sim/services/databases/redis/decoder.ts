@@ -70,9 +70,9 @@ export const decodeResp: Decoder = (conversation) => {
         conversation.oneWay("server", { protocol: "redis", kind: event, summary: [value].flat().join(" ") });
         continue;
       }
-      if (!"+-!".includes(type)) noteRead(next?.name ?? "", next?.args ?? [], value, secrets);
+      if (!"+-!".includes(type)) noteRead(next.name, next.args, value, secrets);
       const reply = replyOf(type, value, secrets);
-      const isMiss = value === null && !setsMissingKey(next?.name ?? "", next?.args ?? []);
+      const isMiss = value === null && !setsMissingKey(next.name, next.args);
       waiting.shift()?.exchange.answer(isMiss ? { ...reply, noChange: "no-match" } : reply);
     }
   }
