@@ -9,7 +9,6 @@ import { answerOf, answerOfError, unknownOutcome } from "./service-answer.ts";
 import type { ServiceCall, ServiceSystem } from "./service-system.ts";
 
 export interface ClientMachine {
-  /** @param machine the machine to send the request to */
   perform(request: OperationRequest, machine: string): Promise<OperationAnswer>;
   /** Settles all in-flight operations with an unknown outcome. */
   crashed(): void;

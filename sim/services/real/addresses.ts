@@ -3,7 +3,6 @@ export function isLoopback(host: string): boolean {
   return host === "localhost" || host === "::1" || host === "0.0.0.0" || host.startsWith("127.");
 }
 
-/** Creates an error in the format of Node's system errors. */
 export function systemError(code: string, call: string, host: string): NodeJS.ErrnoException {
   return Object.assign(new Error(`${call} ${code} ${host}`), { code, syscall: call });
 }

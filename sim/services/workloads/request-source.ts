@@ -249,7 +249,6 @@ export function referenceTo(request: string, path: readonly string[]): string {
 export const convertedTo = (reference: string, type: "text" | "number"): string =>
   REFERENCE.test(reference) ? `${reference.slice(0, -2)}|${type}}}` : reference;
 
-/** The ids of the requests that an input refers to. */
 export function referencesIn(input: Data | undefined): string[] {
   if (typeof input === "string") return REFERENCE.exec(input)?.slice(1, 2) ?? [];
   return typeof input === "object" && input !== null ? Object.values(input).flatMap(referencesIn) : [];

@@ -2,7 +2,6 @@
 
 export const quotedName = (name: string): string => `"${name.replaceAll('"', '""')}"`;
 
-/** Quotes text as a SQL string literal. */
 export function quoted(text: string): string {
   return `'${text.replaceAll("'", "''")}'`;
 }

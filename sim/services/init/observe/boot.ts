@@ -80,7 +80,6 @@ export interface BootInputs {
   readonly file: string;
   readonly cache: CacheMaker;
   readonly existing: Existing | undefined;
-  /** The port that the user gave with `--port`. */
   readonly port: number | undefined;
   /** The time at which the recording ended, if known. */
   readonly recordedMs?: number | undefined;

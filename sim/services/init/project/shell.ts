@@ -31,11 +31,9 @@ export const UNKNOWN = UNREAD;
 export interface Shell {
   /** The working directory, as a path on this computer. */
   folder: string;
-  /** All shell variables, whether exported or not. */
   readonly variables: Variables;
   /** The variables that the script has exported. */
   readonly env: Variables;
-  /** The env files that commands have loaded. */
   readonly envFiles: string[];
   /** The positional parameters: `$1`, `$2` and so on. */
   args: readonly string[];

@@ -123,5 +123,4 @@ export function labelOf(request: HttpRequest): string {
   return `${request.method} ${path}${name === undefined ? "" : ` ${name}`}`;
 }
 
-/** The distinct labels of the requests. */
 export const labelsOf = (requests: readonly HttpRequest[]): string[] => [...new Set(requests.map(labelOf))];

@@ -70,7 +70,6 @@ export class StepWriter {
   private readonly numbers = new Map<string, number>();
   private readonly headerValues = new Map<string, string[]>();
   private readonly slugs = new Set<string>();
-  /** The names of the cookies that responses have set. */
   private readonly cookies = new Set<string>();
   /** The resource nouns in the labels of earlier writes. */
   private readonly written = new Set<string>();
