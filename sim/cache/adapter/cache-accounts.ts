@@ -115,12 +115,11 @@ export function talliesOf(cache: Cache): Tally[] {
     { name: "records that expired", count: stats.expirations, entries: ["cache.cleanup.completed"] },
     { name: "errors of the policy", count: stats.policyErrors ?? 0, entries: ["cache.policy.error"] },
   ];
-  for (const [kind, entries] of Object.entries(latencies === undefined ? {} : TIMED)) {
-    const { count } = latencies?.[kind as keyof typeof TIMED] ?? { count: 0 };
+  for (const [kind, entries] of Object.entries(TIMED)) {
+    const { count } = latencies[kind as keyof typeof TIMED] ?? { count: 0 };
     tallies.push({ name: `durations of "${kind}"`, count, entries });
   }
   for (const kind of ERROR_KINDS) {
-    if (failuresByKind === undefined) break;
     // A failed load may or may not be counted, because its error does not show whether one of its reads or
     // writes failed.
     const counts = ({ kind: asked, error }: Operation): boolean | "perhaps" =>
@@ -303,7 +302,7 @@ export const UNREADABLE = ["truncated", "too-large", "version", "type", "checksu
 
 /** Counts the frames that the node could not decode, unless corruption or mixed releases explain them. */
 function unreadIn({ rejectedFrames }: Stats, plan: Pick<Plan, "faults" | "network" | "releases">): number {
-  const count = UNREADABLE.reduce((sum, why) => sum + (rejectedFrames?.[why] ?? 0), 0);
+  const count = UNREADABLE.reduce((sum, why) => sum + (rejectedFrames[why] ?? 0), 0);
   return count > 0 && plan.releases === undefined && !corrupts(plan) ? count : 0;
 }
 
@@ -383,7 +382,7 @@ export function gaugesOf(cache: Cache, plan: Plan, hasTakenOver = false, overdue
   const usage = usageOf(cache, plan, hasTakenOver, overdueMs);
   const unread = { name: "messages that it could not read", level: unreadIn(stats, plan), max: 0 };
   // Every failure must have one of the cache's error codes.
-  const unexpected = { name: "unexpected failures", level: stats.failuresByKind?.unexpected ?? 0, max: 0 };
+  const unexpected = { name: "unexpected failures", level: stats.failuresByKind.unexpected ?? 0, max: 0 };
   const longest = {
     name: "milliseconds of the longest operation",
     level: longestIn(stats),
@@ -402,7 +401,7 @@ export function gaugesOf(cache: Cache, plan: Plan, hasTakenOver = false, overdue
 /** An upper bound on how fast a drifting clock can run, as a factor. */
 const FAST = 2;
 
-function longestIn({ latencies = {} }: Stats): number {
+function longestIn({ latencies }: Stats): number {
   let longestMs = 0;
   for (const kind in latencies)
     longestMs = Math.max(longestMs, latencies[kind as keyof typeof latencies]?.maxMs ?? 0);
@@ -436,5 +435,4 @@ const NAMES = {
   nearCopies: "near copies",
 } as const;
 
-/** The cache's statistics, all optional because other releases lack some. */
-type Stats = Partial<ReturnType<Cache["getStats"]>>;
+type Stats = ReturnType<Cache["getStats"]>;

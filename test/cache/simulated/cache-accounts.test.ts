@@ -14,10 +14,13 @@ import type { MachineTimers } from "../../../sim/engine/world/clocks/machine-clo
 import type { Cache } from "../../../src/index.ts";
 import { cachePlan } from "../../support/cache-plan.ts";
 
-function cacheThatLost(writesLost: number): Cache {
-  const stats = { failover: { takeovers: 1, deposed: 1, writesLost } };
-  return { getUsage: () => [], getStats: () => stats } as unknown as Cache;
+function cacheWith(given: object, usage: object[] = []): Cache {
+  const stats = { latencies: {}, failuresByKind: {}, rejectedFrames: {}, ...given };
+  return { getUsage: () => usage, getStats: () => stats } as unknown as Cache;
 }
+
+const cacheThatLost = (writesLost: number): Cache =>
+  cacheWith({ failover: { takeovers: 1, deposed: 1, writesLost } });
 
 test("the simulator flags a node that reports more lost writes than its clients made", () => {
   const set = { id: "c1#1", client: "c1", atMs: 100, f: "set", key: "k", input: { value: "v" } };
@@ -30,8 +33,7 @@ test("the simulator flags a node that reports more lost writes than its clients 
 });
 
 test("the record count check allows 1.5 times the record limit, and three times that after a restart", () => {
-  const holding = (level: number): Cache =>
-    ({ getUsage: () => [{ what: "records", level, max: 4 }], getStats: () => ({}) }) as unknown as Cache;
+  const holding = (level: number): Cache => cacheWith({}, [{ what: "records", level, max: 4 }]);
   const plan = cachePlan({ thresholds: { recordsMax: 4 } });
   const isWithin = (records: number, hasStartedAgain: boolean): boolean =>
     gaugesOf(holding(records), plan, hasStartedAgain).every(({ level, max }) => level <= max);
@@ -41,7 +43,7 @@ test("the record count check allows 1.5 times the record limit, and three times 
 
 test("the simulator flags a reported latency that is longer than the whole run, and collects the latency counts", () => {
   const latencies = { get: { count: 3, maxMs: 1e12 } };
-  const cache = { getUsage: () => [], getStats: () => ({ latencies }) } as unknown as Cache;
+  const cache = cacheWith({ latencies });
   const longest = gaugesOf(cache, cachePlan()).find(({ level }) => level === 1e12);
   expect(longest?.max).toBeLessThan(1e12);
   expect(talliesOf(cache)).toContainEqual(expect.objectContaining({ name: 'durations of "get"', count: 3 }));
@@ -49,7 +51,7 @@ test("the simulator flags a reported latency that is longer than the whole run, 
 
 test("the simulator compares a node's \"unavailable\" counter with its clients' errors, and allows no unexpected failure", () => {
   const stats = { failuresByKind: { unavailable: 2, unexpected: 1 } };
-  const cache = { getUsage: () => [], getStats: () => stats } as unknown as Cache;
+  const cache = cacheWith(stats);
   const unavailable = talliesOf(cache).find(({ name }) => name === 'failures that are "unavailable"');
   expect(unavailable?.count).toBe(2);
   const counts = (kind: string, error: string | null) =>
@@ -61,7 +63,7 @@ test("the simulator compares a node's \"unavailable\" counter with its clients' 
 });
 
 test("the simulator expects a node to count a disk failure after a failed sync, but not after a full disk", () => {
-  const cache = { getUsage: () => [], getStats: () => ({ disk: { failures: 1 } }) } as unknown as Cache;
+  const cache = cacheWith({ disk: { failures: 1 } });
   const isRight = (kind: "full-disk" | "sync-failure"): boolean => {
     const faults = [{ kind, machine: "n1", startMs: 1, endMs: 2, share: 1 }] as unknown as Plan["faults"];
     return gaugesOf(cache, cachePlan({ faults })).every(({ level, max }) => level <= max);
@@ -82,7 +84,7 @@ test("a node that has not caught up by the end of the run is flagged", () => {
 
 test("the simulator flags a node that counts a checksum error although the network corrupts no frames", () => {
   const stats = { rejectedFrames: { checksum: 1 } };
-  const cache = { getUsage: () => [], getStats: () => stats } as unknown as Cache;
+  const cache = cacheWith(stats);
   const isRight = (settings: Partial<Plan["network"]>): boolean => {
     const plan = cachePlan();
     const gauges = gaugesOf(cache, { ...plan, network: { ...plan.network, ...settings } });
