@@ -1,4 +1,4 @@
-import { countEach, sumOf } from "../../engine/kernel/collections.ts";
+import { countEach, quantile, sumOf } from "../../engine/kernel/collections.ts";
 import type { BugReport } from "./hunt-all.ts";
 import type { Detection } from "./hunt.ts";
 
@@ -50,11 +50,8 @@ export function tallyHunts({ bug, hunts }: BugReport): BugTally {
   };
 }
 
-/** Computes the percentiles with the nearest-rank method. */
 export function spreadOf(values: readonly number[]): Spread {
-  const sorted = [...values].sort((a, b) => a - b);
-  const at = (share: number): number => sorted[Math.ceil(share * sorted.length) - 1] ?? Number.NaN;
-  return { median: at(0.5), p90: at(0.9) };
+  return { median: quantile(values, 0.5), p90: quantile(values, 0.9) };
 }
 
 /** Whether the bug was found in every seed range, without any false alarm. */

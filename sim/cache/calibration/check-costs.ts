@@ -2,7 +2,7 @@
  * Compares predicted throughput with that of real servers, under conditions other than those used to measure
  * the costs.
  */
-import { groupBy, sumOf } from "../../engine/kernel/collections.ts";
+import { groupBy, quantile, sumOf } from "../../engine/kernel/collections.ts";
 import { type ClusterShape, type CalibrationEnvironment, withClusters } from "./real-cluster.ts";
 import { type Load, RealLoad, warmUp } from "./real-load.ts";
 
@@ -137,9 +137,4 @@ export function accuracyOf(comparisons: readonly RateComparison[]): Accuracy {
     distinct: distinct.length,
     misordered: distinct.filter(([faster, slower]) => faster.predicted <= slower.predicted),
   };
-}
-
-/** Computes a quantile with the nearest-rank method. */
-function quantile(values: readonly number[], share: number): number {
-  return values.toSorted((a, b) => a - b)[Math.ceil(share * values.length) - 1] as number;
 }

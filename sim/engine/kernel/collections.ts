@@ -92,3 +92,8 @@ export function countWhile<Item>(items: readonly Item[], passes: (item: Item) =>
   }
   return low;
 }
+
+/** Computes a quantile with the nearest-rank method. NaN if there are no values. */
+export function quantile(values: readonly number[], share: number): number {
+  return values.toSorted((a, b) => a - b)[Math.ceil(share * values.length) - 1] ?? Number.NaN;
+}
