@@ -6,7 +6,7 @@ import { wholeMicros } from "../../engine/world/quantities/quantity-text.ts";
 import { planText } from "../../engine/plan/plan-text.ts";
 import { cut as cutTime, momentsOf, withTimes } from "../../engine/shrink/earlier-times.ts";
 import { isFair } from "../../engine/shrink/fair.ts";
-import { withChanges, withDetours, withFaults } from "../../engine/shrink/remove-faults.ts";
+import { withChanges, withFaults } from "../../engine/shrink/remove-faults.ts";
 import { withoutMachine, faultWithout } from "../../engine/shrink/remove-machines.ts";
 import { withOperations } from "../../engine/shrink/remove-operations.ts";
 import { plainerWorlds, SETTINGS, withSettings } from "../../engine/shrink/simplify-world.ts";
@@ -90,7 +90,7 @@ const reductions: readonly Reduction[] = [
   },
   {
     count: ({ detours = {} }) => Object.keys(detours).length,
-    leaveOut: (plan, cut) => withDetours(plan, without(Object.entries(plan.detours ?? {}), cut)),
+    leaveOut: (plan, cut) => withSettings(plan, "detours", without(Object.entries(plan.detours ?? {}), cut)),
   },
   { edits: withFewerMachines },
   { edits: (plan) => [allPlain(plan), ...plainerWorlds.map((edit) => edit(plan))] },

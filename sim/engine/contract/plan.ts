@@ -496,5 +496,6 @@ export type PlanRegression = NonNullable<Plan["regression"]>;
 export type SavedFailure = z.infer<typeof failureSchema>;
 export type FailureOrigin = z.infer<typeof originOfFailureSchema>;
 export type FailureKind = NonNullable<SavedFailure["kind"]>;
+export type PlanChange = NonNullable<Plan["changes"]>[number];
 export type PlanOperation = z.infer<typeof planOperationSchema>;
 export { callName as callNameSchema, name as nameSchema, thresholdSchema };

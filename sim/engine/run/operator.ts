@@ -1,6 +1,6 @@
 import { backgroundCause } from "../kernel/cause.ts";
 import { type Kernel, WORLD_LANE } from "../kernel/kernel.ts";
-import type { Plan } from "../contract/plan.ts";
+import type { Plan, PlanChange } from "../contract/plan.ts";
 import { stepOf } from "../world/faults/when.ts";
 import type { Steps } from "../world/steps.ts";
 import { changeOf, nameOf, type UnmadeChange } from "../contract/members.ts";
@@ -106,8 +106,6 @@ export interface Operator {
   /** The first change that the system has rejected, unless it was made or given up later. */
   unmade(): UnmadeChange | undefined;
 }
-
-export type PlanChange = NonNullable<Plan["changes"]>[number];
 
 /** How long the operator waits for a response before trying another machine. */
 const PATIENCE_MS = 3000;

@@ -1,14 +1,15 @@
-import type { Plan } from "../contract/plan.ts";
+import type { Plan, PlanChange } from "../contract/plan.ts";
 import { without } from "../kernel/collections.ts";
 import type { Attempts } from "./attempts.ts";
 import { minimize } from "./minimize.ts";
+import { minimizeSettings } from "./simplify-world.ts";
 
 /**
  * Shrinks a plan by removing membership changes, detours (forced rare code paths) and faults. It first tries
  * to remove all faults of a kind at once.
  */
 export async function removeFaults(attempts: Attempts): Promise<void> {
-  const { detours, changes = [] } = attempts.plan;
+  const { changes = [] } = attempts.plan;
   await minimize(changes, (kept) => attempts.attempt(withChanges(attempts.plan, kept)));
   // Simplify membership changes: make them sequential, retried until they succeed, sent to the first machine,
   // and not triggered by a step.
@@ -16,9 +17,7 @@ export async function removeFaults(attempts: Attempts): Promise<void> {
     const simpler = attempts.plan.changes?.map((change) => without(change, field)) ?? [];
     await attempts.attempt(withChanges(attempts.plan, simpler));
   }
-  if (detours !== undefined) {
-    await minimize(Object.entries(detours), (kept) => attempts.attempt(withDetours(attempts.plan, kept)));
-  }
+  await minimizeSettings(attempts, "detours");
   if (await attempts.attempt(withFaults(attempts.plan, []))) return;
   for (const kind of new Set(attempts.plan.faults.map((fault) => fault.kind))) {
     const others = attempts.plan.faults.filter((fault) => fault.kind !== kind);
@@ -26,8 +25,6 @@ export async function removeFaults(attempts: Attempts): Promise<void> {
   }
   await minimize(attempts.plan.faults, (kept) => attempts.attempt(withFaults(attempts.plan, kept)));
 }
-
-export type PlanChange = NonNullable<Plan["changes"]>[number];
 
 /**
  * Replaces the faults of a plan. Also drops the plan's `swarm` field, which only describes the original
@@ -40,9 +37,4 @@ export function withFaults(plan: Plan, faults: readonly Plan["faults"][number][]
 export function withChanges(plan: Plan, kept: readonly PlanChange[]): Plan {
   const { changes: _, ...others } = plan;
   return kept.length === 0 ? others : { ...others, changes: [...kept] };
-}
-
-export function withDetours(plan: Plan, kept: readonly (readonly [string, number])[]): Plan {
-  const others = without(plan, "detours");
-  return kept.length === 0 ? others : { ...others, detours: Object.fromEntries(kept) };
 }

@@ -152,7 +152,7 @@ export async function shrink(
   if (failure === undefined) {
     if (error) return { kind: "unfinished", error };
     const broken = [...new Set(failures.map(({ violation }) => violation.invariant))];
-    const warned = outcome === null ? [] : warningsOf(outcome.record).map(({ invariant }) => invariant);
+    const warned = warningsOf(outcome.record).map(({ invariant }) => invariant);
     return { kind: "passes", broken, ...(warned.length > 0 && { warned }) };
   }
 

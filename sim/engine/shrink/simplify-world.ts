@@ -103,18 +103,18 @@ export const SETTINGS = ["timing", "thresholds", "parameters"] as const;
  * depends on.
  */
 export async function usualSettings(attempts: Attempts): Promise<void> {
-  for (const group of SETTINGS) {
-    await minimize(Object.entries(attempts.plan[group] ?? {}), (kept) =>
-      attempts.attempt(withSettings(attempts.plan, group, kept)),
-    );
-  }
+  for (const group of SETTINGS) await minimizeSettings(attempts, group);
 }
 
-export function withSettings(
-  plan: Plan,
-  group: (typeof SETTINGS)[number],
-  kept: readonly (readonly [string, number])[],
-): Plan {
+type Group = (typeof SETTINGS)[number] | "detours";
+
+export async function minimizeSettings(attempts: Attempts, group: Group): Promise<void> {
+  await minimize(Object.entries(attempts.plan[group] ?? {}), (kept) =>
+    attempts.attempt(withSettings(attempts.plan, group, kept)),
+  );
+}
+
+export function withSettings(plan: Plan, group: Group, kept: readonly (readonly [string, number])[]): Plan {
   const { [group]: _, ...others } = plan;
   return kept.length === 0 ? others : { ...others, [group]: Object.fromEntries(kept) };
 }

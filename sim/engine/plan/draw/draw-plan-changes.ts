@@ -2,7 +2,7 @@ import type { Draw } from "../../kernel/draw.ts";
 import { drawStep, type StepNames } from "../../world/faults/when.ts";
 import { type Range, wholeMicros } from "../../world/quantities/quantity-text.ts";
 import { fewestMembers } from "../../contract/members.ts";
-import type { Plan } from "../../contract/plan.ts";
+import type { Plan, PlanChange } from "../../contract/plan.ts";
 import type { Round } from "../../contract/workload.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 
@@ -11,8 +11,6 @@ import type { Scenario } from "../scenario/scenario.ts";
  * a few message delays, and its bugs show only in operations that overlap it.
  */
 const AIMED_SHARE = 0.5;
-
-type PlanChange = NonNullable<Plan["changes"]>[number];
 
 /** Draws when the operator makes each of the scenario's changes, in their order. */
 export function drawChanges(

@@ -121,7 +121,7 @@ function checkFaults(plan: Plan, given: KnownNames): ContentProblem[] {
 }
 
 /**
- * Reports faults of kind `term` that share an id, because they would send the same client operations twice.
+ * Reports sequences that share an id, because they would send the same client operations twice.
  */
 function checkTermIds({ faults }: Plan): ContentProblem[] {
   const ids = new Map<string, number>();
