@@ -27,6 +27,7 @@ const KNOWN: Readonly<Record<string, string>> = {
   "sim/engine/run/plan-driver.ts startSequences": "a module, which a run that needs it always finds loaded",
   "sim/cache/adapter/work-meter.ts pauseCount": "0 again when the synchronous call ends that has raised it",
   "sim/cache/adapter/uses.ts names": "weak, and by the operations of a plan",
+  "sim/cache/cache.ts placements": "weak, and by the plan: a placement follows from the plan and its nodes",
   "sim/engine/run/script/lifetime.ts storage": "its values belong to the calls of one run",
   "sim/cache/generated/execution.ts running": "its values belong to the calls of one run",
   "sim/cache/adapter/uses.ts scriptFaults": "weak, and each run of a script replaces the entry of its plan",
