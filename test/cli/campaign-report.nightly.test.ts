@@ -73,14 +73,14 @@ export const invariants = [];
 
 const CAMPAIGN = `
 import { runCampaign } from ${moduleText("campaign/search/campaign.js")};
+import { startWorkers } from ${moduleText("campaign/search/worker-pool.js")};
 import { readScenario } from ${moduleText("engine/plan/load/load-file.js")};
 const { value: scenario } = readScenario(process.argv[2], { policies: [], invariants: [] });
 const report = await runCampaign({
   jobs: [{ scenario, policy: "looping" }],
   seeds: { first: 1, last: 20 },
-  workers: 1,
   runLimitMs: 1000,
-  systemsModule: new URL("./systems.mjs", import.meta.url),
+  executor: startWorkers(1, new URL("./systems.mjs", import.meta.url)),
 });
 console.log(JSON.stringify(report));
 `;

@@ -23,13 +23,13 @@ export const invariants = [];
 /** Uses the harness as a library, built, as worker threads need it. */
 const CAMPAIGN = `
 import { runCampaign } from ${moduleText("campaign/search/campaign.js")};
+import { startWorkers } from ${moduleText("campaign/search/worker-pool.js")};
 import { readScenario } from ${moduleText("engine/plan/load/load-file.js")};
 const { value: scenario } = readScenario(process.argv[2], { policies: [], invariants: [] });
 const report = await runCampaign({
   jobs: [{ scenario, policy: "deadly" }],
   seeds: { first: 1, last: 40 },
-  workers: Number(process.argv[3]),
-  systemsModule: new URL("./systems.mjs", import.meta.url),
+  executor: startWorkers(Number(process.argv[3]), new URL("./systems.mjs", import.meta.url)),
 });
 console.log(JSON.stringify(report));
 `;

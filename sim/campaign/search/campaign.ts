@@ -1,11 +1,10 @@
 import { performance } from "node:perf_hooks";
 import { watchForFullDisk } from "../../engine/files/full-disk.ts";
-import { builtModule } from "../../engine/files/package-files.ts";
 import { countSeeds, type Job, type SeedRange, SEEDS_MAX } from "../../engine/registry/job.ts";
 import { pushTo } from "../../engine/kernel/collections.ts";
 import { type Batch, batchesOf, without, stagedCountOf } from "./batches.ts";
 import { guidedSeed } from "./guided/guide.ts";
-import { type Executor, createLocalExecutor } from "./executor.ts";
+import type { Executor } from "./executor.ts";
 import {
   type CampaignEnd,
   type CampaignReport,
@@ -21,7 +20,6 @@ import { type Schedule, shareBudget } from "./schedule.ts";
 import { tallyError } from "./tally.ts";
 import { createQueue, type Queue } from "./queue.ts";
 import { createWatchdog, type SlowRun, type Watchdog } from "./watchdog.ts";
-import { startWorkers } from "./worker-pool.ts";
 import { scenarioOperationCount } from "../../engine/plan/arrivals.ts";
 import { partlyDone } from "../../engine/threads/control.ts";
 import { TIMER_MS_MAX } from "../../engine/world/quantities/quantity-text.ts";
@@ -65,20 +63,10 @@ export interface CampaignOptions {
   readonly runLimitMs?: number | undefined;
   /** How often each worker reports its results, in wall-clock time. Default: 2 s. */
   readonly batchMs?: number | undefined;
+  /** The running workers, which the campaign closes when it ends. */
+  readonly executor: Executor;
   /**
-   * The number of worker threads. Default: one per core. With 0, everything runs in this thread, and no other
-   * code should: it would be starved, and whatever it did between two events would be attributed to the
-   * system under test.
-   */
-  readonly workers?: number | undefined;
-  /** A module that exports `systems`, the systems under test. Default: the built-in ones. */
-  readonly systemsModule?: URL | undefined;
-  /**
-   * Workers that are already running, which the campaign closes when it ends. By default it starts its own.
-   */
-  readonly executor?: Executor | undefined;
-  /**
-   * Leaves the given workers running if they are idle at the end, so that later tasks reuse their loaded and
+   * Leaves the workers running if they are idle at the end, so that later tasks reuse their loaded and
    * optimized code.
    */
   readonly keepsWorkers?: boolean | undefined;
@@ -128,15 +116,11 @@ const STOP_TIMEOUT_MS = 3000;
 
 /** Runs every job with every seed. @throws FullDiskError */
 export async function runCampaign(options: CampaignOptions): Promise<CampaignReport> {
-  const { seeds, slice = seeds, workers, systemsModule = builtModule("systems") } = options;
+  const { seeds, slice = seeds, executor } = options;
   if (!(countSeeds(slice) >= 1 && countSeeds(seeds) <= SEEDS_MAX)) {
     throw new RangeError(`a campaign has 1 to ${SEEDS_MAX} seeds, not ${countSeeds(seeds)}`);
   }
-  const startedMs = performance.now();
-  const executor =
-    options.executor ??
-    (workers === 0 ? await createLocalExecutor(systemsModule) : startWorkers(workers, systemsModule));
-  const campaign = new RunningCampaign(options, executor, startedMs);
+  const campaign = new RunningCampaign(options);
   const { ledger, stopper } = campaign;
   campaign.start();
   let areIdle = false;
@@ -161,7 +145,7 @@ class RunningCampaign {
   readonly stopper: Stopper;
   private readonly options: CampaignOptions;
   private readonly executor: Executor;
-  private readonly startedMs: number;
+  private readonly startedMs = performance.now();
   /** Divides the time among the jobs, or is null if they run one after the other. */
   private readonly schedule: Schedule | null;
   private readonly queue: Queue;
@@ -183,17 +167,16 @@ class RunningCampaign {
   private progressTimer: NodeJS.Timeout | undefined;
   private checkpointTimer: NodeJS.Timeout | undefined;
 
-  constructor(options: CampaignOptions, executor: Executor, startedMs: number) {
-    const { jobs, seeds, slice = seeds, failuresMax = null, timeBudgetMs, earlier } = options;
+  constructor(options: CampaignOptions) {
+    const { jobs, seeds, slice = seeds, executor, failuresMax = null, timeBudgetMs, earlier } = options;
     const { control, slotCount } = executor;
     this.options = options;
     this.executor = executor;
-    this.startedMs = startedMs;
     this.schedule =
       options.schedule ??
       (timeBudgetMs === undefined
         ? null
-        : shareBudget(jobs, slice, () => slotCount * (timeBudgetMs - performance.now() + startedMs)));
+        : shareBudget(jobs, slice, () => slotCount * (timeBudgetMs - performance.now() + this.startedMs)));
     this.ledger = createLedger({
       jobs,
       seeds: slice,

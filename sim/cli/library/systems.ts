@@ -13,5 +13,3 @@ export { knownInvariants as invariants } from "../../cache/index.ts";
 export const systems: readonly System[] = [withCheckoutOperations(cacheSystem)];
 
 export const loaders: readonly SystemLoader[] = plugin.loader ? [plugin.loader] : [];
-
-export const runTrials = plugin.runBatch;

@@ -3,10 +3,9 @@ import { type CampaignOptions, runCampaign } from "../../../sim/campaign/search/
 import { createControl } from "../../../sim/engine/threads/control.ts";
 import { seedsOfShard } from "../../../sim/engine/registry/job.ts";
 import { createLedger } from "../../../sim/campaign/search/ledger.ts";
-import { createLocalExecutor } from "../../../sim/campaign/search/executor.ts";
 import { emptyTally } from "../../../sim/campaign/search/tally.ts";
 import { createWatchdog, type SlowRun } from "../../../sim/campaign/search/watchdog.ts";
-import { harnessModule, toyScenario } from "./toy-harness.ts";
+import { toyScenario, localExecutor } from "./toy-harness.ts";
 import { defined } from "../../support/defined.ts";
 
 const scenarios = ["one", "two"].map(toyScenario);
@@ -15,8 +14,7 @@ function campaign(policy: string, options: Partial<CampaignOptions> = {}) {
   return runCampaign({
     jobs: scenarios.map((scenario) => ({ scenario, policy })),
     seeds: { first: 1, last: 12 },
-    workers: 0,
-    systemsModule: harnessModule,
+    executor: localExecutor(),
     ...options,
   });
 }
@@ -91,7 +89,7 @@ test("the report is the same however often workers send their results", async ()
 });
 
 test("a batch stops when its time budget is used up, and reports how many seeds it ran", async () => {
-  const executor = await createLocalExecutor(harnessModule);
+  const executor = localExecutor();
   const job = { scenario: toyScenario("one"), policy: "central" };
   const seeds = { first: 1, last: 5 };
   const task = { job, seeds, campaign: seeds, slot: 0, isStrict: false };

@@ -5,8 +5,9 @@ import { expectedViolations } from "../../../sim/engine/registry/expected-violat
 import { type Finding, findingsOf, rowFindings, verdictOf } from "../../../sim/campaign/search/findings.ts";
 import type { Divergence } from "../../../sim/engine/trace/divergence.ts";
 import type { CampaignRow } from "../../../sim/campaign/search/ledger.ts";
-import { harnessModule, systems, toyScenario } from "./toy-harness.ts";
+import { systems, toyScenario, localExecutor } from "./toy-harness.ts";
 import { defined } from "../../support/defined.ts";
+import { loadRegistry } from "../../../sim/engine/registry/registry.ts";
 
 const registry = { systems, invariants };
 const one = toyScenario("one");
@@ -16,8 +17,7 @@ function campaign(policies: readonly string[], options: Partial<CampaignOptions>
   return runCampaign({
     jobs: [one, two].flatMap((scenario) => policies.map((policy) => ({ scenario, policy }))),
     seeds: { first: 1, last: 12 },
-    workers: 0,
-    systemsModule: harnessModule,
+    executor: localExecutor(),
     ...options,
   });
 }
@@ -142,9 +142,6 @@ describe("a campaign", () => {
   });
 
   test("names a module that exports no systems", async () => {
-    const systemsModule = new URL("node:os");
-    await expect(campaign(["central"], { systemsModule })).rejects.toThrow(
-      /node:os exports no list "systems"/,
-    );
+    await expect(loadRegistry(new URL("node:os"))).rejects.toThrow(/node:os exports no list "systems"/);
   });
 });

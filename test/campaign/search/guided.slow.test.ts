@@ -47,8 +47,7 @@ async function reportWith(slotCount: number, batchMs: number) {
   const { timings: _, ...report } = await runCampaign({
     jobs: [{ scenario, policy: "naive" }],
     seeds: SEEDS,
-    workers: 0,
-    systemsModule: new URL("file:///none"),
+
     executor: executorWith(slotCount),
     batchMs,
   });

@@ -1,9 +1,8 @@
 import { expect, test } from "vitest";
-import { createLocalExecutor } from "../../../sim/campaign/search/executor.ts";
 import { createHunt } from "../../../sim/campaign/search/hunt.ts";
 import { expectedViolations } from "../../../sim/engine/registry/expected-violations.ts";
 import { defined } from "../../support/defined.ts";
-import { harnessModule, invariants, systems, toyScenario } from "./toy-harness.ts";
+import { invariants, systems, toyScenario, localExecutor } from "./toy-harness.ts";
 
 const isExpected = expectedViolations({ systems, invariants }, false);
 
@@ -21,7 +20,7 @@ test("a list of simple cases gets consecutive seeds, although it takes turns wit
   });
   const seedsOfList: number[] = [];
   const done = new AbortController();
-  const executor = await createLocalExecutor(harnessModule);
+  const executor = localExecutor();
   const execute: typeof executor.execute = (task, ...rest) => {
     const { first, last } = task.seeds;
     if (task.job === jobs[0]) for (let seed = first; seed <= last; seed++) seedsOfList.push(seed);

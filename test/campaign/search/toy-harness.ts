@@ -3,6 +3,9 @@ import { loadScenario } from "../../../sim/engine/plan/load/load-scenario.ts";
 import type { Scenario } from "../../../sim/engine/plan/scenario/scenario.ts";
 import type { System } from "../../../sim/engine/contract/system.ts";
 import { toySystem } from "../../support/toy-system.ts";
+import type { Executor } from "../../../sim/campaign/search/executor.ts";
+import { runBatch } from "../../../sim/campaign/search/run-batch.ts";
+import { createControl } from "../../../sim/engine/threads/control.ts";
 
 /** A harness for tests of campaigns: a module that exports systems and invariants. */
 
@@ -59,11 +62,17 @@ const fewSets: Invariant = {
 /** @public loaded by name, as `systems` is */
 export const invariants: readonly Invariant[] = [fewSets];
 
-// The compiled product imports its systems with Node.js itself, which cannot read this file.
-Object.assign(globalThis, { toyHarness: { systems, invariants } });
-export const harnessModule = new URL(
-  "data:text/javascript,export const { systems, invariants } = globalThis.toyHarness",
-);
+/** Runs batches of the toy systems in this thread, one at a time. Nothing else may run here meanwhile. */
+export function localExecutor(): Executor {
+  const control = createControl(1);
+  return {
+    slotCount: 1,
+    workerCount: 0,
+    control,
+    execute: (task) => runBatch(task, { systems, invariants }, control),
+    close: async () => undefined,
+  };
+}
 
 export function toyScenario(name: string): Scenario {
   const text = `

@@ -7,8 +7,8 @@ import { createControl } from "../../../sim/engine/threads/control.ts";
 import { hasUnknownInput, withOwnInputs } from "../../../sim/services/nodejs/files/inputs.ts";
 import { defined } from "../../support/defined.ts";
 import { createServiceFiles } from "../../support/service-files.ts";
-import { runTrials } from "../../../sim/cli/library/systems.ts";
 import { pairsOfShard } from "../../../sim/services/plugin/run/search-services.ts";
+import { plugin } from "../../../sim/cli/plugin/registered.ts";
 
 const files = createServiceFiles();
 
@@ -36,7 +36,7 @@ test("a race search on a service that crashes at every start stops early and rep
   expect(await trialJobOf(registry, file, "partial-failures", { isBesideOthers: true })).toBe(named);
   const job = (await trialJobOf(registry, file, "races", { isBesideOthers: true })) as Job;
   const task = { job, seeds: pairsOfShard(defined(job.trials)), slot: 0 } as BatchTask;
-  expect(await runBatch(task, registry, createControl(1), runTrials)).toMatchObject({
+  expect(await runBatch(task, registry, createControl(1), plugin.runBatch)).toMatchObject({
     failedSeeds: [1],
     tally: {
       errors: [

@@ -33,7 +33,7 @@ import { shardsOf } from "../../../../sim/campaign/search/document/shards.ts";
 import type { ProblemKind } from "../../../../sim/campaign/search/tally.ts";
 import { packageVersion } from "../../../../sim/engine/files/package-files.ts";
 import { defined } from "../../../support/defined.ts";
-import { harnessModule, invariants, systems, toyScenario } from "../../search/toy-harness.ts";
+import { invariants, systems, toyScenario, localExecutor } from "../../search/toy-harness.ts";
 
 const SCHEMA = join(import.meta.dirname, "../../../../docs/schemas/campaign.schema.json");
 const checkout: Checkout = { pathOf: (file) => file, lineLength: () => 0 };
@@ -43,7 +43,7 @@ const jobs = ["throwing", "promising"].map((policy) => ({ scenario, policy, file
 
 async function documentFor(shard: Shard | null): Promise<CampaignDocument> {
   const slice = (shard === null ? null : seedsOfShard(seeds, shard)) ?? seeds;
-  const report = await runCampaign({ jobs, seeds, slice, workers: 0, systemsModule: harnessModule });
+  const report = await runCampaign({ jobs, seeds, slice, executor: localExecutor() });
   return documentOf(report, {
     jobs,
     isStrict: false,

@@ -23,7 +23,7 @@ import {
 import { mergeDocuments } from "../../../../sim/campaign/search/document/merge-documents.ts";
 import { shardsOf } from "../../../../sim/campaign/search/document/shards.ts";
 import { toySystem } from "../../../support/toy-system.ts";
-import { harnessModule, invariants, systems, toyScenario } from "../toy-harness.ts";
+import { invariants, systems, toyScenario, localExecutor } from "../toy-harness.ts";
 
 const options = { linkOf: () => null, checkout: { pathOf: (file: string) => file, lineLength: () => 0 } };
 
@@ -37,8 +37,7 @@ async function documentFor(expected: readonly string[], shard: Shard | null = nu
     jobs,
     seeds,
     slice,
-    workers: 0,
-    systemsModule: harnessModule,
+    executor: localExecutor(),
     ...(failuresMax !== undefined && { failuresMax }),
   });
   return documentOf(report, {
