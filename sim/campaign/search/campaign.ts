@@ -10,7 +10,6 @@ import {
   type CampaignReport,
   createLedger,
   type Ledger,
-  type RowTiming,
   type SeedResults,
   type StoppedBy,
 } from "./ledger.ts";
@@ -180,8 +179,7 @@ class RunningCampaign {
     this.ledger = createLedger({
       jobs,
       seeds: slice,
-      earlier:
-        earlier?.rows.map((row, index) => [row, earlier.timings.rows[index] as RowTiming] as const) ?? [],
+      earlier,
       failuresMax: this.schedule === null ? failuresMax : null,
     });
     this.earlierSeedCount = this.ledger.seedsDone;
@@ -221,17 +219,16 @@ class RunningCampaign {
   }
 
   report(stoppedBy: StoppedBy | null): CampaignReport {
-    const rows = this.ledger.rows();
     const { isComplete } = this.ledger;
     return {
       seeds: this.options.seeds,
       isComplete,
       stoppedBy: isComplete ? null : stoppedBy,
-      rows: rows.map(([row]) => row),
+      rows: this.ledger.rows(),
       timings: {
         workers: this.executor.workerCount,
         elapsedMs: performance.now() - this.startedMs,
-        rows: rows.map(([, timing]) => timing),
+        busyMs: this.ledger.busyMs(),
       },
     };
   }

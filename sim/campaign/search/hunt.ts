@@ -5,7 +5,7 @@ import { type CampaignOptions, runCampaign } from "./campaign.ts";
 import { type CampaignDocument, documentFindings } from "./document/document.ts";
 import type { IsExpected } from "../../engine/registry/expected-violations.ts";
 import { type Finding, rowFindings } from "./findings.ts";
-import { type CampaignReport, rowOf } from "./ledger.ts";
+import { type CampaignReport, rowOf, NOTHING_RUN } from "./ledger.ts";
 import { casesFirst, createSchedule, leaderlessDemand, type TakeSeeds, waitsForOpening } from "./schedule.ts";
 
 export interface HuntOptions {
@@ -32,14 +32,11 @@ export interface Hunt {
 }
 
 export function createHunt({ jobs, isStrict, isExpected, shard, firstSeed = 1, earlier }: HuntOptions): Hunt {
-  const { elapsedMs = 0, busyMs = [] } = earlier?.timings ?? {};
-  const startedMs = performance.now() - elapsedMs;
+  let soFar: Pick<CampaignReport, "rows" | "timings"> = earlier ?? NOTHING_RUN;
+  const startedMs = performance.now() - soFar.timings.elapsedMs;
   const { first, last } = earlier?.campaign.seeds ?? { first: firstSeed, last: firstSeed - 1 };
   const seeds = createHuntSeeds(shard, last, first);
-  let soFar: Pick<CampaignReport, "rows" | "timings"> = {
-    rows: earlier?.rows ?? [],
-    timings: { workers: 0, elapsedMs, rows: busyMs.map((ms) => ({ busyMs: ms })) },
-  };
+
   const listed = new Map<number, Iterator<SeedRange, undefined>>();
   const claims = jobs.map((job, jobIndex) => {
     const { scenario, policy, system, firstTurn, weight = scenario.weight } = job;
@@ -94,7 +91,11 @@ export function createHunt({ jobs, isStrict, isExpected, shard, firstSeed = 1, e
         isComplete: true,
         stoppedBy: null,
         rows: rows.filter(hasRun).map((row) => ({ ...row, isComplete: true })),
-        timings: { ...timings, elapsedMs: performance.now() - startedMs, rows: timings.rows.filter(hasRun) },
+        timings: {
+          ...timings,
+          elapsedMs: performance.now() - startedMs,
+          busyMs: timings.busyMs.filter(hasRun),
+        },
       };
     },
     get seedCount() {

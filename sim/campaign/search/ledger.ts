@@ -23,14 +23,6 @@ export interface CampaignRow extends ScenarioOverrides {
   readonly isComplete: boolean;
 }
 
-/** The timing of a row. It is kept apart from the row, whose other results do not depend on the computer. */
-export interface RowTiming {
-  /** The total time that all workers spent on the runs of this report row. */
-  readonly busyMs: number;
-}
-
-export type TimedRow = readonly [row: CampaignRow, timing: RowTiming];
-
 /**
  * The result of a campaign. Everything except `timings` depends only on the jobs and the seeds, and not on
  * the number of workers, unless the campaign was stopped.
@@ -45,10 +37,17 @@ export interface CampaignReport {
   readonly timings: {
     readonly workers: number;
     readonly elapsedMs: number;
-    /** The timing of each row, in the same order as the report's rows. */
-    readonly rows: readonly RowTiming[];
+    /** For each row, the total time that all workers spent on its runs. */
+    readonly busyMs: readonly number[];
   };
 }
+
+export const NOTHING_RUN = {
+  isComplete: true,
+  stoppedBy: null,
+  rows: [],
+  timings: { workers: 0, elapsedMs: 0, busyMs: [] },
+};
 
 /** The reason why a campaign stopped early: a signal, the time budget, or the failure limit. */
 export type StoppedBy = "signal" | "time" | "failures";
@@ -82,7 +81,9 @@ export interface Ledger {
   add(jobIndex: number, part: SeedResults): void;
   tallyOf(jobIndex: number): JobTally;
   /** The rows of all jobs that have begun, in the order of the jobs. */
-  rows(): readonly TimedRow[];
+  rows(): readonly CampaignRow[];
+  /** The time spent on each of those rows. */
+  busyMs(): readonly number[];
   /**
    * The seed at which the failure limit is reached, counting in job and seed order. Null until all earlier
    * seeds have results.
@@ -112,7 +113,7 @@ export interface LedgerOptions {
   readonly jobs: readonly Job[];
   readonly seeds: SeedRange;
   /** The results of these jobs from earlier seeds. */
-  readonly earlier: readonly TimedRow[];
+  readonly earlier?: Pick<CampaignReport, "rows" | "timings"> | undefined;
   /** The campaign ends after this many failed seeds. Null means no limit. */
   readonly failuresMax: number | null;
 }
@@ -131,13 +132,13 @@ export function rowOf(job: Job, tally: JobTally, isComplete: boolean): CampaignR
 export function createLedger({ jobs, seeds, earlier, failuresMax }: LedgerOptions): Ledger {
   const seedsOf = (jobIndex: number): SeedRange => jobs[jobIndex]?.seeds ?? seeds;
   const entries = jobs.map(({ scenario, policy }): Entry => {
-    const [row, timing] =
-      earlier.find(([each]) => each.scenario === scenario.name && each.policy === policy) ?? [];
+    const at =
+      earlier?.rows.findIndex((each) => each.scenario === scenario.name && each.policy === policy) ?? -1;
     return {
       parts: [],
-      tally: row?.tally ?? emptyTally,
-      busyMs: timing?.busyMs ?? 0,
-      hasBegun: row !== undefined,
+      tally: earlier?.rows[at]?.tally ?? emptyTally,
+      busyMs: earlier?.timings.busyMs[at] ?? 0,
+      hasBegun: at >= 0,
     };
   });
   let cut: CampaignEnd | null = null;
@@ -145,10 +146,6 @@ export function createLedger({ jobs, seeds, earlier, failuresMax }: LedgerOption
   const entryOf = (jobIndex: number): Entry => entries[jobIndex] as Entry;
   const isDone = (entry: Entry, index: number): boolean =>
     entry.tally.seedCount === countSeeds(seedsOf(index));
-  const timedRowOf = (entry: Entry, index: number): TimedRow => [
-    rowOf(jobs[index] as Job, entry.tally, isDone(entry, index)),
-    { busyMs: entry.busyMs },
-  ];
 
   function count(entry: Entry, { tally, busyMs }: SeedResults): void {
     entry.tally = mergeTallies(entry.tally, tally);
@@ -188,7 +185,11 @@ export function createLedger({ jobs, seeds, earlier, failuresMax }: LedgerOption
       }
     },
     tallyOf: (jobIndex) => entryOf(jobIndex).tally,
-    rows: () => entries.map(timedRowOf).filter((_, index) => entryOf(index).hasBegun),
+    rows: () =>
+      entries.flatMap((entry, index) =>
+        entry.hasBegun ? rowOf(jobs[index] as Job, entry.tally, isDone(entry, index)) : [],
+      ),
+    busyMs: () => entries.flatMap(({ hasBegun, busyMs }) => (hasBegun ? busyMs : [])),
     get cut() {
       return cut;
     },

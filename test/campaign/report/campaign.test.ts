@@ -4,7 +4,7 @@ import { renderFailures, type ReplayCommand } from "../../../sim/campaign/report
 import { expectedSection } from "../../../sim/campaign/report/campaign/findings.ts";
 import { screenLines } from "../../../sim/campaign/report/text/screen.ts";
 import { groupFindings } from "../../../sim/campaign/search/finding-groups.ts";
-import { campaignLegend, createCampaignTable } from "../../../sim/campaign/report/campaign/table.ts";
+import { campaignLegend, campaignTable } from "../../../sim/campaign/report/campaign/table.ts";
 import type { Page } from "../../../sim/campaign/report/text/page.ts";
 import { createStyle, plainStyle } from "../../../sim/campaign/report/text/style.ts";
 import { type Finding, rowFindings } from "../../../sim/campaign/search/findings.ts";
@@ -40,15 +40,10 @@ const sound = row("abd", []);
 const guilty = row("abd", [problem("linearizable", 1)]);
 
 const page = (width: number): Page => ({ width, style: plainStyle });
-const shape = { scenarios: ["partition-heal"], subjects: ["naive", "abd"], seedCount: 200 };
+const timed = (each: CampaignRow) => ({ ...each, busyMs: 2000, findings: rowFindings(each, isExpected) });
 
-function tableText(rows: readonly CampaignRow[], width: number): string[] {
-  const table = createCampaignTable(shape, page(width));
-  return [
-    ...table.header(),
-    ...rows.flatMap((each) => table.row(each, { busyMs: 2000 }, rowFindings(each, isExpected))),
-  ];
-}
+const tableText = (rows: readonly CampaignRow[], width: number): string[] =>
+  campaignTable(rows.map(timed), 200, page(width));
 
 describe("the campaign results table", () => {
   test.each([60, 80, 120, 200])("shows all counts and verdicts within %i columns", (width) => {
@@ -104,16 +99,14 @@ describe("the campaign results table", () => {
   });
 
   test("has the same text with and without colours", () => {
-    const coloured = createCampaignTable(shape, { width: 120, style: createStyle(true) });
-    const plain = createCampaignTable(shape, page(120));
-    const args = [guilty, { busyMs: 1 }, rowFindings(guilty, isExpected)] as const;
-    expect(coloured.row(...args).join("\n")).toContain("\u001b[");
-    expect(coloured.row(...args).map(stripVTControlCharacters)).toEqual(plain.row(...args));
+    const coloured = campaignTable([timed(guilty)], 200, { width: 120, style: createStyle(true) });
+    expect(coloured[1]).toContain("\u001b[");
+    expect(coloured.map(stripVTControlCharacters)).toEqual(tableText([guilty], 120));
   });
 
   test("escapes control characters in a scenario name", () => {
     const evil = { ...sound, scenario: "a\u001b[2Jb" };
-    const [line = ""] = createCampaignTable(shape, page(200)).row(evil, { busyMs: 1 }, []);
+    const [, line] = tableText([evil], 200);
     expect(line).toContain("a\\x1b[2Jb");
   });
 

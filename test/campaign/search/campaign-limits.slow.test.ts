@@ -62,7 +62,6 @@ describe("the point at which the failure limit stops a campaign", () => {
       for (const order of [parts, parts.toReversed()]) {
         const jobs = scenarios.map((scenario) => ({ scenario, policy: "central" }));
         const ledger = createLedger({
-          earlier: [],
           jobs,
           seeds: { first: 1, last: 6 },
           failuresMax: 2,
@@ -74,7 +73,7 @@ describe("the point at which the failure limit stops a campaign", () => {
         }
         expect(ledger.cut).toEqual({ jobIndex: 1, seed: 1 });
         expect(ledger.cutOff({ jobIndex: 1, seed: 1 })).toEqual({ first: 1, last: 1 });
-        expect(ledger.rows().map(([{ tally }]) => tally.seedCount)).toEqual([6, 0]);
+        expect(ledger.rows().map(({ tally }) => tally.seedCount)).toEqual([6, 0]);
       }
     }
   });

@@ -33,7 +33,7 @@ describe("a campaign", () => {
       "two promising",
     ]);
     expect(first.isComplete).toBe(true);
-    expect(timings.rows).toHaveLength(4);
+    expect(timings.busyMs).toHaveLength(4);
     expect(JSON.stringify(second)).toBe(JSON.stringify(first));
     const [row] = first.rows;
     expect(row?.tally.seedCount).toBe(12);

@@ -68,7 +68,7 @@ test.each([
 ])("the rest of %i races with %j needs %i ms", (count, catalog, restMs) => {
   const report = {
     rows: [{ scenario: "races", policy: "p", tally: { seedCount: 10 } }],
-    timings: { workers: 2, elapsedMs: 60_000, rows: [{ busyMs: 20_000 }] },
+    timings: { workers: 2, elapsedMs: 60_000, busyMs: [20_000] },
   } as unknown as CampaignReport;
   const jobs = [search("races", count, 2, catalog), search("partial-failures", 10, 2), random];
   expect(restOfSearchesMs(jobs, report)).toBe(restMs);

@@ -1,7 +1,7 @@
 import { shortened } from "../../../engine/text/shortened.ts";
 import { seedsByName } from "../../search/finding-groups.ts";
 import { type Finding, untestedReasons } from "../../search/findings.ts";
-import type { CampaignRow, RowTiming } from "../../search/ledger.ts";
+import type { CampaignRow } from "../../search/ledger.ts";
 import { type Cell, type Column, tableLine, tableWidth, widthOf } from "../text/columns.ts";
 import type { Page } from "../text/page.ts";
 import { count, counted, rate } from "../text/units.ts";
@@ -12,20 +12,8 @@ import { RESULT_COLUMNS, type ResultRow } from "./result-columns.ts";
 import { type TableColumn, terminalCell } from "./table-formats.ts";
 import { rowGapTexts } from "./workload-gaps.ts";
 
-export interface CampaignTable {
-  header(): string[];
-  row(row: CampaignRow, timing: RowTiming, findings: readonly Finding[]): string[];
-}
-
-export interface TableShape {
-  readonly scenarios: readonly string[];
-  readonly subjects: readonly string[];
-  readonly seedCount: number;
-  /**
-   * If true, the table omits its numeric columns. They say little about tests of services, whose runs have no
-   * workload operations and spend little of their time on simulator events.
-   */
-  readonly isOfServices?: boolean;
+export interface TimedRow extends ResultRow {
+  readonly busyMs: number;
 }
 
 interface TitledColumn extends Column {
@@ -46,10 +34,19 @@ const INDENT = "    ";
 /**
  * Picks one of three layouts to fit the terminal: everything on one line, violations on separate lines, or
  * both violations and figures on separate lines.
+ *
+ * @param isOfServices omits the figures. They say little about tests of services, whose runs have no workload
+ * operations and spend little of their time on simulator events
  */
-export function createCampaignTable(shape: TableShape, page: Page): CampaignTable {
-  const names = nameColumns(shape);
-  const shownFigures = shape.isOfServices === true ? [] : FIGURES;
+export function campaignTable(
+  rows: readonly TimedRow[],
+  seedCount: number,
+  page: Page,
+  isOfServices = false,
+): string[] {
+  if (rows.length === 0) return [];
+  const names = nameColumns(rows, seedCount);
+  const shownFigures = isOfServices ? [] : FIGURES;
   const shapes = [
     [...shownFigures, VERDICT, VIOLATIONS],
     [...shownFigures, VERDICT],
@@ -60,31 +57,27 @@ export function createCampaignTable(shape: TableShape, page: Page): CampaignTabl
   const margin = isOneLine ? " ".repeat(tableWidth(columns.slice(0, -1)) + 2) : INDENT;
   const usableWidth = page.width - margin.length;
   const titles = columns.map(({ title }) => ({ text: title }));
-  return {
-    header: () => [page.style.strong(tableLine(titles, columns))],
-    row(row, timing, findings) {
-      const { virtualTime, operations, verdict } = RESULT_COLUMNS;
-      const cellOf = (column: TableColumn<ResultRow>): Cell =>
-        terminalCell(column, { ...row, findings }, page);
-      const speed = { text: rate(row.tally.eventCount / (timing.busyMs / 1000)) };
-      const figures = [cellOf(virtualTime), cellOf(operations), speed].slice(0, shownFigures.length);
-      const cells = [...nameCells(row, page), ...(hasFigures ? figures : []), cellOf(verdict)];
-      const named = hasFigures
-        ? []
-        : figures.map(({ text }, index) => `${text} ${shownFigures[index]?.title}`);
-      const below = [
-        ...wrapList(named, usableWidth).map(page.style.faint),
-        ...findingLines(findings, usableWidth, page),
-      ];
-      const line = isOneLine
-        ? tableLine([...cells, { text: below.shift() ?? "" }], columns).trimEnd()
-        : tableLine(cells, columns);
-      return [line, ...indented(below, margin), ...unseenLines(row, findings, page)];
-    },
-  };
+  const lines = rows.flatMap((row) => {
+    const { virtualTime, operations, verdict } = RESULT_COLUMNS;
+    const cellOf = (column: TableColumn<ResultRow>): Cell => terminalCell(column, row, page);
+    const speed = { text: rate(row.tally.eventCount / (row.busyMs / 1000)) };
+    const figures = [cellOf(virtualTime), cellOf(operations), speed].slice(0, shownFigures.length);
+    const cells = [...nameCells(row, page), ...(hasFigures ? figures : []), cellOf(verdict)];
+    const named = hasFigures ? [] : figures.map(({ text }, index) => `${text} ${shownFigures[index]?.title}`);
+    const below = [
+      ...wrapList(named, usableWidth).map(page.style.faint),
+      ...findingLines(row.findings, usableWidth, page),
+    ];
+    const line = isOneLine
+      ? tableLine([...cells, { text: below.shift() ?? "" }], columns).trimEnd()
+      : tableLine(cells, columns);
+    return [line, ...indented(below, margin), ...unseenLines(row, page)];
+  });
+  return [page.style.strong(tableLine(titles, columns)), ...lines];
 }
 
-function nameColumns({ scenarios, subjects, seedCount }: TableShape): readonly TitledColumn[] {
+function nameColumns(rows: readonly CampaignRow[], seedCount: number): readonly TitledColumn[] {
+  const [scenarios, subjects] = [rows.map(({ scenario }) => scenario), rows.map(({ policy }) => policy)];
   const widest = (title: string, texts: readonly string[]): number =>
     Math.min(NAME_WIDTH_MAX, Math.max(title.length, ...texts.map((text) => widthOf(visible(text)))));
   const title = subjectTitle(subjects);
@@ -104,7 +97,7 @@ function nameCells({ scenario, policy, tally }: CampaignRow, { style }: Page): C
 }
 
 /** Notes below a row about what its runs did not exercise or check. */
-function unseenLines({ tally }: CampaignRow, findings: readonly Finding[], { width, style }: Page): string[] {
+function unseenLines({ tally, findings }: ResultRow, { width, style }: Page): string[] {
   const [untested] = untestedReasons(tally);
   const isReported = findings.some(({ kind }) => kind === "untested");
   const texts = [

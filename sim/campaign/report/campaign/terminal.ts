@@ -28,12 +28,13 @@ import { renderExpectations } from "./expectations.ts";
 import { renderFailures, verifyLine } from "./failures.ts";
 import { clearestOf, expectedLines, expectedSection } from "./findings.ts";
 import { renderRecoveries } from "./recovery.ts";
-import { campaignLegend, createCampaignTable } from "./table.ts";
+import { campaignLegend, campaignTable } from "./table.ts";
 import { sourceSections } from "./source-report.ts";
 import { warningSection } from "./warnings.ts";
 import { isTrialScenario } from "../../trials/trials.ts";
 import { wrap } from "../text/wrap.ts";
 import type { ReportDetails } from "./report-details.ts";
+import { resultRows } from "./result-columns.ts";
 
 export interface TerminalOptions {
   readonly document: CampaignDocument;
@@ -91,11 +92,12 @@ function detailSections(
   page: Page,
   details?: ReportDetails,
 ): Section[] {
-  const { rows, campaign, isComplete } = options.document;
+  const { rows, campaign, isComplete, timings } = options.document;
+  const timed = resultRows(options.document).map((row, at) => ({ ...row, busyMs: timings.busyMs[at] ?? 0 }));
   const evidence = [...livenessTexts(rows, findings), ...evidenceTexts(rows), ...evidenceDetails(rows)];
   return [
     expectedSection(findings, (finding) => replayCommandOf(finding, options), page),
-    section(["", ...tableLines(options.document, findings, page)]),
+    section(["", ...campaignTable(timed, countSeeds(campaign.seeds), page, isOfServices(rows))]),
     section(evidence.flatMap((text) => wrap(visible(text), page.width)).map(page.style.faint)),
     section(["", ...campaignLegend(!isComplete, page, !isOfServices(rows))]),
     section([...renderRecoveries(rows, page), ...renderCoverage(rows, campaign.seeds, page)]),
@@ -189,24 +191,6 @@ function livenessTexts(rows: readonly CampaignRow[], findings: readonly Finding[
 const isOfServices = (rows: readonly CampaignRow[]): boolean =>
   rows.every(({ system }) => system !== undefined) &&
   rows.some(({ tally }) => (tally.tested ?? trialCountsOf(tally)) !== undefined);
-
-function tableLines(
-  { rows, campaign, timings }: CampaignDocument,
-  findings: readonly Finding[],
-  page: Page,
-): string[] {
-  const shape = {
-    scenarios: rows.map(({ scenario }) => scenario),
-    subjects: rows.map(({ policy }) => policy),
-    seedCount: countSeeds(campaign.seeds),
-    isOfServices: isOfServices(rows),
-  };
-  const table = createCampaignTable(shape, page);
-  const lines = rows.flatMap((row, at) =>
-    table.row(row, { busyMs: timings.busyMs[at] ?? 0 }, findingsIn(row, findings)),
-  );
-  return rows.length === 0 ? [] : [...table.header(), ...lines];
-}
 
 /** Suggests shrinking the first new violation, unless it is as small as it gets. The first line is empty. */
 function shrinkLines(options: TerminalOptions, page: Page): string[] {

@@ -77,11 +77,7 @@ export interface CampaignDocument {
   readonly simpleCases?: readonly ListedCases[];
   readonly accounts?: readonly (CaseAccount & { readonly policy: string })[];
   /** The figures that depend on the computer and its load. */
-  readonly timings: {
-    readonly workers: number;
-    readonly elapsedMs: number;
-    readonly busyMs: readonly number[];
-  };
+  readonly timings: CampaignReport["timings"];
 }
 
 export interface DocumentRow extends CampaignRow {
@@ -248,11 +244,7 @@ export function documentOf(report: CampaignReport, options: DocumentOptions): Ca
       requested: options.requestOf?.(fileOf.get(row.scenario) ?? row.scenario),
       cannotMeet: findSubject(options.systems, row.policy)?.guarantees.cannotMeet,
     })),
-    timings: {
-      workers: report.timings.workers,
-      elapsedMs: report.timings.elapsedMs,
-      busyMs: report.timings.rows.map(({ busyMs }) => busyMs),
-    },
+    timings: report.timings,
   };
 }
 

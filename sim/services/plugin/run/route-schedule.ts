@@ -88,7 +88,7 @@ export function restOfSearchesMs(jobs: readonly Job[], { rows, timings }: Campai
   const searches = jobs.flatMap((job) => {
     if (job.trials === undefined) return [];
     const at = rows.findIndex((row) => row.scenario === job.scenario.name && row.policy === job.policy);
-    const [doneCount, busyMs] = [rows[at]?.tally.seedCount ?? 0, timings.rows[at]?.busyMs ?? 0];
+    const [doneCount, busyMs] = [rows[at]?.tally.seedCount ?? 0, timings.busyMs[at] ?? 0];
     return { doneCount, busyMs, leftCount: Math.max(0, job.trials.pairs.length - doneCount) };
   });
   const meanMs = sumOf(searches, (each) => each.busyMs) / sumOf(searches, (each) => each.doneCount);

@@ -4,8 +4,7 @@ import { runRegressions, runCorpus } from "./replay-saved-plans.ts";
 import { createEstimator } from "./search-estimate.ts";
 import type { PreparedRun } from "../prepare/prepare-run.ts";
 import { span } from "../../../../campaign/report/text/units.ts";
-import type { CampaignReport, SeedResults } from "../../../../campaign/search/ledger.ts";
-import type { SeedRange } from "../../../../engine/registry/job.ts";
+import { type CampaignReport, type SeedResults, NOTHING_RUN } from "../../../../campaign/search/ledger.ts";
 import { knownIn } from "../../../../campaign/search/document/baseline.ts";
 import { printLines } from "../../../context.ts";
 import { runCampaign } from "../../../../campaign/search/campaign.ts";
@@ -53,7 +52,7 @@ export async function searchWithProgress(
     const estimator = hasSearches ? createEstimator(jobs, slice, workers.slotCount) : undefined;
     const report =
       jobs.length === 0
-        ? nothingRun(seeds)
+        ? { seeds, ...NOTHING_RUN }
         : await runCampaign({
             jobs,
             seeds,
@@ -144,14 +143,4 @@ function withSeedsRun(report: CampaignReport): CampaignReport {
  */
 function sinceStart(report: CampaignReport): CampaignReport {
   return { ...report, timings: { ...report.timings, elapsedMs: performance.now() } };
-}
-
-function nothingRun(seeds: SeedRange): CampaignReport {
-  return {
-    seeds,
-    isComplete: true,
-    stoppedBy: null,
-    rows: [],
-    timings: { workers: 0, elapsedMs: 0, rows: [] },
-  };
 }
