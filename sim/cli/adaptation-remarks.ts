@@ -5,6 +5,7 @@ import { type OmittedScenarioParts, leftOutOf } from "../engine/registry/adapted
 import type { Job } from "../engine/registry/job.ts";
 import { findSubject, type Registry } from "../engine/registry/registry.ts";
 import { visible } from "../campaign/report/text/visible.ts";
+import { shortList } from "../engine/check/wording.ts";
 
 const NAMES_MAX = 4;
 const PARTS = [
@@ -35,9 +36,7 @@ function cacheOnlyRemark(system: System, scenarios: readonly Scenario[]): string
   const leftOut = scenarios.map((scenario) => leftOutOf(scenario, system));
   const parts = PARTS.flatMap((part) => {
     const names = [...new Set(leftOut.flatMap((each) => each[part]))];
-    if (names.length === 0) return [];
-    const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : "";
-    return [`${part} ${names.slice(0, NAMES_MAX).join(", ")}${more}`];
+    return names.length === 0 ? [] : [`${part} ${shortList(names, NAMES_MAX)}`];
   });
   return parts.length === 0 ? [] : [`left out, because these apply only to the cache: ${parts.join("; ")}`];
 }

@@ -1,6 +1,6 @@
 import { type Loaded, renderProblem } from "../engine/plan/load/load-problem.ts";
 import { visible } from "../campaign/report/text/visible.ts";
-import { didYouMean, oneOf } from "../engine/text/suggest.ts";
+import { unknownName as unknownNameText } from "../engine/text/suggest.ts";
 
 /** The kinds of file that a user may give to a command. A `module` is source code of an unknown kind. */
 export type InputKind =
@@ -42,7 +42,7 @@ export class UsageError extends Error {
 
 /** The error for an unknown name, with a suggestion. @param place the flag or field that gave the name */
 export function unknownName(place: string, what: string, name: string, known: readonly string[]): UsageError {
-  return new UsageError(`${place}: expected ${oneOf(what, known)}, got "${name}"${didYouMean(name, known)}`);
+  return new UsageError(`${place}: ${unknownNameText(what, name, known)}`);
 }
 
 /**

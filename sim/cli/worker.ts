@@ -10,7 +10,7 @@ import { runBatch } from "../campaign/search/run-batch.ts";
 import type { WorkerSetup } from "../campaign/search/worker-pool.ts";
 import type { VersionRun, VersionTask } from "../campaign/explain/edits/version-run.ts";
 import { memoized } from "../engine/kernel/collections.ts";
-import { holdGuards } from "../engine/kernel/guards.ts";
+import { withGuards } from "../engine/kernel/guards.ts";
 import { findSubject, loadRegistry, optionsFor, planOf, type Registry } from "../engine/registry/registry.ts";
 import { withFilesOf, withFilesOfPlan } from "../engine/registry/with-files.ts";
 import { subjectBaseName } from "../engine/contract/subject-text.ts";
@@ -121,20 +121,20 @@ async function work(task: Task): Promise<unknown> {
         control.show(slot, { seed: task.firstSeed + doneCount, doneCount, failedCount: 0 });
         control.showShare(slot, share);
       };
-      return guarded(() => runCell(task, own, onProgress)).finally(() => control.clear(slot));
+      return withGuards(() => runCell(task, own, onProgress)).finally(() => control.clear(slot));
     }
     case "compare": {
       const { bothPlans, runBoth } = await import("../experiments/compare/both-plans.ts");
       const own = await withFilesOf(registry, task.job);
       const both = await bothPlans(own, planOf(own, task.job, task.seed), task.builds);
       registry = both.registry;
-      return guarded(() => runBoth(both));
+      return withGuards(() => runBoth(both));
     }
     case "validation": {
       const { validate } = await import("../cache/validation/index.ts");
       const system = findSubject(registry.systems, "quorum")?.system;
       if (system === undefined) throw new RangeError('validation needs a system with a policy "quorum"');
-      return guarded(() => validate(task.part, system, task.trialCount));
+      return withGuards(() => validate(task.part, system, task.trialCount));
     }
     default:
       return plugin.performTask?.(task, registry);
@@ -182,17 +182,4 @@ async function pageOf(
   const given = { command, whyExpected: reasonOf(own, plan, isStrict), writer: thisWriter(), facts };
   const run = { plan, replayed, registry: own };
   return htmlPage(replayed, await withDetails(given, run, (request) => traceSource(own, request)));
-}
-
-/**
- * Installs the determinism guards once for a whole task, rather than for each of its runs, which take only
- * milliseconds.
- */
-async function guarded<Result>(runs: () => Promise<Result>): Promise<Result> {
-  const letGo = holdGuards();
-  try {
-    return await runs();
-  } finally {
-    letGo();
-  }
 }

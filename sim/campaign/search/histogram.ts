@@ -2,7 +2,7 @@
  * A histogram of integers whose buckets ("bars") widen logarithmically, so its size is bounded and merging is
  * exact. With n buckets per doubling, a quantile's relative error is at most 1/n.
  */
-import { countEach } from "../../engine/kernel/collections.ts";
+import { countEach, mergeByKey } from "../../engine/kernel/collections.ts";
 
 /** Each bucket's index and count, in ascending order of index. */
 export type Bars = readonly (readonly [bar: number, count: number])[];
@@ -37,15 +37,16 @@ export function lowerEndOf(bar: number, perOctave: number): number {
 }
 
 export function barsOf(values: readonly number[], perOctave: number): Bars {
-  return sorted(countEach(values.map((value) => barOf(value, perOctave))));
+  return [...countEach(values.map((value) => barOf(value, perOctave)))].sort(([a], [b]) => a - b);
 }
 
 export function mergeBars(a: Bars, b: Bars): Bars {
-  if (a.length === 0) return b;
-  if (b.length === 0) return a;
-  const counts = new Map(a);
-  for (const [bar, count] of b) counts.set(bar, (counts.get(bar) ?? 0) + count);
-  return sorted(counts);
+  return mergeByKey(
+    a,
+    b,
+    ([bar]) => bar,
+    ([bar, x], [, y]) => [bar, x + y] as const,
+  );
 }
 
 /** The bucket that holds the value at a 1-based rank. Null if there are fewer values than that. */
@@ -56,8 +57,4 @@ export function barAtRank(bars: Bars, rank: number): number | null {
     if (seen >= rank) return bar;
   }
   return null;
-}
-
-function sorted(counts: ReadonlyMap<number, number>): Bars {
-  return [...counts].sort(([a], [b]) => a - b);
 }

@@ -269,13 +269,7 @@ export function tallyOutcome(
 }
 
 const judgedIn = ({ bugKinds, invariants }: Tested): Judged[] =>
-  mergeJudged([...new Set([...bugKinds, ...invariants])].map((name) => [name, 1]));
-
-function mergeJudged(all: readonly Judged[]): Judged[] {
-  const sums = new Map<string, number>();
-  for (const [name, runCount] of all) sums.set(name, (sums.get(name) ?? 0) + runCount);
-  return [...sums].sort(([a], [b]) => (a < b ? -1 : 1));
-}
+  [...new Set([...bugKinds, ...invariants])].sort().map((name) => [name, 1]);
 
 function problemsOf(
   seed: number,
@@ -379,7 +373,12 @@ export function mergeTallies(a: JobTally, b: JobTally): JobTally {
       routes: mergeRoutes([...(a.routes ?? []), ...(b.routes ?? [])]),
     }),
     ...((a.judged ?? b.judged) !== undefined && {
-      judged: mergeJudged([...(a.judged ?? []), ...(b.judged ?? [])]),
+      judged: mergeByKey(
+        a.judged ?? [],
+        b.judged ?? [],
+        ([name]) => name,
+        ([name, x], [, y]): Judged => [name, x + y],
+      ),
     }),
     ...((a.races ?? b.races) !== undefined && { races: mergeCounts(a.races, b.races) }),
     ...((a.scaleOut ?? b.scaleOut) !== undefined && { scaleOut: mergeCounts(a.scaleOut, b.scaleOut) }),

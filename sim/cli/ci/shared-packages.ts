@@ -2,9 +2,10 @@
  * Detects a base checkout that links to the change's `node_modules`. It might run the change's code, and so
  * share its bugs.
  */
-import { existsSync, readdirSync, readFileSync, realpathSync } from "node:fs";
+import { existsSync, readdirSync, realpathSync } from "node:fs";
 import { join, relative, resolve, sep } from "node:path";
 import { foldersAbove, repositoryRoot, isInside } from "./checkout.ts";
+import { readOrEmpty } from "../../engine/files/read-or-empty.ts";
 
 const LOCKFILES = ["package-lock.json", "npm-shrinkwrap.json", "pnpm-lock.yaml", "yarn.lock", "bun.lock"];
 
@@ -19,7 +20,7 @@ export function sharedPackageProblem(cwd: string, base: string): string | undefi
   );
   const hasOtherVersions = folders
     .flatMap((folder) => LOCKFILES.map((name) => join(folder, name)))
-    .some((file) => textOf(file) !== textOf(join(root, relative(baseRoot, file))));
+    .some((file) => readOrEmpty(file) !== readOrEmpty(join(root, relative(baseRoot, file))));
   const shared = folders
     .flatMap((folder) => packagesIn(join(folder, "node_modules")))
     .find((path) => {
@@ -32,8 +33,6 @@ export function sharedPackageProblem(cwd: string, base: string): string | undefi
     `the base's ${relative(baseRoot, shared)} is a link into this checkout: install the base's own dependencies`
   );
 }
-
-const textOf = (file: string): string => (existsSync(file) ? readFileSync(file, "utf8") : "");
 
 function packagesIn(folder: string): string[] {
   return (existsSync(folder) ? readdirSync(folder) : [])

@@ -14,17 +14,16 @@ import { namesOf } from "../../engine/registry/registry.ts";
 import { builtModule, packageFile } from "../../engine/files/package-files.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
-import { catchInterrupt } from "../interrupt.ts";
+import { beginProgress } from "../interrupt.ts";
 import type { BugsFlags } from "../routes/bugs.ts";
 import { scenarioFiles } from "../scenario-files.ts";
-import { createStatusLine } from "../status-line.ts";
 import { loadedOrThrow, UsageError } from "../usage-error.ts";
 import { matchesWildcard } from "../../engine/text/wildcard.ts";
 
 /** Searches for each planted bug in the bug bank, and prints how many seeds it took to find. */
 async function huntBugs(context: CliContext, flags: BugsFlags): Promise<ExitCode> {
-  const { process, takeOver } = context;
-  const { stdout, stderr } = process;
+  const { process } = context;
+  const { stdout } = process;
   const bank = await loadBank(builtModule("bugs"));
   const bugs = chosen(bank.bugs, flags.bug ?? []);
   const fileOf = scenarioFinder(flags.scenario, process.cwd());
@@ -33,10 +32,9 @@ async function huntBugs(context: CliContext, flags: BugsFlags): Promise<ExitCode
   const page = pageFor(stdout, process.env);
   const table = createBugsTable(bugs, strategies, page);
   const hunters = startHunters(builtModule("bugs"), flags.workers ?? availableParallelism());
-  const interrupt = catchInterrupt(process, takeOver);
-  const { show, clear } = createStatusLine(stderr);
+  const work = beginProgress(context);
   const print = (lines: readonly string[]): void => {
-    clear();
+    work.clear();
     if (!flags.json) printLines(stdout, lines);
   };
   try {
@@ -49,22 +47,22 @@ async function huntBugs(context: CliContext, flags: BugsFlags): Promise<ExitCode
       ranges: flags.ranges,
       seedsMax: flags.maxSeeds,
       hunters,
-      signal: interrupt.signal,
+      signal: work.signal,
       onBug(report) {
         rows++;
         print(table.row(report));
       },
-      onHunt: (done, total) => show(`${done} of ${total} hunts`),
+      onHunt: (done, total) => work.show(`${done} of ${total} hunts`),
     });
-    const isComplete = interrupt.exitCode === null;
+    const isComplete = work.exitCode === null;
     for (const report of reports.slice(rows)) if (report.hunts.length > 0) print(table.row(report));
     if (flags.json) {
-      clear();
+      work.clear();
       stdout.write(`${JSON.stringify(bugsDocument(reports, isComplete), null, 2)}\n`);
     } else print(["", ...renderBugsSummary(reports, isComplete, page)]);
-    return interrupt.exitCode ?? (reports.map(tallyHunts).every(isFound) ? EXIT.ok : EXIT.violation);
+    return work.exitCode ?? (reports.map(tallyHunts).every(isFound) ? EXIT.ok : EXIT.violation);
   } finally {
-    interrupt.release();
+    work.release();
     await hunters.close();
   }
 }

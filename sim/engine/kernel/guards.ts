@@ -34,6 +34,16 @@ export function holdGuards(): () => void {
   };
 }
 
+/** Installs the guards once for many runs, each of which takes only milliseconds. */
+export async function withGuards<Result>(runs: () => Promise<Result>): Promise<Result> {
+  const letGo = holdGuards();
+  try {
+    return await runs();
+  } finally {
+    letGo();
+  }
+}
+
 /**
  * Temporarily removes the guards against real time and randomness, even if they are in use. This is for runs
  * whose machines have their own simulated Node.js APIs.

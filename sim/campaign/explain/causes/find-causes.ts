@@ -2,7 +2,7 @@
  * Runs the experiments that lead from a failure to a policy's source lines. A run is deterministic, so an
  * experiment can change or watch one thing, and run again. Each gives facts, or nothing.
  */
-import { holdGuards } from "../../../engine/kernel/guards.ts";
+import { withGuards } from "../../../engine/kernel/guards.ts";
 import type { Registry } from "../../../engine/registry/registry.ts";
 import { recordedPolicy } from "../../../engine/registry/trace-source.ts";
 import type { SourceNote } from "../step-source.ts";
@@ -34,13 +34,10 @@ export async function findCauses(
   const recorded = await recordedPolicy(registry, request.plan);
   if (recorded === null || recorded.code.files.some(({ recording }) => !("probe" in recording))) return null;
   const runs = new ProbedRuns(recorded.registry, recorded.code, isAborted);
-  const letGo = holdGuards();
-  try {
+  return withGuards(async () => {
     const failing = await traceFailingRun(runs, request);
     return failing && mostTelling(await allFacts(runs, failing, request.isExpected));
-  } finally {
-    letGo();
-  }
+  });
 }
 
 /** The cheap experiments run first. The result has those first that prove the most. */

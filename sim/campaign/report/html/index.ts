@@ -52,15 +52,8 @@ export function errorPage(
   command: string,
   facts: PageOptions["facts"] = [],
 ): string {
-  return problemPage(
-    `${scenario}, ${policy}, seed ${seed}`,
-    facts.map(([, text]) => text),
-    command,
-  );
-}
-
-function problemPage(title: string, texts: readonly string[], command: string): string {
-  const problems = texts.map((text) => `<p class="problem">${escapeHtml(outputText(text))}</p>`);
+  const title = `${scenario}, ${policy}, seed ${seed}`;
+  const problems = facts.map(([, text]) => `<p class="problem">${escapeHtml(outputText(text))}</p>`);
   const main = `${problems.join("")}${commandHtml(command)}`;
   return htmlDocument({ title, brand: "cache-sim", heading: title, main, script: "campaign" });
 }

@@ -3,6 +3,7 @@ import { mergeTallies } from "../tally.ts";
 import type { CampaignDocument, DocumentRow, KeptPlan } from "./document.ts";
 import { hasFewerMonitors, monitorLevelOf } from "./row-checks.ts";
 import type { Shards } from "./shards.ts";
+import { jobName } from "./paired-rows.ts";
 
 /**
  * Merges the reports of all shards. Except for timings, the result is the report that one machine would have
@@ -88,13 +89,13 @@ function mergeRows(
   isShardMissing: boolean,
 ): readonly TimedDocumentRow[] {
   const merged = new Map<string, TimedDocumentRow>();
-  const nameOf = ({ scenario, policy }: DocumentRow): string => JSON.stringify([scenario, policy]);
+
   const stopped = documents
     .filter(({ isComplete }) => !isComplete)
-    .map(({ rows }) => new Set(rows.map(nameOf)));
+    .map(({ rows }) => new Set(rows.map(jobName)));
   for (const { rows, timings } of documents) {
     for (const [index, row] of rows.entries()) {
-      const name = nameOf(row);
+      const name = jobName(row);
       const busyMs = timings.busyMs[index] ?? 0;
       const other = merged.get(name);
       merged.set(

@@ -225,7 +225,7 @@ export async function runCorpus(
   let fixedCount = 0;
   for (const [loaded, ran] of await replayAll(context, ready, "corpus plan", options)) {
     const { file } = loaded;
-    const failure = ran instanceof Error ? errorIn(loaded, ran) : failureIn(loaded, ran, isStrict);
+    const failure = failureIn(loaded, ran, isStrict);
     if (failure !== null) failing.push(failure);
     // Keep a plan that was added under `--strict` if it would still fail under `--strict`.
     const isStrictOnly = STRICT_NAME.test(file) && "failures" in ran && ran.failures.length > 0;
@@ -268,7 +268,7 @@ export async function failuresOfPlans<Each extends LoadedPlan<Plan>>(
   isStrict: boolean,
 ): Promise<(readonly [Each, string])[]> {
   return (await replayAll(context, plans, "saved run", options)).flatMap(([loaded, ran]) => {
-    const failure = ran instanceof Error ? errorIn(loaded, ran) : failureIn(loaded, ran, isStrict);
+    const failure = failureIn(loaded, ran, isStrict);
     return failure === null ? [] : [[loaded, failure.summary] as const];
   });
 }
@@ -297,7 +297,12 @@ async function loadCorpusPlan(file: string): Promise<LoadedPlan<Plan> | CorpusFa
 }
 
 /** Describes how a saved plan's run failed. Returns null if it did not fail. */
-function failureIn({ file, plan }: LoadedPlan<Plan>, ran: KeptRun, isStrict: boolean): CorpusFailure | null {
+function failureIn(
+  { file, plan }: LoadedPlan<Plan>,
+  ran: KeptRun | Error,
+  isStrict: boolean,
+): CorpusFailure | null {
+  if (ran instanceof Error) return errorIn(file, plan, ran);
   const failures = ran.failures.filter((each) => isStrict || isUnexpected(each));
   const identities = failures.map(({ kind, fingerprint, violation }) =>
     identityOf(plan, { kind, ...fingerprint }, violation),
@@ -305,7 +310,7 @@ function failureIn({ file, plan }: LoadedPlan<Plan>, ran: KeptRun, isStrict: boo
   return failures[0] === undefined ? null : { file, summary: failures[0].violation.summary, identities };
 }
 
-function errorIn({ file, plan }: LoadedPlan<Plan>, error: Error): CorpusFailure {
+function errorIn(file: string, plan: Plan, error: Error): CorpusFailure {
   const saved = savedFailureOf(plan);
   const { kind, fingerprint } = errorFailure(plan.policy, error);
   const failure = saved !== undefined && isStuck(saved.invariant) ? saved : { kind, ...fingerprint };
