@@ -50,6 +50,10 @@ export function groupFindings(
   return hasDamage ? joined.sort((a, b) => severityOf(a).rank - severityOf(b).rank) : joined;
 }
 
+/** Groups the findings that fail a campaign. */
+export const groupFailures = (findings: readonly Finding[]): FindingGroup[] =>
+  groupFindings(findings.filter(({ isExpected }) => !isExpected));
+
 /**
  * Merges groups of findings that point to the same bug. Two groups from trials (targeted tests of a service's
  * requests) are never merged, because a trial identifies its cause exactly. A group from a randomized run

@@ -3,7 +3,7 @@ import type { CampaignDocument } from "../../search/document/document.ts";
 import { subjectName } from "../../../engine/contract/subject.ts";
 import type { Finding } from "../../search/findings.ts";
 import { recoveryQuantileUs } from "../../search/recovery-tally.ts";
-import { groupFindings } from "../../search/finding-groups.ts";
+import { groupFailures } from "../../search/finding-groups.ts";
 import { commandButtonHtml, commandHtml } from "../html/command.ts";
 import { escapeHtml } from "../html/document.ts";
 import { textHtml } from "../html/table.ts";
@@ -49,8 +49,7 @@ ${items.join("\n")}</section>`;
  */
 export function rowsTable(document: CampaignDocument, links: PageLinks): string {
   const { verdict, broken, seeds, virtualTime, operations } = RESULT_COLUMNS;
-  const failureOf = ({ findings }: ResultRow): Finding | undefined =>
-    groupFindings(findings.filter(({ isExpected }) => !isExpected))[0]?.finding;
+  const failureOf = ({ findings }: ResultRow): Finding | undefined => groupFailures(findings)[0]?.finding;
   function verdictCell(row: ResultRow): string {
     const [failure, text] = [failureOf(row), textHtml(verdict.text(row))];
     const address = failure === undefined ? null : runLink(failure, links);

@@ -3,7 +3,7 @@ import { listed } from "../../../engine/check/wording.ts";
 import { subjectName } from "../../../engine/contract/subject.ts";
 import { sumOf } from "../../../engine/kernel/collections.ts";
 import { countSeeds } from "../../../engine/registry/job.ts";
-import { type FindingGroup, groupFindings } from "../../search/finding-groups.ts";
+import { type FindingGroup, groupFailures } from "../../search/finding-groups.ts";
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
 import { type CampaignDocument, documentFindings } from "../../search/document/document.ts";
 import { type Finding } from "../../search/findings.ts";
@@ -60,7 +60,7 @@ const OTHER_LINES = 14;
 export function renderCampaign(options: TerminalOptions, page: Page, details?: ReportDetails): string[] {
   const { document, comparison, printed } = options;
   const findings = documentFindings(document);
-  const unexpected = groupFindings(findings.filter(({ isExpected }) => !isExpected));
+  const unexpected = groupFailures(findings);
   const failures = renderFailures(
     unexpected,
     (finding) => replayCommandOf(finding, options),

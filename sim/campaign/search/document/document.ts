@@ -22,7 +22,7 @@ import type { ListedVerdict } from "./verdict-schema.ts";
 import { identify, type JobIdentity } from "./identity.ts";
 import { trialChecksOf, UNSURVEYED } from "../../trials/trials.ts";
 import { trialCountsOf } from "../../trials/trial-tally.ts";
-import { groupFindings } from "../finding-groups.ts";
+import { groupFailures } from "../finding-groups.ts";
 import { type Diagnosis, diagnosisOf, diagnosisSchema } from "../diagnosis.ts";
 
 export const DOCUMENT_KIND = "cache-sim campaign";
@@ -290,7 +290,7 @@ export const isSurveyCut = ({ tally }: DocumentRow): boolean =>
   trialCountsOf(tally)?.skipped?.some(({ why }) => why === UNSURVEYED) === true;
 
 function withSavedPlans(findings: readonly Finding[], reports = "reports"): Finding[] {
-  const groups = groupFindings(findings.filter(({ isExpected }) => !isExpected));
+  const groups = groupFailures(findings);
   return findings.map((finding) => {
     const group = groups.find((each) => each.findings.includes(finding));
     return group === undefined

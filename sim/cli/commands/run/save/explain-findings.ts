@@ -14,7 +14,7 @@ import { plainPage } from "../../../../campaign/report/text/page.ts";
 import { SCREEN } from "../../../../campaign/report/text/screen.ts";
 import { visible } from "../../../../campaign/report/text/visible.ts";
 import type { Diagnosis } from "../../../../campaign/search/diagnosis.ts";
-import { groupFindings } from "../../../../campaign/search/finding-groups.ts";
+import { groupFailures } from "../../../../campaign/search/finding-groups.ts";
 import type { Finding } from "../../../../campaign/search/findings.ts";
 import { shrunkFileName } from "../../../../campaign/search/plan-files.ts";
 import { reportStore } from "../../../../campaign/search/plan-store.ts";
@@ -39,7 +39,7 @@ export async function explainFindings(
   folder: string,
 ): Promise<Diagnosis[]> {
   const store = reportStore(folder);
-  const shrunk = groupFindings(findings.filter(({ isExpected }) => !isExpected)).flatMap(
+  const shrunk = groupFailures(findings).flatMap(
     (group) =>
       [group.finding, ...group.findings].find((each) => store.has(shrunkFileName(each, each.name))) ?? [],
   );

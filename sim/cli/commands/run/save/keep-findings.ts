@@ -4,7 +4,11 @@
  */
 import { basename, join } from "node:path";
 import type { CampaignDocument, KeptPlan } from "../../../../campaign/search/document/document.ts";
-import { type FindingGroup, groupFindings } from "../../../../campaign/search/finding-groups.ts";
+import {
+  type FindingGroup,
+  groupFindings,
+  groupFailures,
+} from "../../../../campaign/search/finding-groups.ts";
 import type { Finding } from "../../../../campaign/search/findings.ts";
 import {
   failedStore,
@@ -75,7 +79,7 @@ export function keepFindings(
   const store = findingStore(reports);
   const files = new Map<string, string>();
   try {
-    for (const group of groupFindings(findings.filter(({ isExpected }) => !isExpected))) {
+    for (const group of groupFailures(findings)) {
       const plan = failingPlanOf(group.finding);
       if (plan === null) continue;
       files.set(group.id, keepFinding(store, group.id, plan));

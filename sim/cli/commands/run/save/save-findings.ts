@@ -15,7 +15,11 @@ import { plainPage } from "../../../../campaign/report/text/page.ts";
 import { partTexts } from "../../../../campaign/report/run/shrink-report.ts";
 import { counted } from "../../../../campaign/report/text/units.ts";
 import { visible } from "../../../../campaign/report/text/visible.ts";
-import { type FindingGroup, groupFindings } from "../../../../campaign/search/finding-groups.ts";
+import {
+  type FindingGroup,
+  groupFindings,
+  groupFailures,
+} from "../../../../campaign/search/finding-groups.ts";
 import { lastingKey } from "../../../../engine/failure/fingerprint.ts";
 import type { Finding } from "../../../../campaign/search/findings.ts";
 import { pageFileName, planFileName, shrunkFileName } from "../../../../campaign/search/plan-files.ts";
@@ -192,7 +196,7 @@ export async function saveHuntFindings(
 ): Promise<void> {
   const store = reportStore(folder);
   const saving = { stderr, store, plans };
-  const groups = groupFindings(plans.findings.filter(({ isExpected }) => !isExpected));
+  const groups = groupFailures(plans.findings);
   const keptOf = ({ finding, findings }: FindingGroup): Finding | undefined =>
     [finding, ...findings].find((each) => store.has(planFileName(each)));
   /**
