@@ -56,21 +56,15 @@ class PlanArbitrary extends Arbitrary<Plan> {
 
   shrink(plan: Plan, context: unknown): Stream<Value<Plan>> {
     const { known } = this;
+    // Only a plan from `examples` has no context.
+    const from = (context ?? null) as SearchPlace | null;
     function* values(): IterableIterator<Value<Plan>> {
-      for (const { plan: smaller, place } of smallerPlans(plan, known, placeIn(context))) {
+      for (const { plan: smaller, place } of smallerPlans(plan, known, from)) {
         yield new Value(printable(smaller), place);
       }
     }
     return new Stream(values());
   }
-}
-
-function placeIn(context: unknown): SearchPlace | null {
-  return typeof context === "object" && context !== null && isPlace(context) ? context : null;
-}
-
-function isPlace(context: object): context is SearchPlace {
-  return "step" in context && "cut" in context && "edit" in context;
 }
 
 /** Makes fast-check print a counterexample as the text of a plan file, with one line per operation. */

@@ -11,6 +11,7 @@ import { systems } from "../../../sim/cache/index.ts";
 import { arbitraryPlan } from "../../../sim/campaign/testing/plan-arbitrary.ts";
 import { cuts, without } from "../../../sim/campaign/testing/cuts.ts";
 import { loadedScenario } from "../../support/scenario-files.ts";
+import { defined } from "../../support/defined.ts";
 
 const registry = { systems, invariants };
 const known = namesOf(registry);
@@ -75,6 +76,18 @@ test("a fast-check shrink step never makes a plan larger", () => {
       expect(smaller[part]).toBeLessThanOrEqual(size[part]);
     }
   }
+});
+
+test("shrinking resumes at the reduction that last succeeded", () => {
+  const arbitrary = plansOf("partition-heal");
+  const [plan] = fc.sample(arbitrary, { seed: 1, numRuns: 1 }) as [Plan];
+  const withoutFaults = [...arbitrary.shrink(plan, undefined).take(2000)].find(
+    ({ value }) => value.faults.length === 0,
+  );
+  const { value, context } = defined(withoutFaults);
+  const [next] = arbitrary.shrink(value, context).take(1);
+  // Operations are removed before faults, so a search that started again would remove some.
+  expect(defined(next).value.operations).toHaveLength(plan.operations.length);
 });
 
 test("a plan passed as a fast-check example can be shrunk", () => {
