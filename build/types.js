@@ -1,7 +1,15 @@
 // Collects the types that users see in `dist/types`. The compiler's output speaks of the primitives as
 // packages of their own, which only the workspace has; here they are files beside the others.
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+  readdirSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, posix, relative, sep } from "node:path";
 import { isIncluded } from "./freshness.js";
@@ -79,6 +87,7 @@ function collectTypes(compiled) {
   for (const target of copied) {
     let text = readFileSync(join(compiled, compiledFile(target)), "utf8");
     if (isOfCache(target)) text = text.replaceAll(PRIVATE_MEMBER, "");
+    text = withScenarioNames(text);
     // Every entry point must see the declarations that fill in `OpaqueTypes`.
     if (target.endsWith("/contract/opaque.d.ts") && isIncluded("sim/services/"))
       text += 'import "../../services/plugin/system-hooks.ts";\n';
@@ -102,6 +111,17 @@ function collectTypes(compiled) {
   for (const file of waiting.filter(isOfCache))
     texts.set(file.replace(/ts$/, "mts"), `export * from "${relativeTo(file, file)}";\n`);
   return new Map([...texts, ...COMMONJS_MARKERS]);
+}
+
+/** Fills the type `ShippedScenarioName` with the names of the files in `scenarios/`. */
+export function withScenarioNames(text) {
+  return text.replace(/(?<=type ShippedScenarioName = )never/, () => {
+    const names = readdirSync("scenarios").flatMap((file) => /^(.*)\.yaml$/.exec(file)?.[1] ?? []);
+    return names
+      .sort()
+      .map((name) => `"${name}"`)
+      .join(" | ");
+  });
 }
 
 /**

@@ -24,3 +24,12 @@ test("each entry point exports the names in exports.yaml (list a removed name in
   );
   expect(Object.fromEntries(exported)).toEqual(parse(textOf("test/package/exports.yaml")));
 });
+
+test("the published types list the shipped scenarios, so that an editor can complete them", async () => {
+  const { withScenarioNames } = (await import(new URL("../../build/types.js", import.meta.url).href)) as {
+    withScenarioNames: (text: string) => string;
+  };
+  expect(withScenarioNames(textOf("sim/campaign/testing/scenario-of.ts"))).toMatch(
+    /type ShippedScenarioName = "accepted-and-never-answered" \| .*"partition-heal" \| .*"zone-outage";/,
+  );
+});

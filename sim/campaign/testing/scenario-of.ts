@@ -14,13 +14,16 @@ import {
   isMapping,
   OPTIONS_FIELD,
 } from "../../engine/plan/scenario/scenario-configuration.ts";
-import type { ShippedScenarioName } from "./shipped-scenario-name.ts";
 import { warnOnce } from "./warn-once.ts";
+
+/** The build lists the files of `scenarios/` here, so that an editor can complete their names. */
+export type ShippedScenarioName = never;
 
 /**
  * A scenario argument: a file path, the name of a scenario in `scenarios/` or of a built-in one, a loaded
  * scenario, or an object with the contents of a file.
  */
+// oxlint-disable-next-line typescript/no-redundant-type-constituents -- The build fills in the names.
 export type ScenarioGiven = ShippedScenarioName | (string & {}) | Scenario | ScenarioInput | Loaded<Scenario>;
 
 /**

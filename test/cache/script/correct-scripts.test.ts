@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
 import { type Sim, simulate } from "../../../sim/cli/entries/index.ts";
@@ -157,13 +157,9 @@ test("no run starts after the option signal is aborted", async () => {
   expect(seeds).toEqual([1, 2]);
 });
 
-test("the types that an editor completes list every built-in policy and shipped scenario", () => {
+test("the types that an editor completes list every built-in policy", () => {
   const path = (file: string) => new URL(`../../../${file}`, import.meta.url);
   const namesOf = (file: string, type: string) =>
     new RegExp(`type ${type} =([^;]*);`).exec(readFileSync(path(file), "utf8"))?.[1]?.match(/[\w-]+/g);
-  const scenarios = readdirSync(path("scenarios")).flatMap((file) => /^(.*)\.yaml$/.exec(file)?.[1] ?? []);
   expect(namesOf("sim/cache/script/script-setup.ts", "BuiltInPolicyName")).toEqual(policyNames);
-  expect(namesOf("sim/campaign/testing/shipped-scenario-name.ts", "ShippedScenarioName")).toEqual(
-    scenarios.toSorted(),
-  );
 });
