@@ -38,6 +38,7 @@ import { compareTexts, mergeByKey, sumOf } from "../../engine/kernel/collections
 import { hasStandingFaults } from "../../engine/world/network/network-settings.ts";
 import { mergeCases } from "./case-tally.ts";
 import type { TriedCase } from "../../engine/contract/account.ts";
+import { addOperations, type OperationCounts } from "./operation-counts.ts";
 
 /**
  * A bounded summary of the results of one job's seeds. Merging is associative and commutative, and all
@@ -127,36 +128,6 @@ export interface JobTally {
 }
 
 type Judged = readonly [name: string, runCount: number];
-
-export interface OperationCounts {
-  readonly total: number;
-  readonly ok: number;
-  readonly fail: number;
-  readonly indeterminate: number;
-  /** The number of planned operations that were never issued, because the run ended first. */
-  readonly unasked?: number | undefined;
-  /** The number of runs in which clients did nothing before the final reads. Left out if there are none. */
-  readonly quietRuns?: number | undefined;
-  /** The number of runs on a network with standing faults, such as message loss. */
-  readonly faultyNetworkRuns?: number | undefined;
-  /** For runs that checked only a sample of their keys: the total numbers of checked and unchecked keys. */
-  readonly sampledKeys?: number | undefined;
-  readonly uncheckedKeys?: number | undefined;
-  /** The sampling factors of all runs that simulated only a sample of the keys, added up. */
-  readonly samplingFactors?: number | undefined;
-  /** The number of very long runs, which get only the basic monitors. Absent if there are none. */
-  readonly longRuns?: number | undefined;
-  /**
-   * The number of runs that checked liveness, by requiring some operation to succeed after the faults.
-   * Omitted if there are none.
-   */
-  readonly progressRuns?: number | undefined;
-  /**
-   * How many of the `progressRuns` had to make progress while a fault was still active on machines outside
-   * the quorum.
-   */
-  readonly keptFaultRuns?: number | undefined;
-}
 
 /** A kind of problem: how many seeds have it, and an example from the lowest of them. */
 export interface ProblemKind<Example> extends FailureExtent {
@@ -443,31 +414,6 @@ export function identityOf({ name, shape = [], routes, example }: ProblemKind<un
 
 function byIdentity(a: ProblemKind<unknown>, b: ProblemKind<unknown>): number {
   return compareTexts(identityOf(a), identityOf(b));
-}
-
-function addOperations(a: OperationCounts, b: OperationCounts): OperationCounts {
-  const optional = (
-    [
-      "unasked",
-      "quietRuns",
-      "faultyNetworkRuns",
-      "sampledKeys",
-      "uncheckedKeys",
-      "samplingFactors",
-      "longRuns",
-      "progressRuns",
-      "keptFaultRuns",
-    ] as const
-  )
-    .map((name) => [name, (a[name] ?? 0) + (b[name] ?? 0)] as const)
-    .filter(([, sum]) => sum > 0);
-  return {
-    total: a.total + b.total,
-    ok: a.ok + b.ok,
-    fail: a.fail + b.fail,
-    indeterminate: a.indeterminate + b.indeterminate,
-    ...Object.fromEntries(optional),
-  };
 }
 
 export function tallyFailure(seed: number, error: unknown): JobTally {

@@ -16,6 +16,7 @@ import { verdictSchema } from "./verdict-schema.ts";
 import { suspectSchema, DAMAGES, IMPACTS } from "../../trials/trials.ts";
 import { codeSchema, reportedStorySchema, diagnosisSchema } from "../diagnosis.ts";
 import { FAULT_SEARCHES } from "../../../engine/world/faults/sequence.ts";
+import { operationCountsSchema } from "../operation-counts.ts";
 
 /** The schema of a campaign's report. It is published as docs/schemas/campaign.schema.json. */
 
@@ -195,35 +196,7 @@ const triedCase = z.strictObject({
 const tally = z.strictObject({
   seedCount: count,
   violatingSeedCount: count,
-  operations: z.strictObject({
-    total: count,
-    ok: count,
-    fail: count,
-    indeterminate: count,
-    unasked: count.optional().describe("Planned operations that were not issued before the runs ended."),
-    progressRuns: count.optional().describe("Runs in which some operation had to succeed after the faults."),
-    keptFaultRuns: count
-      .optional()
-      .describe("Runs in which operations had to succeed during a fault outside the quorum."),
-    sampledKeys: count
-      .optional()
-      .describe("Keys that were checked, added up over the runs that checked only a sample."),
-    uncheckedKeys: count
-      .optional()
-      .describe("Keys that were not checked, in runs that checked only a sample."),
-    samplingFactors: count
-      .optional()
-      .describe(
-        "With workload.sample: the real requests that each simulated one stands for, added up over the runs.",
-      ),
-    longRuns: count
-      .optional()
-      .describe("The number of long measurement runs, which had only the basic monitors."),
-    quietRuns: count.optional().describe("Runs in which no client sent a request before the final reads."),
-    faultyNetworkRuns: count
-      .optional()
-      .describe("Runs on a network with standing faults, such as message loss."),
-  }),
+  operations: operationCountsSchema,
   eventCount: count,
   virtualUs: count,
   probes: z
