@@ -6,8 +6,8 @@
  *
  * It stores each key only on its first replica, which orders the writes. It has two bugs for you to fix: a
  * key is lost with its owner, and a write that the network repeats happens twice. Take time only from
- * `kit.clock`, and reach other nodes only with `kit.gather` or `kit.rpc`. If the code uses Date, Math.random
- * or a timer, the run ends with the file and line.
+ * `kit.clock`, and reach other nodes only through the kit, as `kit.gather` does here. If the code uses Date,
+ * Math.random or a timer, the run ends with the file and line.
  */
 import { formatVersion, isLive, StoreFullError, UnavailableError } from "cache-sim";
 import type { DataRequest, Operation, Policy, PolicyKit, PolicyNode, ReplyMessage } from "cache-sim";

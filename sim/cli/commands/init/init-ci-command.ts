@@ -55,7 +55,8 @@ const NEXT: Readonly<Record<CiServer, readonly string[]>> = {
 
 const NOTHING_FOUND = [
   "This project has no system, policy or scenario yet, so the jobs test only the cache that comes with cache-sim.",
-  "To test your code, run `npx cache-sim init`, and then this command with --force.",
+  "Tests of simulate() and checkCaching() need no job of their own: they run with your other tests.",
+  "To test other code, run `npx cache-sim init`, and then this command with --force.",
 ];
 
 /** Writes CI jobs for the systems and policies that the flags name, or else for all those in the project. */

@@ -231,7 +231,9 @@ function noWinnerText(
   if (open.length === 0 && range)
     return `None of the ${new Set(candidates.map(({ inRange }) => inRange?.place)).size} tried values of ${range.setting} from ${range.values[0]} to ${range.values.at(-1)} meets all bounds.`;
   if (open.length === 0) return "No policy meets all bounds.";
-  const why = open.every(isUndecided) ? `${counted(seeds, "seed")} are too few to` : "these runs do not";
+  const why = open.every(isUndecided)
+    ? `${counted(seeds, "seed")} ${seeds === 1 ? "is" : "are"} too few to`
+    : "these runs do not";
   const names = open.length > 5 ? `${open.length} policies` : listed(open.map(({ policy }) => policy));
   return `Undecided: ${names} may meet all bounds, but ${why} show it.`;
 }
