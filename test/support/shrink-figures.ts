@@ -1,5 +1,6 @@
 import { knownInvariants } from "../../sim/cache/invariants/index.ts";
 import type { Plan } from "../../sim/engine/contract/plan.ts";
+import { learnSteps } from "../../sim/engine/run/learn-steps.ts";
 import { run } from "../../sim/engine/run/run.ts";
 import type { Scenario } from "../../sim/engine/plan/scenario/scenario.ts";
 import { type Registry, optionsFor, planOf } from "../../sim/engine/registry/registry.ts";
@@ -59,7 +60,8 @@ export async function shrinkFigures({ plan, invariant }: FailingPlan): Promise<S
 
 async function firstFailure(scenario: Scenario, place: number): Promise<FailingPlan | null> {
   for (let seed = 1; seed <= SEEDS_MAX; seed++) {
-    const plan: Plan = planOf(registry, { scenario, policy: "naive" }, seed);
+    const drawn = planOf(registry, { scenario, policy: "naive" }, seed);
+    const plan = await learnSteps(drawn, optionsFor(registry, drawn));
     const { violations } = await run(plan, optionsFor(registry, plan));
     const broken = [...new Set(violations.map(({ invariant }) => invariant))];
     const invariant = broken[place % broken.length];
