@@ -2,6 +2,7 @@
 import { shortList } from "../../../engine/check/wording.ts";
 import { countCases } from "../../../engine/contract/account.ts";
 import { subjectName } from "../../../engine/contract/subject.ts";
+import { sumOf } from "../../../engine/kernel/collections.ts";
 import { evidenceBySubject, idleReasons } from "../../search/findings.ts";
 import type { CampaignRow } from "../../search/ledger.ts";
 import { isTrialScenario } from "../../trials/trials.ts";
@@ -65,7 +66,9 @@ function fitting(title: string, all: readonly string[], { width }: Page): string
 function scenarioPhrases(all: readonly CampaignRow[]): string[] {
   const rows = all.filter(
     ({ scenario, tally }) =>
-      !isTrialScenario(scenario) && tally.seedCount > 0 && idleReasons(tally).length === 0,
+      !isTrialScenario(scenario) &&
+      tally.seedCount > sumOf(tally.errors, ({ seedCount }) => seedCount) &&
+      idleReasons(tally).length === 0,
   );
   const scenarios = [...new Set(rows.map(({ scenario }) => scenario))];
   if (scenarios.length === 0) return [];
