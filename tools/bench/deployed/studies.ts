@@ -62,7 +62,16 @@ export interface Explored {
 
 export function explore(study: string, cwd: string): Explored {
   writeFileSync(join(cwd, "small.yaml"), study);
-  const args = [resolve("bin/cache-sim.js"), "explore", "small.yaml", "--out", "out", "--workers", "1"];
+  const args = [
+    resolve("bin/cache-sim.js"),
+    "explore",
+    "small.yaml",
+    "--out",
+    "out",
+    "--workers",
+    "1",
+    "--full",
+  ];
   const stdout = execFileSync(process.execPath, args, { cwd, encoding: "utf8", stdio: "pipe" });
   const report = JSON.parse(readFileSync(join(cwd, "out/small.json"), "utf8")) as StudyReport;
   const config = defined(report.deployments?.[0]?.serverConfig);
