@@ -39,6 +39,9 @@ jobs:
           - fuzz-2
           - installs
           - job-servers
+          - planted-bugs-1
+          - planted-bugs-2
+          - planted-bugs-3
           - public-bugs
           - services-1
           - services-2

@@ -1,3 +1,4 @@
+/** The nightly parts `planted-bugs` search 19 further ranges of seeds, on all cores. */
 import { afterAll, describe, expect, test } from "vitest";
 import { bugs, invariants } from "../../../scenarios/bugs/index.ts";
 import { type Hunt, hunt, planOfBug } from "../../../sim/cache/bugs/hunt.ts";
@@ -5,10 +6,8 @@ import { rangeOf } from "../../../sim/cache/bugs/hunt-all.ts";
 import { isFound, spreadOf, tallyHunts } from "../../../sim/cache/bugs/tally-hunts.ts";
 import { shrink } from "../../../sim/engine/shrink/shrink.ts";
 import { DETERMINISM } from "../../../sim/cache/bugs/bug.ts";
-import { seedCount } from "../../support/depth.ts";
 import { loadedBugScenario } from "../../support/bug-scenario.ts";
 
-const RANGES = seedCount(1, 20);
 const SEEDS_MAX = 2000;
 const QUICK_SEEDS = 100;
 /** Operations plus faults of a plan that was made small. */
@@ -20,22 +19,20 @@ const sizes: number[] = [];
 
 describe.each(bugs)("the planted bug $id $name", (bug) => {
   const scenario = loadedBugScenario(bug);
-  const started: Promise<Hunt>[] = [];
-  /** Both tests need the first range, and share its hunt. */
-  const huntInRange = (index: number): Promise<Hunt> =>
-    (started[index] ??= hunt({ bug, scenario, invariants, seeds: rangeOf(index, SEEDS_MAX) }));
+  let started: Promise<Hunt> | undefined;
+  /** Both tests share one hunt. */
+  const firstHunt = (): Promise<Hunt> =>
+    (started ??= hunt({ bug, scenario, invariants, seeds: rangeOf(0, SEEDS_MAX) }));
 
-  test(`is found in each of ${RANGES} seed ranges, with no false alarm when the bug is absent`, async () => {
-    const hunts: Hunt[] = [];
-    for (let index = 0; index < RANGES; index++) hunts.push(await huntInRange(index));
-    const tally = tallyHunts({ bug, hunts });
-    expect(tally).toMatchObject({ found: RANGES, falseAlarms: [] });
+  test("is found, with no false alarm when the bug is absent", async () => {
+    const tally = tallyHunts({ bug, hunts: [await firstHunt()] });
+    expect(tally).toMatchObject({ found: 1, falseAlarms: [] });
     expect(isFound(tally)).toBe(true);
     medians.push(tally.seeds.median);
   });
 
   test.runIf(!bug.expected.includes(DETERMINISM))("shrinks to a small reproducing plan", async () => {
-    let { detection } = await huntInRange(0);
+    let { detection } = await firstHunt();
     // Another invariant may show the bug in an earlier seed than the expected ones do.
     while (detection !== null && !detection.broken.some((name) => bug.expected.includes(name))) {
       const seeds = { ...rangeOf(0, SEEDS_MAX), first: detection.seed + 1 };
