@@ -22,15 +22,14 @@ export function testChoiceNames(pairs: readonly Pair[]): void {
         const drawn = planOf(registry, { scenario: loadedScenario(scenario), policy }, seed);
         return recordedChoices(await learnSteps(drawn, optionsFor(registry, drawn)), system);
       };
+      const isAlone = loadedScenario(scenario).cluster.machines.length === 1;
       // Most are about messages. A machine that is alone sends none, and a policy without promises refuses
       // much of what sends some.
-      const fewest = policy === "naive" ? 10 : 100;
-      const isAlone = loadedScenario(scenario).cluster.machines.length === 1;
+      const fewest = isAlone ? -1 : policy === "naive" ? 10 : 100;
       let choices = await choicesOf(1);
       // A case that needs a leader ends at once under a policy that has none.
-      for (let seed = 2; seed <= 5 && !isAlone && choices.size <= fewest; seed++)
-        choices = await choicesOf(seed);
-      if (!isAlone) expect(choices.size).toBeGreaterThan(fewest);
+      for (let seed = 2; seed <= 5 && choices.size <= fewest; seed++) choices = await choicesOf(seed);
+      expect(choices.size).toBeGreaterThan(fewest);
       for (const { quantile } of choices.values()) {
         expect(quantile).toBeGreaterThanOrEqual(0);
         expect(quantile).toBeLessThan(1);

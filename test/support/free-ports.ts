@@ -1,6 +1,6 @@
 import { freePort } from "../../sim/experiments/real/ports.ts";
 
-/** Returns distinct loopback ports that are unused, and that the system gives to no other socket by chance. */
+/** Returns distinct loopback ports that are unused, and that no other socket gets by chance. */
 export async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = [];
   while (ports.length < count) ports.push(await freePort());

@@ -118,7 +118,7 @@ test.each([
   [2, []],
   [3, ["Tested: calm under abd."]],
 ])("a scenario with two errors in %d runs is named as tested only if one finished", (seedCount, lines) => {
-  const errors = [{ name: "RangeError", shape: "no", seedCount: 2, seed: 1, example: "no" }];
+  const errors = [{ name: "RangeError", shape: ["no"], seedCount: 2, seed: 1, example: "no" }];
   const rows = [{ ...rowOf({ seedCount, errors }), scenario: "calm" }];
   expect(briefLines(rows, { left: [] }, plainPage)).toEqual(lines);
 });
