@@ -136,7 +136,7 @@ describe("a range of a setting", () => {
     expect(text).not.toContain("widen the range");
   });
 
-  test("says that a stated loss spares the clients' calls", async () => {
+  test("the report says that message loss does not apply to the clients' calls", async () => {
     const textWith = async (network: object) =>
       textOf(await reportOn({ scenario: { network }, seeds: 2 }, () => ({})));
     expect(await textWith({ loss: "5%" })).toContain("Only messages between machines are lost");

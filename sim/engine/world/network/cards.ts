@@ -14,7 +14,7 @@ export class Cards {
   /** When each queue will be empty, by the machine's lane. */
   private readonly sentUs: number[] = [];
   private readonly receivedUs: number[] = [];
-  /** The time that each queue has needed for all its bytes so far, by the machine's lane. */
+  /** How long each machine's card has been busy so far, indexed by the machine's lane. */
   readonly usedUs = { sending: [] as number[], receiving: [] as number[] };
 
   constructor(kernel: Kernel, bytesPerSecond: number) {
