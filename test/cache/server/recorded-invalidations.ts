@@ -1,5 +1,6 @@
 /** Compares a server's invalidation messages with those recorded from Redis. */
 import { readFileSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { connectRaw, type RawClient } from "../../support/raw-client.ts";
@@ -36,6 +37,14 @@ function isPushed(reply: string): boolean {
   return reply.startsWith(">") || reply.startsWith("*3\r\n$7\r\nmessage\r\n$20\r\n__redis__:invalidate\r\n");
 }
 
+/**
+ * Redis reports a change before it takes the next command. A node does so after two short timers and an
+ * exchange of messages. They share this event loop, so counting its turns works on a busy computer too.
+ */
+async function waitForReports(): Promise<void> {
+  for (let turn = 0; turn < 16; turn++) await sleep(1);
+}
+
 export function testRecordedInvalidations(servers: readonly NamedServer[]): void {
   // These comparisons and the NOLOOP test below mostly wait for the servers, so they run concurrently.
   describe.concurrent.each(servers)("client-side caching against %s", (_, start) => {
@@ -64,11 +73,15 @@ export function testRecordedInvalidations(servers: readonly NamedServer[]): void
         }
       }
 
+      let mayHaveWritten = false;
       for (const [at, line] of lines.entries()) {
         const name = line[0] as Names;
         const text = line.slice(3);
-        if (line[1] === ">") clients[name].write(`${withIds(text)}\r\n`);
-        else {
+        if (line[1] === ">") {
+          if (mayHaveWritten) await waitForReports();
+          mayHaveWritten = !/^(?:CLIENT|GET|HELLO) /.test(text);
+          clients[name].write(`${withIds(text)}\r\n`);
+        } else {
           const expected = withIds(JSON.parse(text) as string);
           expect(await heard(name, expected), `line ${at + 1}: ${line}`).toBe(expected);
         }
