@@ -36,12 +36,27 @@ export const pages = [
 /** The commands of these pages cost most, so only the nightly run pastes them. */
 export const COSTLY = new Set([
   "docs/cache-tutorial.md",
-  ...["ci", "debugging", "policy-course", "running", "studies", "test-runners"].map(
-    (name) => `docs/simulator/${name}.md`,
-  ),
-  ...["existing-tests", "generated-requests", "recorded", "service-scripts", "services", "tutorial"].map(
-    (name) => `docs/services/${name}.md`,
-  ),
+  ...[
+    "assertions",
+    "cascades",
+    "ci",
+    "configuration",
+    "debugging",
+    "policy-course",
+    "running",
+    "studies",
+    "studies-as-code",
+    "test-runners",
+  ].map((name) => `docs/simulator/${name}.md`),
+  ...[
+    "existing-tests",
+    "generated-requests",
+    "recorded",
+    "searches",
+    "service-scripts",
+    "services",
+    "tutorial",
+  ].map((name) => `docs/services/${name}.md`),
 ]);
 
 /**
