@@ -137,7 +137,7 @@ describe("server settings copied from a recorded database", () => {
       )
       .toEqual([["3"], ["9ms"], [1]]);
 
-    const pglite = machineFile("postgres");
+    const pglite = machineFile("postgres", { server: "pglite" });
     expect.soft(await simulated(pglite, "pg", address, shared)).toEqual(expected.slice(0, shared.length));
     expect(await notesOf(pglite)).toContain(
       "role attributes: NOSUPERUSER on the recorded server, SUPERUSER in the simulator",
