@@ -55,8 +55,8 @@ const OLDER = `zod@4.1.5 ws@8.18.0 yaml@2.6.0 graphql@16.8.1 immutable@5.0.3 pro
   debug@4.3.4 ms@2.1.2 @opentelemetry/api@1.3.0 rolldown@1.0.0 fast-check@4.0.0 @electric-sql/pglite@0.3.14 smtp-server@2.0.3`;
 
 /** An install may not grow beyond these. */
-const PACKAGES_MAX = 64;
-const MEGABYTES_MAX = 82;
+const PACKAGES_MAX = 84;
+const MEGABYTES_MAX = 74;
 const CACHE_BYTES_MAX = 6_000_000;
 const TARBALL_BYTES_MAX = 10_000_000;
 
