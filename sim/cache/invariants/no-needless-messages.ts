@@ -39,8 +39,7 @@ export const noNeedlessMessages = defineInvariant({
     if (plan.invariants.includes("own-context")) return [];
     const { get, set, help = 0, asked = Number.POSITIVE_INFINITY } = roundTrips;
     const settleUs = Math.round(plan.phases.settleMs * 1000);
-    // Requests are counted on arrival, so skip the run if an earlier operation's messages are still in
-    // flight.
+    // Skip the run if an earlier operation's messages are still in flight, since they may cause new ones.
     if (run.longJourneys.some(({ fromUs, untilUs }) => fromUs < settleUs && untilUs >= settleUs)) return [];
     // Skip the run if the policy has a single primary and some pings were still unanswered. Pings decide
     // which node is the primary, so nodes may still be taking keys over from each other.

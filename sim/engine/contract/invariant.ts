@@ -332,8 +332,8 @@ export interface RunRecord extends Partial<ProgramReports> {
   /** When each response came that arrived after its client had given up, by operation id. */
   readonly lateAnswersUs?: ReadonlyMap<string, number>;
   /**
-   * How many messages of each kind have arrived since the settle phase ended. Omitted if the driver did not
-   * count them.
+   * How many messages of each kind have been sent and delivered since the settle phase ended. Omitted if the
+   * driver did not count them.
    */
   readonly sentWhenSettled?: ReadonlyMap<string | null, number> | undefined;
   /**

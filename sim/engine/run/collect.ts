@@ -21,8 +21,8 @@ export interface Phases {
   /** The state of the machines at the end. Default: their current state, without leftover resources. */
   readonly machines?: readonly MachineEnd[];
   readonly settled?: readonly MachineEnd[];
-  /** How many messages of each kind had been sent before the final reads. */
-  readonly sentBefore?: ReadonlyMap<string | null, number>;
+  /** Counts the messages of each kind since the final reads began. */
+  readonly newMessages?: () => ReadonlyMap<string | null, number>;
   /**
    * When the phases really ended. Set only if the plan has `progress`, which lets a phase last longer than
    * planned.
@@ -114,7 +114,7 @@ export function collectRecord(simulation: Simulation, phases: Phases): RunRecord
   const {
     machines = lookAtMachines(simulation, new Map()),
     settled = [],
-    sentBefore,
+    newMessages,
     quorum,
     pairs,
   } = phases;
@@ -188,7 +188,7 @@ export function collectRecord(simulation: Simulation, phases: Phases): RunRecord
     ...(leadership !== undefined && { leadership }),
     ...(clients.lateAnswersUs.size > 0 && { lateAnswersUs: clients.lateAnswersUs }),
     longJourneys: world.network.longJourneys,
-    ...(sentBefore !== undefined && { sentWhenSettled: increase(sentBefore, world.network.kinds) }),
+    ...(newMessages !== undefined && { sentWhenSettled: newMessages() }),
     excuses: excusesOf(guarantees, world.hooks.reached),
     endUs: kernel.nowUs,
   };
@@ -228,13 +228,6 @@ export function collectBehaviour({ system, world, observed: { behaviour } }: Sim
     behaviour.counted(`message/${kind}`, count + (world.network.kinds.get(kind) ?? 0));
   }
   return behaviour.result();
-}
-
-function increase<Kind>(
-  before: ReadonlyMap<Kind, number>,
-  now: ReadonlyMap<Kind, number>,
-): ReadonlyMap<Kind, number> {
-  return new Map([...now].map(([kind, count]) => [kind, count - (before.get(kind) ?? 0)]));
 }
 
 function countResults({ history, plan, origin }: RunRecord): RunStatistics["operations"] {

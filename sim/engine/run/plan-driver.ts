@@ -159,7 +159,7 @@ async function runByProgress(
     );
   const beforeReads = await runUntilMet(invariants);
   const settledMs = nowMs();
-  const sentBefore = new Map(world.network.kinds);
+  const newMessages = world.network.countNewMessages();
 
   clients.release(Infinity, settledMs - settleMs, micros(settledMs + endMs - settleMs + limitMs));
   await runToEnd(simulation, settledMs - settleMs);
@@ -172,7 +172,7 @@ async function runByProgress(
   );
   return {
     ...phasesSoFar(afterReads.machines, settledMs),
-    ...(host === undefined && { settled: beforeReads.machines, sentBefore }),
+    ...(host === undefined && { settled: beforeReads.machines, newMessages }),
   };
 }
 
@@ -188,9 +188,9 @@ async function runByTimes(simulation: Simulation): Promise<Phases> {
   await kernel.run(Math.max(kernel.nowUs, settleUs - 1));
   const settled = lookAtMachines(simulation, NO_LEFTOVERS);
   await kernel.run(Math.max(kernel.nowUs, settleUs));
-  const sentBefore = new Map(world.network.kinds);
+  const newMessages = world.network.countNewMessages();
   const isQuiet = await runUntil(kernel, clients.areIdle, endUs - micros(plan.deadlineMs));
   const leftovers = isQuiet && endUs > settleUs ? await runUntilClean(simulation, endUs) : NO_LEFTOVERS;
   await kernel.run(Math.max(kernel.nowUs, endUs));
-  return { settled, sentBefore, machines: lookAtMachines(simulation, leftovers) };
+  return { settled, newMessages, machines: lookAtMachines(simulation, leftovers) };
 }

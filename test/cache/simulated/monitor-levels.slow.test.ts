@@ -29,6 +29,26 @@ test.each([
   expect(drawPlan({ ...SCENARIO, ...settings }).invariants.includes("no-needless-messages")).toBe(isCounted);
 });
 
+test.each(["messages", "connections"] as const)(
+  "a policy that repeats each read is found to send needless requests over %s",
+  async (transport) => {
+    const repeating: Policy = {
+      ...abd,
+      create(kit) {
+        const node = abd.create(kit);
+        const get: typeof node.get = async (operation) =>
+          (await Promise.all([1, 2, 3, 4, 5].map(async () => node.get(operation))))[0];
+        return { ...node, get };
+      },
+    };
+    const scenario = { ...SCENARIO, cluster: { transport }, invariants: ["no-needless-messages"] };
+    const plan = drawPlan(scenario, { policy: "abd" });
+    expect((await run(plan)).violations).toEqual([]);
+    const { violations } = await run(plan, { system: createCacheSystem([repeating]) });
+    expect(violations.map(({ invariant }) => invariant)).toContain("no-needless-messages");
+  },
+);
+
 test("a policy that leaks timers passes the default checks, and fails when all runtime checks are enabled", async () => {
   const withTimers: Policy = {
     ...abd,
