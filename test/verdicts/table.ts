@@ -40,18 +40,8 @@ export const CELLS: readonly Cell[] = (Object.keys(ENTRY_POINTS) as Cell["entryP
     ]),
 );
 
-function isSupported({ entryPoint, cache, deployment }: Cell): boolean {
-  // The deployment examples evict, and a cache that evicts has no locks.
-  if (deployment !== "defaults" && "lock" in cache.workload.mix) return false;
+function isSupported({ entryPoint, cache }: Cell): boolean {
   return entryPoint !== "orders" || BROKEN_REGISTERS.includes(cache);
-}
-
-/**
- * Locks are a small part of `others`. A study checks the rest, but does not recommend a cache that lacks
- * them.
- */
-function isExcludedFromStudy({ entryPoint, cache, deployment }: Cell): boolean {
-  return entryPoint === "explore" && deployment !== "defaults" && "others" in cache.workload.mix;
 }
 
 /** Disks multiply the interleavings, and some operations of plans write hundreds of keys. */
@@ -97,11 +87,7 @@ export function testCells(cells: readonly Cell[]): void {
       expect(broken.verdict, broken.output).toBe("failed");
       expect(broken.output, broken.output).toMatch(cache.symptom);
       const { verdict, output } = await resultOf(repaired(cache));
-      if (isExcludedFromStudy(cell)) {
-        expect(output).toMatch(/does\s+not\s+support\s+lock\s+and\s+release,/);
-        expect(output).toMatch(/\| linearizable,[^|]+\| kept +\|/);
-        expect(output).not.toContain("cache-sim replay");
-      } else expect(verdict, output).toBe("passed");
+      expect(verdict, output).toBe("passed");
     });
   }
 }
