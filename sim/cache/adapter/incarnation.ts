@@ -13,10 +13,11 @@ import { majorityOf } from "../../../src/replication/membership/placement.ts";
 import { CLOCK_TOLERANCE_MS } from "../../../src/storage/ttl/cluster-time.ts";
 import type { ClockBounds } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
-import { clocksBeyondSkew } from "../../engine/plan/clock-band.ts";
+import { clocksBeyondSkew, outvotedFaults } from "../../engine/plan/clock-band.ts";
+import { WALL_START_MS } from "../../engine/world/clocks/machine-clock.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { servingTiming, settingsOf } from "./cache-settings.ts";
-import { usesNearCopies } from "./uses.ts";
+import { knownFaults, usesNearCopies } from "./uses.ts";
 
 /**
  * Keeps the audit log short. The simulator receives each entry as it is written, and retained entries would
@@ -81,12 +82,29 @@ export function needsClockChecks(plan: Plan): boolean {
   return plan.releases !== undefined || clocksBeyondSkew(plan) !== null;
 }
 
+/**
+ * The time against which absolute TTLs expire on a machine. That is its own wall time, unless the majority's
+ * clocks outvote it.
+ */
+function expiryTimeOf(machine: MachineEnv, plan: Plan, policy: Policy): () => number {
+  const ttl = createAbsoluteTtlClock(machine.clock, 0);
+  return () => {
+    const ownMs = ttl.nowMs();
+    const trueMs = WALL_START_MS + machine.trueUs() / 1000;
+    if (Math.abs(ownMs - trueMs) <= (plan.clockSkewMs ?? 0) + CLOCK_TOLERANCE_MS) return ownMs;
+    const isOutvoted =
+      clockBoundsOf(plan, policy)?.outvotedErrorMs !== undefined &&
+      outvotedFaults({ ...plan, faults: knownFaults(plan) }).length > 0;
+    return isOutvoted ? trueMs : ownMs;
+  };
+}
+
 export function incarnationOf(machine: MachineEnv, plan: Plan, policy: Policy): Incarnation {
   const { clock } = machine;
   const timing = { ...DEFAULT_TIMING, ...plan.timing, ...(plan.protocol === "redis" && servingTiming(plan)) };
   const { clockSkewMs = 0, clockDriftPpm = 0 } = plan;
   const ttlMode = ttlModeOf(plan, policy);
-  const ttl = ttlMode === "relative" ? createRelativeTtlClock(clock, 0) : createAbsoluteTtlClock(clock, 0);
+  const relative = ttlMode === "relative" ? createRelativeTtlClock(clock, 0) : null;
   return {
     machine,
     plan,
@@ -94,7 +112,7 @@ export function incarnationOf(machine: MachineEnv, plan: Plan, policy: Policy): 
     settings: settingsOf(plan, policy),
     timing,
     ttlMode,
-    nowMs: () => ttl.nowMs(),
+    nowMs: relative === null ? expiryTimeOf(machine, plan, policy) : () => relative.nowMs(),
     graceMs:
       ttlMode === "relative" ? timing.graceMs / slowestRate(clockDriftPpm) : timing.graceMs + clockSkewMs,
     hasNear: usesNearCopies(plan, policy),

@@ -1,6 +1,7 @@
 import { beforeAll, describe, expect, test } from "vitest";
 import { recordedRun } from "../../../sim/engine/check/formats/recorded-run.ts";
 import { invariants } from "../../../sim/cache/invariants/index.ts";
+import { outvotedFaults } from "../../../sim/engine/plan/clock-band.ts";
 import { drawPlan } from "../../../sim/engine/plan/draw/draw-plan.ts";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";
 import type { Outcome } from "../../../sim/engine/run/outcome.ts";
@@ -74,11 +75,16 @@ describe("runs with relative TTLs and wall clock jumps", () => {
     expect(record).not.toHaveProperty("expiryAllowanceUs");
   });
 
-  test("with absolute TTLs either serve expired values or lose more than half of their hits", async () => {
-    // Told nothing of how wrong clocks are, and so breaking its word.
+  test("with absolute TTLs and no declared skew fail only where a majority of the clocks is wrong", async () => {
     const trusting = await runAll((plan) => underAbsolute(plan, 0));
-    expect(broken(trusting)).toContain("no-expired-hit");
-    // Told, it keeps it: what lives for two seconds is over before it was written.
+    const isOutvoted = plans.map((plan) => outvotedFaults({ ...plan, clockSkewMs: 0 }).length > 0);
+    expect(broken(trusting.filter((_, index) => isOutvoted[index]))).toEqual(new Set());
+    expect(broken(trusting.filter((_, index) => !isOutvoted[index]))).toContain("linearizable");
+    expect(isOutvoted).toContain(true);
+  });
+
+  test("with absolute TTLs and the declared skew lose more than half of their hits", async () => {
+    // A value that lives for two seconds has expired before it is written.
     const careful = await runAll((plan) => underAbsolute(plan, plan.clockSkewMs ?? 0));
     expect(broken(careful)).toEqual(new Set());
     expect(hitCount(careful)).toBeLessThan(hitCount(wrong) / 2);
