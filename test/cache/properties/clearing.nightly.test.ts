@@ -25,7 +25,8 @@ describe("clearing a namespace under random partitions and restarts", () => {
       defect: "a node that remembers the generation that it was told first",
       change: (sound: Generations): Generations => {
         let first: ReturnType<Generations["now"]> | undefined;
-        return { ...sound, now: (...args) => (first ??= sound.now(...args)) };
+        const now: Generations["now"] = (...args) => (first ??= sound.now(...args));
+        return { ...sound, now, toCheck: now };
       },
     },
     {

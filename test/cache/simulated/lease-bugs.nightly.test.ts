@@ -78,7 +78,8 @@ const staleReads: Record<string, (stage: Stage) => Promise<void>> = {
     sim.fault({ kind: "clock-drift", machine: holder, ppm: -50_000, lastsMs: 2000 });
     sim.fault({ kind: "clock-drift", machine: leader, ppm: 50_000, lastsMs: 2000 });
     await sim.sleep(960);
-    void read(sim, leader);
+    // This makes the leader take the lease. A read of the same key would hold up the write.
+    void Promise.allSettled([sim.node(leader).get("other")]);
     await sim.sleep(25);
     await write(sim, leader);
     await read(sim, holder);
