@@ -47,16 +47,19 @@ interface Breadth {
   /** If true, each machine's calls are tried only in the order in which that machine completed them. */
   readonly isQueued: boolean;
   readonly optionalInRowMax: number;
+  /** If true, a call without a response is not tried after a write that began once it had been given up. */
+  readonly isPrompt?: boolean;
 }
 
 const COMPLETE: Breadth = { isQueued: false, optionalInRowMax: Infinity };
 
 /**
  * Restricted searches, tried when a short complete search is undecided. Nodes usually execute a key's calls
- * in order, and few calls without a response take effect, so these often find a legal order quickly. They
- * cannot prove that none exists.
+ * in order, and calls without a response take effect soon or never, so these often find a legal order
+ * quickly. They cannot prove that none exists.
  */
 const NARROW: readonly Breadth[] = [
+  { isQueued: true, optionalInRowMax: Infinity, isPrompt: true },
   { isQueued: true, optionalInRowMax: 2 },
   { isQueued: true, optionalInRowMax: Infinity },
   { isQueued: false, optionalInRowMax: 1 },
@@ -116,6 +119,7 @@ function search(
     // skipped (rule 2 in the header).
     yield* optional
       .filter(({ fromUs, bit, previous }) => fromUs <= limitUs && (used & (bit | previous)) === previous)
+      .filter(({ call }) => breadth.isPrompt !== true || state.changedUs <= call.operation.returnUs)
       .flatMap(({ call, bit }) =>
         tryCall(position, call).map((after) => ({
           ...position,

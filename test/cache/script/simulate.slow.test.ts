@@ -256,7 +256,7 @@ describe("automatic checks of a script's calls", () => {
     ["grows by any amount", () => Math.ceil(Math.random() * 100)],
   ])("a busy counter that %s is checked although crashes leave many outcomes unknown", (_, amountOf) =>
     simulate(
-      { ...ONE, policy: "paxos", durability: "journal", seed: undefined, seeds: seedCount(1, 6) },
+      { ...ONE, policy: "paxos", durability: "journal", seed: undefined, seeds: seedCount(4, 10) },
       async (sim) => {
         const clients = Array.from({ length: 30 }, async (_client, index) => {
           const node = sim.node(`n${1 + (index % 3)}`);
