@@ -37,7 +37,7 @@ test.each(["messages", "connections"] as const)(
       create(kit) {
         const node = abd.create(kit);
         const get: typeof node.get = async (operation) =>
-          (await Promise.all([1, 2, 3, 4, 5].map(async () => node.get(operation))))[0];
+          (await Promise.all([1, 2, 3, 4, 5].map(async () => node.get(operation))))[0] ?? null;
         return { ...node, get };
       },
     };
