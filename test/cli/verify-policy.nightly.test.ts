@@ -130,10 +130,6 @@ test("the library and `cache-sim plan` generate the same plan for a policy file 
   const { stdout } = await cli(["plan", "protocol-crashes", "--policy", policy, "--seed", "15"], { cwd });
   const { faults, cluster, operations } = JSON.parse(stdout) as Plan;
   expect(drawPlan("protocol-crashes", { policy, seed: 15 })).toMatchObject({ faults, cluster, operations });
-  const { hooks, workload } = cacheSystem;
-  for (const replaced of [{ hooks }, { workload }])
-    expect(drawPlan("protocol-crashes", { policy, seed: 15, ...replaced })).toMatchObject({
-      faults,
-      cluster,
-    });
+  const system = { ...cacheSystem };
+  expect(drawPlan("protocol-crashes", { policy, seed: 15, system })).toMatchObject({ faults, cluster });
 });

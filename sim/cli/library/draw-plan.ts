@@ -15,11 +15,11 @@ import { type GivenSystem, systemGiven } from "../../engine/registry/given-syste
 import { withReleasesGiven } from "../../engine/registry/releases.ts";
 import { cacheSystem } from "../../cache/cache.ts";
 import { defaultPolicyOf, type ScenarioGiven, scenarioToDraw } from "../../campaign/testing/scenario-of.ts";
-import { drawInThread } from "./draw-in-thread.ts";
+import { declarationsInThread, drawInThread } from "./draw-in-thread.ts";
 import type { OwnSystem } from "../../engine/registry/custom/own-system.ts";
 import { boundSystem } from "./system-object.ts";
 import { registry } from "./registry.ts";
-import { preparePlan } from "../../engine/registry/prepare-plan.ts";
+import { declarationsOf, preparePlan } from "../../engine/registry/prepare-plan.ts";
 import { presentSubject } from "../../engine/contract/former-names.ts";
 
 export interface DrawOptions {
@@ -77,9 +77,19 @@ export function drawPlan(scenario: ScenarioGiven, options?: DrawOptions): Plan {
       : drawn;
   const checked = names ?? usualNames(invariantsOf(registry, present), drawn.monitors);
   const choice = { seed, policy, invariants: checked };
-  const isFile = system === cacheSystem && isSubjectFile(subjectBaseName(policy));
-  const ofFile = isFile ? drawInThread({ ...choice, system: present.name, scenario: adapted }) : null;
-  return ofFile ?? preparePlan(adapted, { ...choice, system: present, systems: registry.systems });
+  const drawFor = (policies: System["policies"]): Plan =>
+    preparePlan(adapted, { ...choice, system: { ...present, policies }, systems: registry.systems });
+  const isUnloadedFile =
+    present.name === cacheSystem.name &&
+    isSubjectFile(subjectBaseName(policy)) &&
+    declarationsOf(present, policy).name === undefined;
+  if (!isUnloadedFile) return drawFor(present.policies);
+  const request = { ...choice, system: present.name };
+  if (system === cacheSystem)
+    return drawInThread({ ...request, scenario: adapted }) ?? drawFor(present.policies);
+  // A changed system has functions, which cannot be sent to the thread that loads the policy.
+  const declared = declarationsInThread(request);
+  return drawFor(declared === null ? present.policies : [...present.policies, declared]);
 }
 
 function usualSubject({ policies }: System): string {

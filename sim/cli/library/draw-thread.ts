@@ -1,6 +1,6 @@
 /** The thread that loads a policy file and draws its plans, for `drawInThread`. */
 import { type MessagePort, workerData } from "node:worker_threads";
-import { preparePlan } from "../../engine/registry/prepare-plan.ts";
+import { declarationsOf, preparePlan } from "../../engine/registry/prepare-plan.ts";
 import { systemOf } from "../../engine/registry/registry.ts";
 import { withSubjectFiles } from "../../engine/registry/with-files.ts";
 import type { DrawRequest } from "./draw-in-thread.ts";
@@ -13,7 +13,9 @@ async function draw({ scenario, system, ...choice }: DrawRequest): Promise<unkno
   const own = await withSubjectFiles(registry, [choice.policy]).catch(() => null);
   if (own === null) return null;
   const loaded = systemOf(own, { system });
-  return preparePlan(scenario, { ...choice, system: loaded, systems: own.systems });
+  if (scenario !== undefined)
+    return preparePlan(scenario, { ...choice, system: loaded, systems: own.systems });
+  return JSON.parse(JSON.stringify({ ...declarationsOf(loaded, choice.policy), parameters: undefined }));
 }
 
 port.on("message", (request: DrawRequest) => {
