@@ -56,7 +56,7 @@ function install() {
     const source = ["--platform", "win-64", "-c", "conda-forge", `nodejs=${NODE_VERSION}`];
     run("micromamba", ["create", "-y", "-q", "-p", WINDOWS_NODE, ...source]);
   }
-  npmInstall(TOOLS, "--force", `@rolldown/binding-wasm32-wasi@${versions.rolldown}`);
+  npmInstall(TOOLS, "--force", `@rolldown/binding-wasm32-wasi@${testedVersion("rolldown")}`);
   // Node.js refuses the version of Windows that Wine claims by default.
   run("wine", ["winecfg", "-v", "win10"], { env, stdio: "ignore" });
 }
