@@ -1,5 +1,6 @@
 // Runs a campaign with the files of `cache-sim init ci slurm` on a real Slurm: its daemons, on this machine,
 // reachable only from here. One task is killed and repeated, and the merged reports must be complete.
+import assert from "node:assert/strict";
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import {
@@ -16,7 +17,6 @@ import { createServer } from "node:net";
 import { tmpdir, userInfo } from "node:os";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { isDeepStrictEqual } from "node:util";
 
 const REPORTS = "reports/cache-sim/scenarios";
 const KILLED = 2;
@@ -146,7 +146,7 @@ function compareReports() {
     const { timings: _, ...report } = JSON.parse(readFileSync(join(project, file), "utf8"));
     return report;
   });
-  if (!isDeepStrictEqual(merged, whole)) throw new Error("the merged report is not that of one machine");
+  assert.deepEqual(merged, whole);
   if (!hunted.isComplete || hunted.rows.length === 0) throw new Error("the merged hunt is not complete");
   console.log(`\n4 tasks of Slurm, one of them repeated, have the report of one machine`);
 }
