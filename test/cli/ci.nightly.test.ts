@@ -161,7 +161,7 @@ test("on the default branch, the workflow passes despite findings but fails on a
   );
   expect((await step(cwd, "cache-sim.yml", "Report", "")).code).toBe(1);
   expect(readFileSync(join(cwd, "summary.md"), "utf8").match(/^## cache-sim: \w+/gm)).toEqual([
-    "## cache-sim: nothing",
+    "## cache-sim: OK",
     "## cache-sim: FAILED",
   ]);
 });
@@ -210,7 +210,7 @@ test("the nightly workflow reports a new fingerprint of a known finding once, wi
     writeFileSync(join(cwd, REPORTS, "campaign.json"), JSON.stringify({ findings }));
     expect(await step(cwd, NIGHTLY, "Open an issue")).toMatchObject({ code: 0, stderr: "" });
   }
-  expect(readFileSync(join(cwd, "issues"), "utf8").match(/issue create|replay \w+/g)).toEqual([
+  expect(readFileSync(join(cwd, "issues"), "utf8").match(/issue create|replay \w{8}\b/g)).toEqual([
     "issue create",
     "replay aaaaaaaa",
     "issue create",
@@ -366,7 +366,7 @@ test.each([
       HUNT_SECONDS: "5",
       FIRST_SEED: "5000",
     });
-    expect(merged.code).toBe(code);
+    expect(merged.code, merged.stdout + merged.stderr).toBe(code);
     expect(merged.stdout.includes("no report of shard 3")).toBe(lost !== "");
     const { rows } = reportIn(cwd, `reports/cache-sim/${TARGET}/run`);
     // The third of four shards has seven of the 30 seeds.

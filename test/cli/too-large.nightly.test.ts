@@ -19,7 +19,7 @@ describe("a replay", () => {
   });
 
   test.each([
-    { what: "that does not fit", megabytes: 96 },
+    { what: "that does not fit", megabytes: 120 },
     { what: "that fits, but not its page,", megabytes: 200 },
   ])("in a campaign $what gets no HTML page, but the report is still written", async ({ megabytes }) => {
     const cwd = emptyFolder();

@@ -1,4 +1,9 @@
 import { pairsOfAllScenarios } from "../support/scenario-files.ts";
 import { testResidue } from "./residue.ts";
 
-testResidue(pairsOfAllScenarios());
+// That scenario needs the disk of an earlier cluster, and `naive` cannot form one by discovery.
+testResidue(
+  pairsOfAllScenarios().filter(
+    ({ scenario, policy }) => scenario !== "leftover-volume" || policy !== "naive",
+  ),
+);

@@ -4,6 +4,8 @@ import { knownInvariants as invariants } from "../../sim/cache/invariants/index.
 import { AbortedError, RunawayError } from "../../sim/engine/kernel/kernel.ts";
 import { NondeterminismError } from "../../sim/engine/kernel/tripwire.ts";
 import type { Plan } from "../../sim/engine/contract/plan.ts";
+import { learnSteps } from "../../sim/engine/run/learn-steps.ts";
+import type { RunStatistics } from "../../sim/engine/run/outcome.ts";
 import { run } from "../../sim/engine/run/run.ts";
 import type { RunOptions } from "../../sim/engine/run/run-options.ts";
 import type { System } from "../../sim/engine/contract/system.ts";
@@ -16,11 +18,13 @@ import { loadedScenario, type Pair } from "../support/scenario-files.ts";
 const cache = withFuzzers(cacheSystem);
 const registry: Registry = { systems: [cache], invariants };
 
-function planFor({ scenario, policy }: Pair): Plan {
-  return planOf(registry, { scenario: loadedScenario(scenario), policy }, 3);
+const optionsOf = (plan: Plan): RunOptions => optionsFor(registry, plan);
+
+function planFor({ scenario, policy }: Pair): Promise<Plan> {
+  const plan = planOf(registry, { scenario: loadedScenario(scenario), policy }, 3);
+  return learnSteps(plan, optionsOf(plan));
 }
 
-const optionsOf = (plan: Plan): RunOptions => optionsFor(registry, plan);
 const hashOf = async (plan: Plan): Promise<string> => (await replay(plan, optionsOf(plan))).traceHash;
 
 /** The cache, on machines that do something else as well. */
@@ -35,12 +39,13 @@ function busyCache(everyMs: number, act: () => void, count = 1): System {
 }
 
 /** The same run, but cut off in the middle of everything. */
-const cutOff: Readonly<Record<string, (plan: Plan, lengthMs: number) => Promise<unknown>>> = {
-  byAnError(plan) {
-    return expect(run(plan, { ...optionsOf(plan), eventsMax: 50 })).rejects.toThrow(RunawayError);
+const cutOff: Readonly<Record<string, (plan: Plan, whole: RunStatistics) => Promise<unknown>>> = {
+  byAnError(plan, { eventCount }) {
+    const eventsMax = Math.min(50, Math.floor(eventCount / 2));
+    return expect(run(plan, { ...optionsOf(plan), eventsMax })).rejects.toThrow(RunawayError);
   },
-  byTouchingTheRealWorld(plan, lengthMs) {
-    const system = busyCache(Math.floor(lengthMs / 4), () => void Math.random());
+  byTouchingTheRealWorld(plan, { virtualMs }) {
+    const system = busyCache(Math.floor(virtualMs / 4), () => void Math.random());
     return expect(run(plan, { ...optionsOf(plan), system })).rejects.toThrow(NondeterminismError);
   },
   byWhoeverWaitsForIt(plan) {
@@ -54,14 +59,13 @@ const cutOff: Readonly<Record<string, (plan: Plan, lengthMs: number) => Promise<
 export function testResidue(pairs: readonly Pair[]): void {
   // A run has the same hash whatever ran before it in the same thread, and however that ended.
   describe.each(pairs)("a run of $scenario under $policy", (pair) => {
-    const plan = planFor(pair);
-    const neighbour = planFor(pairs.at(pairs.indexOf(pair) - 1) as Pair);
-
     test("has the same trace hash before and after other runs, including aborted ones", async () => {
+      const plan = await planFor(pair);
+      const neighbour = await planFor(pairs.at(pairs.indexOf(pair) - 1) as Pair);
       const before = await hashOf(plan);
       // A run with terms ends long before the time that its plan allows.
-      const { virtualMs } = (await run(neighbour, optionsOf(neighbour))).statistics;
-      for (const cut of Object.values(cutOff)) await cut(neighbour, virtualMs);
+      const { statistics } = await run(neighbour, optionsOf(neighbour));
+      for (const cut of Object.values(cutOff)) await cut(neighbour, statistics);
       expect(await hashOf(plan)).toBe(before);
     });
   });

@@ -13,7 +13,7 @@ const LATE =
   /^test\/(?:cache\/simulated|campaign|cli|engine\/registry|experiments|services\/plugin|verdicts)\//;
 
 /** These start first, so that no worker is left alone with one of them at the end. */
-const LONGEST = /\/test\/conformance\/(?:scenarios|regressions)\.slow\./;
+const LONGEST = /\/test\/(?:conformance\/(?:scenarios|regressions)\.slow|determinism\/no-residue\.nightly)\./;
 
 function stageOf(path: string): number {
   if (EARLY.test(path)) return 0;
