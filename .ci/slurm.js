@@ -130,7 +130,7 @@ async function runCampaign() {
   const hasBegun = () => existsSync(log) && readFileSync(log, "utf8").includes("the hunt begins");
   await until(`task ${KILLED} hunts`, hasBegun);
   run("scontrol", ["requeue", `1_${KILLED}`]);
-  run("npx", ["cache-sim", "run", "--output", "json=whole.json"]);
+  run("npx", ["cache-sim", "run", "--seeds", "1..30", "--output", "json=whole.json"]);
   const code = await ended;
   const state = output("scontrol", ["show", "job", `1_${KILLED}`]);
   if (!state.includes("Restarts=1")) throw new Error(`task ${KILLED} was not repeated:\n${state}`);
