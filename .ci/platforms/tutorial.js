@@ -14,10 +14,10 @@ if (folder === undefined) throw new Error("expected a tarball of the package, an
 const isInstalled = existsSync(join(folder, "node_modules"));
 mkdirSync(folder, { recursive: true });
 
-/** The page shows the verdict for an installed PostgreSQL, and then quotes this addition. */
-const ON_PGLITE = ", but unable to find races between transactions (PGlite runs one at a time)";
+/** The page shows the output for an installed PostgreSQL, which lacks this part of `Not tested`. */
+const ON_PGLITE = "races between transactions (PGlite runs one at a time); ";
 
-/** @returns the lines that it has printed, with the slashes of the page */
+/** @returns its output as one line, since the addition moves the line breaks, with the slashes of the page */
 function paste(command) {
   const line = command.replace(/\S+\.tgz/, () => `"${tarball}"`);
   console.log(`> ${line}`);
@@ -27,10 +27,10 @@ function paste(command) {
   // 1 is a finding.
   if (status !== 0 && (status !== 1 || !line.startsWith("npx cache-sim")))
     throw new Error(`${line} ended with ${status}`);
-  return stdout.replace(ON_PGLITE, "").replaceAll("\\", "/").split("\n").map(comparable);
+  return stdout.replaceAll("\\", "/").split("\n").map(comparable).join(" ").replaceAll(ON_PGLITE, "");
 }
 
-let printed = [];
+let printed = "";
 for (const step of stepsOf("docs/services/tutorial.md")) {
   if (step.kind === "command" && isInstalled && step.text.startsWith("npm ")) continue;
   if (step.kind === "file") writeFileSync(join(folder, step.name), step.text);
