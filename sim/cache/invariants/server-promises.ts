@@ -7,8 +7,8 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import { isAtomicAcrossKeys } from "../adapter/atomic-policies.ts";
 
 /**
- * Whether transactions are atomic across keys, which requires one replica group throughout and only nodes of
- * this release.
+ * Whether transactions are atomic across keys, which requires one replica group throughout, absolute TTLs and
+ * only nodes of this release.
  */
 export function promisesAtomicTransactions(plan: Plan, policies?: readonly string[]): boolean {
   const { cluster, changes = [], faults } = plan;
@@ -20,6 +20,7 @@ export function promisesAtomicTransactions(plan: Plan, policies?: readonly strin
   return (
     isAtomicAcrossKeys(plan.policy, policies) &&
     (mayGrow ? cluster.machines : membersAtFirst(plan)).length <= cluster.replication &&
+    cluster.ttlMode !== "relative" &&
     cluster.release === undefined &&
     !faults.some((fault) => "release" in fault && fault.release !== undefined)
   );

@@ -124,6 +124,7 @@ describe("the invariant atomic-transactions", () => {
     expect(promises({ changes: [{ atMs: 1, add: ["s1"] }] })).toBe(false);
     expect(promises({ cluster: { ...cluster, spares: [] } })).toBe(false);
     expect(promises({ cluster: { ...cluster, release: "old" } })).toBe(false);
+    expect(promises({ cluster: { ...cluster, ttlMode: "relative" } })).toBe(false);
     expect(promises({ policy: "paxos" })).toBe(false);
     const joining = { ...cluster, discovery: true };
     expect(promises({ cluster: joining, changes: [{ atMs: 1, add: ["s1"], remove: ["n1"] }] })).toBe(true);
