@@ -29,6 +29,14 @@ test.each([
   expect(drawPlan({ ...SCENARIO, ...settings }).invariants.includes("no-needless-messages")).toBe(isCounted);
 });
 
+test("small worlds have operations for every seed, even if the mix has neither get nor set", () => {
+  const workload = { clients: 1, operations: 3, protocol: "redis", mix: { pipeline: 1 } } as const;
+  for (let seed = 1; seed <= 20; seed++) {
+    const { operations } = drawPlan({ ...SCENARIO, worlds: "small", workload }, { seed });
+    expect(operations.map(({ f }) => f).join()).toMatch(/pipeline/i);
+  }
+});
+
 test.each(["messages", "connections"] as const)(
   "a policy that repeats each read is found to send needless requests over %s",
   async (transport) => {

@@ -196,7 +196,7 @@ function drawWorkload(workload: Workload, draw: Draw): Workload {
 
 /**
  * Applies swarm testing to the operation mix: each kind besides get and set is either omitted or given a
- * higher weight.
+ * higher weight. If no kind would remain, the mix stays as it is.
  */
 function drawMix(mix: Workload["mix"], draw: Draw): Workload["mix"] {
   const { get, set, ...others } = mix;
@@ -204,7 +204,8 @@ function drawMix(mix: Workload["mix"], draw: Draw): Workload["mix"] {
     kind,
     draw.uniform(kind) < OPERATION_SHARE ? weight * draw.int(`${kind} factor`, 1, WEIGHT_FACTOR_MAX) : 0,
   ]);
-  return { get, set, ...Object.fromEntries(kept) } as Workload["mix"];
+  const drawn = { get, set, ...Object.fromEntries(kept) } as Workload["mix"];
+  return Object.values(drawn).some((weight = 0) => weight > 0) ? drawn : mix;
 }
 
 /** Squaring a uniform draw makes small values more likely than large ones. */
