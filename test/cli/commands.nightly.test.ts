@@ -6,7 +6,7 @@ import { bin, cli, emptyFolder, execute, linesOf, scenarioFolder } from "../supp
 test("campaign output fits a terminal of 60 columns", async () => {
   const options = { cwd: scenarioFolder(), env: { COLUMNS: "60" } };
   const { stdout } = await cli(
-    ["run", "ttl-expiry", "--policy", "naive", "--policy", "abd", "--seeds", "1..5"],
+    ["run", "ttl-expiry", "--policy", "naive", "--policy", "abd", "--seeds", "1..5", "--full"],
     options,
   );
   const lines = linesOf(stdout).filter((line) => !/^ {2}npx |seeds \(first|^OK:/.test(line));
