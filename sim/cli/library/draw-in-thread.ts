@@ -10,7 +10,7 @@ import { builtModule } from "../../engine/files/package-files.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 
 export interface DrawRequest extends Pick<Plan, "seed" | "system" | "policy"> {
-  /** Without it, the thread responds with the policy's declarations. */
+  /** If the scenario is omitted, the thread responds with the policy's declarations instead of a plan. */
   readonly scenario?: Scenario;
   readonly invariants: readonly string[];
 }

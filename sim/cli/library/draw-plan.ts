@@ -87,7 +87,7 @@ export function drawPlan(scenario: ScenarioGiven, options?: DrawOptions): Plan {
   const request = { ...choice, system: present.name };
   if (system === cacheSystem)
     return drawInThread({ ...request, scenario: adapted }) ?? drawFor(present.policies);
-  // A changed system has functions, which cannot be sent to the thread that loads the policy.
+  // The caller's system object has functions, so it cannot go to the thread that loads the policy file.
   const declared = declarationsInThread(request);
   return drawFor(declared === null ? present.policies : [...present.policies, declared]);
 }
