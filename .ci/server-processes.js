@@ -3,12 +3,12 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { Redis } from "ioredis";
+import { freePorts } from "../dist/test/support/free-ports.js";
 
 export const MEMBERS = [0, 1, 2];
 const EMBEDDED_NODE = fileURLToPath(new URL("embedded-node.js", import.meta.url));
@@ -124,17 +124,6 @@ export async function createServers({ policy, password, hasLogs = true, isEmbedd
       rmSync(root, { recursive: true, force: true });
     },
   };
-}
-
-/** @param {number} count */
-async function freePorts(count) {
-  const listeners = Array.from({ length: count }, () => createServer().listen(0, "127.0.0.1"));
-  await Promise.all(listeners.map((listener) => once(listener, "listening")));
-  const ports = listeners.map(
-    (listener) => /** @type {import("node:net").AddressInfo} */ (listener.address()).port,
-  );
-  await Promise.all(listeners.map((listener) => once(listener.close(), "close")));
-  return ports;
 }
 
 /** @template T @param {() => T | Promise<T>} attempt @returns {Promise<T>} */

@@ -13,10 +13,10 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { createServer } from "node:net";
 import { tmpdir, userInfo } from "node:os";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { freePorts } from "../dist/test/support/free-ports.js";
 
 const REPORTS = "reports/cache-sim/scenarios";
 const KILLED = 2;
@@ -172,15 +172,4 @@ async function until(what, isSo) {
       Date.now() - startedMs > PATIENCE_MS || daemons.some(({ child }) => child.exitCode !== null);
     if (isOver) throw new Error(`it never came about that ${what}`);
   }
-}
-
-async function freePorts(count) {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, "127.0.0.1"));
-  const ports = [];
-  for (const server of servers) {
-    if (!server.listening) await new Promise((done) => server.once("listening", done));
-    ports.push(server.address().port);
-    await new Promise((done) => server.close(done));
-  }
-  return ports;
 }
