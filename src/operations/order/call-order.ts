@@ -123,6 +123,7 @@ export class Ticket implements Place {
   operation: Operation | null = null;
   isCombined = false;
   repeat: Repeat = "no";
+  wasHeldBack = false;
   hurry: Place["hurry"] = null;
   /** True if the call may need further operations, so that its owner ends the ticket. */
   isKept = false;
@@ -184,6 +185,7 @@ export class Ticket implements Place {
     const { line } = this;
     if (line !== null && !line.mayRunNow(this)) return line.wait(this, operation, work);
     this.operation = operation;
+    this.wasHeldBack = false;
     this.runningCount++;
     operation.context.defer(() => {
       this.runningCount--;

@@ -35,6 +35,8 @@ export interface Place {
   isCombined: boolean;
   /** What the call's last attempt has said about another one. */
   repeat: Repeat;
+  /** True if the call has been held back since it last entered the policy's queue. */
+  wasHeldBack: boolean;
   /** Starts a key of a batch ahead of its turn. It is `needed` if that was wanted before the batch began. */
   hurry: (() => void) | "needed" | "unstarted" | null;
 }
@@ -142,9 +144,13 @@ export class Line {
     if (place.steps !== null) void Promise.resolve().then(() => this.advance());
   }
 
-  /** Notes whether the call will make another attempt, and returns whether an earlier call forces it to. */
+  /**
+   * Notes whether the call will make another attempt, and returns whether an earlier call forces it to. Once
+   * held back, a call must enter the queue again: the earlier call may now be behind it there, and the policy
+   * may evaluate its queue more than once.
+   */
   holdsBack(place: Place, own: Repeat): boolean {
-    const isHeldBack = this.repeats.holdsBack(place, own);
+    const isHeldBack = (place.wasHeldBack ||= this.repeats.holdsBack(place, own));
     if (place.state === "admitted") this.repeats.set(place, isHeldBack ? "surely" : own);
     return isHeldBack;
   }
@@ -248,6 +254,7 @@ export class Line {
 
   private markRunning(place: Place, step: Step): void {
     step.state = "running";
+    place.wasHeldBack = false;
     place.runningCount++;
     place.operation = step.operation;
   }

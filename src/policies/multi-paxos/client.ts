@@ -56,7 +56,8 @@ export class Client implements TransactionHost {
 
   /** An unconditional write, for `set` and `delete`. Resolves when it has committed. */
   put(operation: Operation, next: Parameters<Batches["put"]>[1]): Promise<void> {
-    if (!this.turns.isFree(operation.key)) return this.batches.put(operation, next);
+    if (!this.turns.isFree(operation.key) || operation.beforeChange !== undefined)
+      return this.batches.put(operation, next);
     void this.turns.take(operation);
     return this.write(operation, { next: next(), result: undefined }, null).then(this.beforeAcknowledge);
   }
