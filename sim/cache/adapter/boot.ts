@@ -21,7 +21,7 @@ import { MachineStopped } from "../../engine/world/machines/hooks.ts";
 import { PRESENT } from "../../engine/world/machines/release.ts";
 import { type Watches, watchIncarnation } from "../monitors/watches.ts";
 import { type Contents, lateNode, nodeOf } from "./cache-node.ts";
-import { fingerprint, replicasOf } from "./cache-replicas.ts";
+import { fingerprint, haveSameExpiry, replicasOf } from "./cache-replicas.ts";
 import { knownMembers, membersOf } from "./cache-members.ts";
 import { notingWrites, ownCopiesOf } from "./own-copies.ts";
 import { withProcessClock } from "./process-clock.ts";
@@ -213,9 +213,11 @@ function contentsOf(
 ): Contents {
   const { plan, policy, ttlMode, graceMs, nowMs } = incarnation;
   const { changes, gauges, leftovers, cutOff, mayStartOver, status = () => null } = watches;
-  const fingerprintOf = policy.hasFixedOwners
-    ? (record: CacheRecord) => fingerprint(record, ttlMode)
-    : ({ value }: CacheRecord) => String(value);
+  function fingerprints(): (record: CacheRecord) => string {
+    if (!policy.hasFixedOwners) return ({ value }) => String(value);
+    const hasExpiry = haveSameExpiry(plan, ttlMode, incarnation.isKept);
+    return (record) => fingerprint(record, hasExpiry);
+  }
   const values = createValues(serializer, DEFAULT_LIMITS);
   const ends = {
     graceMs,
@@ -231,7 +233,7 @@ function contentsOf(
       : null,
     replicas: (cache) =>
       ownCopiesOf(policyNode(), plan, values) ??
-      replicasOf(plan, cache.getStateSnapshot(), nowMs(), ends, fingerprintOf, values),
+      replicasOf(plan, cache.getStateSnapshot(), nowMs(), ends, fingerprints(), values),
     changes,
     gauges,
     leftovers,

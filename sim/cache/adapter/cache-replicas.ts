@@ -12,7 +12,10 @@ import { decodeStored } from "../../../src/storage/store/stored-value.ts";
 import { namedKeyOf } from "../../../src/base/key-names.ts";
 import type { ReplicaEntry } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
+import { type Fault, kindOfFault } from "../../engine/world/faults/index.ts";
+import { isSequence } from "../../engine/world/faults/sequence.ts";
 import { storedKeyOf } from "./protocols.ts";
+import { knownFaults } from "./uses.ts";
 
 /**
  * The cache tolerates message delays of up to this fraction of the grace period for which it keeps
@@ -69,10 +72,19 @@ export function replicasOf(
 }
 
 /**
- * Returns a record's text for comparing replicas. With relative TTLs it omits the expiry, which differs on
- * each machine.
+ * Whether all copies of a write must have the same expiry time. With relative TTLs, each machine has its own.
+ * And a node that restarts from its log shortens its copies by the steps that its wall clock was set back.
  */
-export function fingerprint({ version, value, expireAtMs }: CacheRecord, ttlMode: TtlMode): string {
+export function haveSameExpiry(plan: Plan, ttlMode: TtlMode, hasLog: boolean): boolean {
+  const movesWallClock = (fault: Fault): boolean =>
+    isSequence(fault)
+      ? fault.actions?.some((action) => action.do === "clock") === true
+      : kindOfFault(fault).clockFault?.(fault).aheadUs !== undefined;
+  return ttlMode !== "relative" && !(hasLog && knownFaults(plan).some(movesWallClock));
+}
+
+/** Returns a record's text for comparing replicas. */
+export function fingerprint({ version, value, expireAtMs }: CacheRecord, hasExpiry: boolean): string {
   const content = `${formatVersion(version)} ${value ?? "deleted"}`;
-  return ttlMode === "relative" ? content : `${content} until ${expireAtMs}`;
+  return hasExpiry ? `${content} until ${expireAtMs}` : content;
 }
