@@ -171,7 +171,8 @@ const MESSAGES: { readonly [Type in Message["type"]]: Draw<Fields<Type>> } = {
   }),
   renew: request,
   "renew-reply": (pick) => ({ ...reply(pick), ...channel(pick) }),
-  invalidate: (pick) => ({ ...request(pick), ...channel(pick), holder: number(pick), key: text(pick) }),
+  // The holder is an incarnation. On the wire, 0 marks the envelope of a request with a context.
+  invalidate: (pick) => ({ ...request(pick), ...channel(pick), holder: ordinal(pick), key: text(pick) }),
   tree: (pick) => ({
     ...request(pick),
     ranges: many(() => ({ ...path(pick), digest: number(pick) }), pick),
