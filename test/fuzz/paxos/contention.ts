@@ -2,7 +2,7 @@
  * Calls on one key queue at their node while some time out and faults occur. They must be linearizable, a
  * definitely failed write must never be visible, and a call with a long deadline must not starve.
  */
-import { type Cache, IndeterminateError, StoreFullError } from "../../../src/index.ts";
+import { type Cache, IndeterminateError, StoreFullError, UnavailableError } from "../../../src/index.ts";
 import { must } from "../../../sim/cache/workload/api/api-call.ts";
 import { KEY, TTL_MS, NO_REPAIR, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, type TimedCluster } from "../harness/timed-cluster.ts";
@@ -29,7 +29,7 @@ const MIXES: readonly (readonly KindName[])[] = [
 
 /**
  * Runs concurrent calls. Only timeouts and oversized values may fail, but writes batched with those may end
- * indeterminately.
+ * indeterminately. A busy key may also reject a call that has waited for more than half of its deadline.
  */
 async function gather(
   { pick, caches, clock, pass }: TimedCluster,
@@ -50,7 +50,11 @@ async function gather(
     const lacksCapacity =
       mayBeLarge &&
       (error instanceof StoreFullError ? kind !== "delete" : error instanceof IndeterminateError);
-    const isRight = error === null || tookMs === deadlineMs || isJoined || lacksCapacity;
+    const isShed =
+      error instanceof UnavailableError &&
+      error.message.includes("too many calls") &&
+      2 * tookMs > deadlineMs;
+    const isRight = error === null || tookMs === deadlineMs || isJoined || lacksCapacity || isShed;
     must(
       isRight && tookMs <= Math.min(deadlineMs, PATIENT.deadlineMs / 2),
       `a ${kind} with ${deadlineMs} ms in a crowd ended after ${tookMs} ms with ${String(error)}`,
