@@ -135,7 +135,8 @@ class Batch {
       member.isOver = true;
       const { round } = this;
       if (round?.carrier === member) this.fail(round, null);
-      else operation.mayHaveHappened = mayHaveWritten(member, round);
+      // The round keeps this member's write, and may send it later even if it has sent nothing yet.
+      else operation.mayHaveHappened = round !== null && member.wroteIn === round;
     });
   }
 
