@@ -3,9 +3,11 @@ import { knownInvariants as invariants } from "../../sim/cache/invariants/index.
 import { readRegression, replayRegression } from "../../sim/engine/regressions/regressions.ts";
 import { regressionStore } from "../../sim/campaign/search/plan-store.ts";
 import { runKept } from "../../sim/engine/regressions/run-kept.ts";
+import { variationCountOf } from "../../sim/engine/regressions/variations.ts";
 import { regressionFailures } from "../../tools/faults/search.ts";
 import { systems } from "../../sim/cli/library/systems.ts";
 import { REGRESSION_FOLDERS } from "../fuzz/folders.ts";
+import { seedCount } from "../support/depth.ts";
 
 const registry = { systems, invariants };
 const files = REGRESSION_FOLDERS.flatMap((folder) => regressionStore(folder).files());
@@ -13,7 +15,9 @@ const files = REGRESSION_FOLDERS.flatMap((folder) => regressionStore(folder).fil
 test.each(files)("%s has its expected result, and its run makes every choice that it sets", async (file) => {
   const loaded = readRegression(file, registry);
   if (!loaded.ok) throw new Error(JSON.stringify(loaded.problems));
-  const plan = loaded.value;
+  // The nightly run tries all variations.
+  const variations = Math.min(variationCountOf(loaded.value), seedCount(3, Infinity));
+  const plan = { ...loaded.value, regression: { ...loaded.value.regression, variations } };
   const failures = regressionFailures({ file, plan }, await runKept(plan, registry), true);
   expect(failures.map(({ summary }) => summary)).toEqual([]);
 });

@@ -38,6 +38,10 @@ export const COSTLY = new Set([
   "docs/cache-tutorial.md",
   ...[
     "assertions",
+    "caching",
+    "extending",
+    "faults",
+    "scripts",
     "cascades",
     "ci",
     "configuration",
@@ -53,6 +57,7 @@ export const COSTLY = new Set([
     "generated-requests",
     "recorded",
     "searches",
+    "secrets",
     "service-scripts",
     "services",
     "tutorial",

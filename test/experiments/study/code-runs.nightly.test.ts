@@ -200,7 +200,7 @@ const typo = (): never => {
   throw new TypeError("a typo");
 };
 const seen = new Set<string>();
-const HERE = /TypeError: a typo, thrown at .*code-runs.slow.test.ts:\d+/;
+const HERE = /TypeError: a typo, thrown at .*code-runs.nightly.test.ts:\d+/;
 
 test.each<[string, Fields, RegExp]>([
   ["an error of the client", { client: async () => typo() }, HERE],
