@@ -167,10 +167,10 @@ export function talliesOfServer({ hits, misses }: Pick<ServerCounts, "hits" | "m
 const REQUESTS = { ofAll: 3, ofEach: 1 };
 /**
  * How many timers an idle node may have: a fixed number, plus two for each node, since a change feed poll has
- * a timer at both ends. The fixed number is what a node has under `quorum` with discovery, while its program
- * follows changes and keeps copies.
+ * a timer at both ends. The fixed number covers five background tasks, near copy renewal, a cluster's
+ * pings, DNS lookups and maintenance, and three tasks that free what deleted tags and namespaces leave.
  */
-const TIMERS = { ofAll: 10, ofEach: 2 };
+const TIMERS = { ofAll: 12, ofEach: 2 };
 
 export function leftoversOf(
   cache: Cache,
