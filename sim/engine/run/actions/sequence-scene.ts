@@ -214,15 +214,16 @@ export class SequenceScene implements Scene {
 
   /**
    * The simulator cannot see when a policy has restored lost data, so only a minority of the nodes may ever
-   * lose theirs, and none if the members change.
+   * lose theirs, and none if the members change or each key has a single copy.
    */
   mayCrash(nodes: readonly string[], losesDisk = false): readonly string[] {
-    const { budget, guarantees, plan } = this.simulation;
+    const { budget, guarantees, plan, system } = this.simulation;
     const { forgetful } = this.faults;
     const running = nodes.filter((node) => this.isUp(node));
     this.requires(running.length > 0, "the node was down before the fault");
     if (budget.isDurable && !losesDisk) return running;
-    const mayForget = guarantees?.supports?.diskLoss !== false && plan.changes === undefined;
+    const hasOneCopy = system.owners(this.fault.key, plan)?.length === 1;
+    const mayForget = guarantees?.supports?.diskLoss !== false && plan.changes === undefined && !hasOneCopy;
     const hasCapacity = forgetful.size < Math.max(1, minorityOf(this.members.length));
     const victims = running.filter((node) => mayForget && (hasCapacity || forgetful.has(node))).slice(0, 1);
     for (const node of victims) forgetful.set(node, true);
