@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { drawPlan, run } from "../../../sim/cli/entries/index.ts";
+import { drawPlan, type Plan, run } from "../../../sim/cli/entries/index.ts";
 
 test.each([
   { replication: 1, durability: "memory", restarts: false },
@@ -15,13 +15,20 @@ test.each([
       workload: { clients: 1, operations: 0, keys: 1 },
       monitors: "all",
     });
-    const actions = [
-      { do: "write", on: "n1", key: 2, keys: 6, count: 6 },
-      { do: "restart", on: "n2" },
-    ] as const;
-    const times = { startMs: 0, endMs: 5000, waitMs: 15_000 };
-    const sequence = { kind: "sequence", id: "t1", key: "k1", order: ["n1", "n2", "n3"], ...times } as const;
-    const { violations, record } = await run({ ...drawn, faults: [{ ...sequence, actions: [...actions] }] });
+    const sequence: Plan["faults"][number] = {
+      kind: "sequence",
+      id: "t1",
+      key: "k1",
+      order: ["n1", "n2", "n3"],
+      startMs: 0,
+      endMs: 5000,
+      waitMs: 15_000,
+      actions: [
+        { do: "write", on: "n1", key: 2, keys: 6, count: 6 },
+        { do: "restart", on: "n2" },
+      ],
+    };
+    const { violations, record } = await run({ ...drawn, faults: [sequence] });
     expect(violations).toEqual([]);
     expect(record.machines.some(({ incarnation }) => incarnation > 1)).toBe(restarts);
   },
