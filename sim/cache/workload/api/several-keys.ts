@@ -3,7 +3,13 @@
  * namespace, so it knows the expected contents.
  */
 import { ms } from "@phyxius/clock";
-import { type Cache, IndeterminateError, type Namespace, UnavailableError } from "../../../../src/index.ts";
+import {
+  type Cache,
+  IndeterminateError,
+  type Namespace,
+  StoppedError,
+  UnavailableError,
+} from "../../../../src/index.ts";
 import { nodesOf } from "../../../../src/base/configuration.ts";
 import type { KeyPage, ListOptions } from "../../../../src/operations/key-listing.ts";
 import {
@@ -216,7 +222,8 @@ export async function batch({ cache, id, number, left, internalCheck }: ApiCall)
         `"${key}" was ${write?.status}, and then it was "${value}"`,
       );
     } else {
-      const isMissed = write?.status === "stored" && read?.status !== "unavailable";
+      const isStopped = read?.status === "refused" && read.error instanceof StoppedError;
+      const isMissed = write?.status === "stored" && read?.status !== "unavailable" && !isStopped;
       must(!isMissed, `"${key}" was stored, and then it was a ${read?.status}`);
     }
   }
