@@ -78,7 +78,7 @@ export function replicasOf(
 export function haveSameExpiry(plan: Plan, ttlMode: TtlMode, hasLog: boolean): boolean {
   const movesWallClock = (fault: Fault): boolean =>
     isSequence(fault)
-      ? fault.actions?.some((action) => action.do === "clock") === true
+      ? fault.actions.some((action) => action.do === "clock")
       : kindOfFault(fault).clockFault?.(fault).aheadUs !== undefined;
   return ttlMode !== "relative" && !(hasLog && knownFaults(plan).some(movesWallClock));
 }
