@@ -26,13 +26,7 @@ export interface Identity {
 
 /** Why a handshake failed. `no-answer` and `linked` are not configuration errors, and are not reported. */
 export type RefusalCode =
-  | "wrong-secret"
-  | "other-cluster"
-  | "incompatible"
-  | "name-taken"
-  | "no-greeting"
-  | "no-answer"
-  | "linked";
+  "wrong-secret" | "other-cluster" | "incompatible" | "name-taken" | "no-greeting" | "no-answer" | "linked";
 
 export interface Refusal {
   readonly code: RefusalCode;

@@ -5,8 +5,7 @@
  * it was thrown. Both are an `Err` and can be caught, and `isDefect` tells them apart.
  */
 export type Result<E, A> =
-  | { readonly _tag: "Ok"; readonly value: A }
-  | { readonly _tag: "Err"; readonly error: E };
+  { readonly _tag: "Ok"; readonly value: A } | { readonly _tag: "Err"; readonly error: E };
 
 export type Err<E> = { readonly _tag: "Err"; readonly error: E };
 

@@ -6,10 +6,7 @@ export type ProcessStatus = "starting" | "running" | "stopping" | "stopped" | "f
 
 /** Why a process ended: the reason passed to `stop`, or the error that it failed with. */
 export type StopReason =
-  | "normal"
-  | "shutdown"
-  | "error"
-  | { readonly type: "error"; readonly error: unknown };
+  "normal" | "shutdown" | "error" | { readonly type: "error"; readonly error: unknown };
 
 export type MailboxPolicy = "reject" | "drop-oldest";
 

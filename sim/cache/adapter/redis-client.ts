@@ -5,8 +5,7 @@ import { readResp, respCommand, type RespValue } from "../../engine/wire/resp.ts
 
 /** A reply or an error. `text` is the string form of the reply, or null for nil. Arrays also have `items`. */
 export type RedisReply =
-  | { readonly text: string | null; readonly items?: RespValue[] }
-  | { readonly error: string };
+  { readonly text: string | null; readonly items?: RespValue[] } | { readonly error: string };
 
 export class ConnectionLost extends Error {
   /** Whether the server may have run the command. */

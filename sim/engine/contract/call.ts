@@ -9,16 +9,7 @@
  * to a file or to SQLite, which only the search for partial failures records.
  */
 export type CallProtocol =
-  | "http"
-  | "http2"
-  | "grpc"
-  | "websocket"
-  | "postgres"
-  | "redis"
-  | "mysql"
-  | "mongodb"
-  | "tcp"
-  | "disk";
+  "http" | "http2" | "grpc" | "websocket" | "postgres" | "redis" | "mysql" | "mongodb" | "tcp" | "disk";
 
 /**
  * The outcome of a call, as its caller sees it. `receivedAt` and `answeredAt` show how far it got.
@@ -34,15 +25,7 @@ export type CallProtocol =
  * - `open`: the receiver has not responded yet.
  */
 export type CallFate =
-  | "answered"
-  | "delivered"
-  | "late"
-  | "abandoned"
-  | "reset"
-  | "crashed"
-  | "refused"
-  | "lost"
-  | "open";
+  "answered" | "delivered" | "late" | "abandoned" | "reset" | "crashed" | "refused" | "lost" | "open";
 
 /** A point in time during a run, with its position in the trace. */
 export interface CallMoment {

@@ -75,6 +75,5 @@ export interface MeteredSystem extends System {
    * clock skew alone.
    */
   readonly meterExpiry?:
-    | ((kernel: Kernel, plan: Plan, guarantees?: SubjectGuarantees) => ExpiryMeter | null)
-    | undefined;
+    ((kernel: Kernel, plan: Plan, guarantees?: SubjectGuarantees) => ExpiryMeter | null) | undefined;
 }

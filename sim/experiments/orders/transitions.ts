@@ -165,8 +165,8 @@ export class Transitions {
     const isCrash = input.kind === "crash";
     if (isCrash && before.parts !== null) return this.emptied[machine] as MachineState;
     if (isCrash || memory === null) return before.next.get(input)?.state ?? this.blank(machine, isCrash);
-    const calls = [...before.calls, ...(input.kind === "call" ? [{ input, isOpen: true }] : [])].map((each) =>
-      answers.has(each.input.call ?? "") ? { ...each, isOpen: false } : each,
+    const calls = [...before.calls, ...(input.kind === "call" ? [{ input, isOpen: true }] : [])].map(
+      (each) => (answers.has(each.input.call ?? "") ? { ...each, isOpen: false } : each),
     );
     const callsText = calls.map((each) => `${nameOf(each.input)} ${each.isOpen}`).join();
     const kept = memoized(this.servingStates, `${machine} ${memory.kept}`, () => ({ served: new Map() }));

@@ -10,10 +10,7 @@ export class UnavailableError extends Error {
 }
 
 export type StoreAccess =
-  | ServerAccess
-  | RouteAccess
-  | ObjectAccess
-  | { readonly kind: "smtp"; readonly mails: Mail[] };
+  ServerAccess | RouteAccess | ObjectAccess | { readonly kind: "smtp"; readonly mails: Mail[] };
 
 export interface ClientHook {
   /** Called just before the store serves a client. The callback may query the store. */

@@ -65,9 +65,7 @@ function readJsonLog(text: string): Entry | null {
   if (entry === undefined) return null;
   const { level, msg, message, err, error, stack } = entry;
   const cause = (err ?? error) as
-    | { readonly message?: unknown; readonly stack?: unknown }
-    | string
-    | undefined;
+    { readonly message?: unknown; readonly stack?: unknown } | string | undefined;
   const texts = [msg, message, typeof cause === "string" ? cause : cause?.message];
   const distinct = [...new Set(texts.filter((each) => typeof each === "string" && each !== ""))];
   if (distinct.length === 0) return null;

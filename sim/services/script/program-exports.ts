@@ -12,9 +12,7 @@ import { exportNames, holdersOf, memberNames, type Members } from "../nodejs/pro
  * run.
  */
 export type ExportResult =
-  | { readonly value: Buffer }
-  | { readonly thrown: Buffer }
-  | { readonly mistake: string };
+  { readonly value: Buffer } | { readonly thrown: Buffer } | { readonly mistake: string };
 
 function missing(problem: string, name: string, names: readonly string[]): string {
   return `${problem} "${name}". It has ${names.join(", ") || "none"}${didYouMean(name, names)}`;

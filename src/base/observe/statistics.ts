@@ -29,12 +29,7 @@ export interface Discard {
    * - `outdated-log`: the write-ahead log was an older copy of the node's own log.
    */
   readonly reason:
-    | "damaged-log"
-    | "lost-majority"
-    | "superseded"
-    | "fenced"
-    | "other-cluster"
-    | "outdated-log";
+    "damaged-log" | "lost-majority" | "superseded" | "fenced" | "other-cluster" | "outdated-log";
   /** How many records were dropped. For a damaged log, only the readable ones count. */
   readonly records: number;
   /** An explanation for the operator. */

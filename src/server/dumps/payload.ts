@@ -133,8 +133,7 @@ const READERS: Readonly<Record<number, (reader: Reader) => Text | Collection>> =
 };
 
 export type Restored =
-  | { readonly value: Text | Collection }
-  | { readonly problem: "checksum" | "type" | "format" };
+  { readonly value: Text | Collection } | { readonly problem: "checksum" | "type" | "format" };
 
 export function restoredFrom(payload: Text): Restored {
   const bytes = bufferOf(bytesOf(payload));

@@ -27,14 +27,7 @@ export interface MachineFault extends FaultWindow {
 }
 
 type Defaults =
-  | "machines"
-  | "forgets"
-  | "outages"
-  | "needsJournal"
-  | "impairsNetwork"
-  | "machinesMin"
-  | "start"
-  | "stop";
+  "machines" | "forgets" | "outages" | "needsJournal" | "impairsNetwork" | "machinesMin" | "start" | "stop";
 
 type Definition<Spec, Fault extends FaultWindow, Own> = Omit<
   FaultKind<Spec, Fault>,

@@ -106,10 +106,4 @@ export interface SocketReader {
 
 /** Error codes as operating systems name them. */
 export type SocketProblem =
-  | "EADDRINUSE"
-  | "EADDRNOTAVAIL"
-  | "EAI_AGAIN"
-  | "ECONNREFUSED"
-  | "ECONNRESET"
-  | "ENOTFOUND"
-  | "ETIMEDOUT";
+  "EADDRINUSE" | "EADDRNOTAVAIL" | "EAI_AGAIN" | "ECONNREFUSED" | "ECONNRESET" | "ENOTFOUND" | "ETIMEDOUT";

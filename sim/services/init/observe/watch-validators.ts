@@ -157,8 +157,7 @@ function classValidator(executor: Executor, value: object, { check, global, type
       })),
     typeOf(target, property) {
       const declared = reflect.getMetadata?.("design:type", (target as Call).prototype, property) as
-        | Call
-        | undefined;
+        Call | undefined;
       const type = types?.findTypeMetadata(target, property)?.typeFunction?.() ?? declared;
       return { type, isList: declared?.name === "Array" };
     },

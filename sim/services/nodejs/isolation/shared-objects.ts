@@ -29,8 +29,9 @@ const GLOBALS =
 
 /** Lists a module's classes without calling getters, which may load code or print warnings. */
 const classesIn = (module: object): [string, unknown][] =>
-  Object.entries(Object.getOwnPropertyDescriptors(module)).flatMap(([name, { value }]): [string, unknown][] =>
-    /^[A-Z]/.test(name) && typeof value === "function" ? [[name, value]] : [],
+  Object.entries(Object.getOwnPropertyDescriptors(module)).flatMap(
+    ([name, { value }]): [string, unknown][] =>
+      /^[A-Z]/.test(name) && typeof value === "function" ? [[name, value]] : [],
   );
 
 const roots: readonly (readonly [string, unknown])[] = [

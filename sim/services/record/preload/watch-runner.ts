@@ -91,8 +91,7 @@ function ofJest(realm: Realm): TestName | undefined {
 
 function ofVitest(realm: Realm): TestName | undefined {
   const worker = Reflect.get(realm, "__vitest_worker__") as
-    | { filepath?: string; current?: Nested }
-    | undefined;
+    { filepath?: string; current?: Nested } | undefined;
   return worker && { file: worker.filepath, titles: titlesOf(worker.current) };
 }
 
