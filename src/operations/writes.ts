@@ -10,6 +10,9 @@ import type { CacheEvent } from "../base/observe/events.ts";
 import type { Swap } from "../base/results.ts";
 import type { PolicyNode, PolicySwap } from "../policies/policy.ts";
 import type { Operation, PendingOperation } from "../replication/operation.ts";
+import type { CacheRecord } from "../base/record.ts";
+import { lastChange } from "../base/record-changes.ts";
+import { formatVersion } from "../base/version.ts";
 import { decodeStored, hasTags } from "../storage/store/stored-value.ts";
 import { CallTime } from "./call-time.ts";
 import { ALREADY_STORED } from "./already-stored.ts";
@@ -188,11 +191,15 @@ function createCompareAndSet(parts: KeyedParts, calls: KeyCalls): Writes["compar
     let versionToReplace = expected;
     const ticket = ticketFor(key, SWAP, options)?.keep() ?? null;
     const now = ticket?.afterDeletedTags(generations.now) ?? generations.now;
-    // Only a caller that expects no value makes further attempts, to replace a value with a deleted tag.
-    const beforeChange = (held: string | null): void =>
-      ticket?.beforeSwap(
-        expected === null && (versionToReplace !== null || (held !== null && hasTags(held))),
-      );
+    /** The expected version may be that of a value with a deleted tag, until its tags have been checked. */
+    let stopsAtTags = expected !== null;
+    const beforeChange = (held: CacheRecord | null): void => {
+      const isTagged = held !== null && hasTags(held.value ?? "");
+      const isStopped = stopsAtTags && isTagged && formatVersion(lastChange(held)) === expected;
+      // A caller that expects no value makes further attempts to replace a value with a deleted tag.
+      const mayReplace = expected === null && (versionToReplace !== null || isTagged);
+      ticket?.beforeSwap(isStopped ? "surely" : mayReplace ? "maybe" : "no");
+    };
     try {
       for (;;) {
         const { isSet, version, value } = await swap(
@@ -203,7 +210,7 @@ function createCompareAndSet(parts: KeyedParts, calls: KeyCalls): Writes["compar
           time.leftMs,
           options,
           ticket,
-          beforeChange,
+          { beforeChange, stopsAtTags },
         );
         if (isSet) return { isSet, version };
         const { json, tags } = value === null ? { json: null } : decodeStored(value);
@@ -216,8 +223,12 @@ function createCompareAndSet(parts: KeyedParts, calls: KeyCalls): Writes["compar
         }
         const hasDeletedTag =
           tags !== undefined && (await isDeleted(now, tags, time.leftMs).catch(failWrite));
-        if (!hasDeletedTag) return { isSet, version, value: values.decode<T>(json) };
-        if (expected !== null) return { isSet, version, value: undefined };
+        if (!hasDeletedTag) {
+          if (!stopsAtTags || version !== expected) return { isSet, version, value: values.decode<T>(json) };
+          stopsAtTags = false;
+          continue;
+        }
+        if (expected !== null) return { isSet, version: null, value: undefined };
         // The caller expects no value, and a value with a deleted tag counts as none. Replace it.
         versionToReplace = version;
       }
@@ -240,10 +251,11 @@ function createSwap(
     deadlineMs: number,
     options: OperationOptions | undefined,
     ticket: Ticket | null,
-    beforeChange: Operation["beforeChange"],
+    { beforeChange, stopsAtTags }: Pick<Operation, "beforeChange" | "stopsAtTags">,
   ): Promise<PolicySwap> {
     const operation = client.begin("compareAndSet", fullKey, deadlineMs, options?.context);
     operation.beforeChange = beforeChange;
+    operation.stopsAtTags = stopsAtTags;
     const ttlMs = ttlOf(client, operation, ttlMsMax, options);
     const eventFields = { operation: operation.id, key: fullKey };
     return resultOf(

@@ -168,6 +168,7 @@ function createAsyncPrimary(kit: PolicyKit): PolicyNode {
     async touch(operation, ttlMs) {
       // A touch sends no value, because the primary keeps the one that it holds.
       const answer = await forwarder.write(operation, "touch", null, ttl.endMs(operation, ttlMs));
+      operation.touched = answer.held?.value ?? null;
       return answer.outcome === "done";
     },
     // Implement `expire` with compare-and-set, because a `touch` request cannot shorten a TTL.

@@ -339,8 +339,8 @@ export interface PolicyNode {
   ) => Promise<boolean>;
   /**
    * Extends the time to live of the present value to at least `ttlMs` from the start of the operation.
-   * Returns false if there is no value. It must not replace a newer write. Without this function the policy
-   * does not support `touch`.
+   * Returns false if there is no value. It must not replace a newer write, and should set
+   * `Operation.touched`. Without this function the policy does not support `touch`.
    */
   readonly touch?: (operation: Operation, ttlMs: number) => Promise<boolean>;
   /**
@@ -350,8 +350,8 @@ export interface PolicyNode {
   readonly expire?: (operation: Operation, ttlMs: number) => Promise<boolean>;
   /**
    * Sets the value if the present version is the expected one, as `Found` names it. Null expects that there
-   * is no value. The comparison and the write must be one atomic step. Leave it out if the policy does not
-   * support it.
+   * is no value. The comparison and the write must be one atomic step, and should respect
+   * `Operation.stopsAtTags`. Leave it out if the policy does not support it.
    */
   readonly compareAndSet?: (
     operation: Operation,

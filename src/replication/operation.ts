@@ -69,10 +69,15 @@ export interface Operation {
    */
   seenRecord?: CacheRecord | null;
   /**
-   * A policy that `keepsOrder` calls this with the key's current value, just before it computes the change.
+   * A policy that `keepsOrder` calls this with the key's current record, just before it computes the change.
    * If it throws, the change has no effect and fails with that error.
    */
-  beforeChange?: ((value: string | null) => void) | undefined;
+  beforeChange?: ((held: CacheRecord | null) => void) | undefined;
+  /**
+   * For a compare-and-set: if the expected version is that of a value with tags, the policy should change
+   * nothing, and return that value and version. The cache then checks the tags, and calls it again.
+   */
+  stopsAtTags?: boolean | undefined;
   /**
    * For a get that found a value: how much longer the value may be served. Null if the policy does not report
    * it.

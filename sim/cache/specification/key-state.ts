@@ -59,8 +59,8 @@ interface Entry {
   /** Whether a client has missed the value, after which no client may find it again. */
   readonly isGone: boolean;
   /**
-   * Whether one of the value's tags was deleted. Only `touch`, listings and a `compareAndSet` with its
-   * version can still find it.
+   * Whether one of the value's tags was deleted. Listings can still find it. So can `touch` and a
+   * `compareAndSet` with its version, if they overlap the deletion or the policy does not report tags.
    */
   readonly isInvalidated: boolean;
 }

@@ -208,8 +208,8 @@ export class Ticket implements Place {
    * A compare-and-set calls this before it takes effect.
    * @throws HELD_BACK if an earlier call has to try again first. The line then repeats the operation.
    */
-  beforeSwap(mayRepeat: boolean): void {
-    if (this.isHeldBack(mayRepeat ? "maybe" : "no")) throw HELD_BACK;
+  beforeSwap(repeat: Repeat): void {
+    if (this.isHeldBack(repeat)) throw HELD_BACK;
   }
 
   private isHeldBack(own: Repeat): boolean {

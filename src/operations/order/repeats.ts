@@ -4,7 +4,7 @@
  */
 
 /**
- * - `surely`: the call has left the value, and will try again.
+ * - `surely`: the call has left the value, and will try again after it has looked up the tags.
  * - `maybe`: a compare-and-set has met a tagged value. It tries again if one of the tags was deleted.
  */
 export type Repeat = "no" | "maybe" | "surely";

@@ -69,11 +69,18 @@ export function createAsking(kit: PolicyKit): AskPrimary {
       const life = incarnationByNode.get(primary) ?? incarnationOf(primary);
       incarnationByNode.set(primary, life);
       const [oldestOpen = number] = open;
+      const body = { number, oldestOpen, attempt, life, expected };
       const quorumCall = kit.gather(operation, {
         targets: [primary],
         needed: 1,
         outlivesFlush: true,
-        request: policyRequest(kit, kind, key, record, { number, oldestOpen, attempt, life, expected }),
+        request: policyRequest(
+          kit,
+          kind,
+          key,
+          record,
+          operation.stopsAtTags === true ? { ...body, stopsAtTags: true } : body,
+        ),
       });
       await quorumCall.ended;
       const [reply] = quorumCall.replies;

@@ -22,6 +22,8 @@ export interface Ask {
    * have, or null if it must be absent.
    */
   readonly expected: string | null;
+  /** For a compare-and-set: see `Operation.stopsAtTags`. */
+  readonly stopsAtTags: boolean;
 }
 
 export type PrimaryReply =
@@ -53,7 +55,8 @@ export function readAsk({ body }: PolicyRequest): Ask | null {
   const { number, oldestOpen, attempt, life, expected } = body;
   if (!isCount(number) || !isCount(oldestOpen) || !isCount(attempt) || !isCount(life)) return null;
   if (expected !== null && typeof expected !== "string") return null;
-  return { number, oldestOpen: Math.min(oldestOpen, number), attempt, life, expected };
+  const stopsAtTags = body["stopsAtTags"] === true;
+  return { number, oldestOpen: Math.min(oldestOpen, number), attempt, life, expected, stopsAtTags };
 }
 
 export function readAnswer({ body }: PolicyReply): PrimaryReply | null {

@@ -7,7 +7,7 @@
  */
 import { sizeOf } from "../../base/hooks.ts";
 import { type CacheRecord, operationId } from "../../base/record.ts";
-import { isStale, isValue } from "../../storage/store/stored-value.ts";
+import { hasTags, isStale, isValue } from "../../storage/store/stored-value.ts";
 import { formatVersion, rises } from "../../base/version.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
 import { replyTo } from "../../replication/policy-bodies.ts";
@@ -39,7 +39,10 @@ interface Writing {
 /** The outcome of a write, which the primary also returns for duplicates of the request. */
 interface Outcome {
   readonly answer: PrimaryReply;
-  /** The current record, if a compare-and-set did not find the expected version. */
+  /**
+   * The current record, if a compare-and-set did not find the expected version, or if a touch found a value
+   * with tags, which the sender must check.
+   */
   readonly held: CacheRecord | null;
 }
 
@@ -286,7 +289,8 @@ export class Primary {
             operationId(from, request.incarnation, record.operation),
             request.labels,
           );
-          notify({ outcome: "done", version: formatVersion(version) });
+          const isTagged = kind === "touch" && hasTags(ordered.value ?? "");
+          notify({ outcome: "done", version: formatVersion(version) }, isTagged ? ordered : null);
         }
       } else if (end === "full") notify({ outcome: "full" });
       for (const then of waiting) then();
@@ -300,7 +304,7 @@ export class Primary {
   private differsFrom(
     held: CacheRecord | undefined,
     kind: WriteKind,
-    { expected }: Ask,
+    { expected, stopsAtTags }: Ask,
     { touched = Infinity }: Lead,
   ): Differs | null {
     if (kind !== "touch" && kind !== "swap" && kind !== "fill") return null;
@@ -310,7 +314,8 @@ export class Primary {
     // the record that it read, even a tombstone.
     const isMet = held !== undefined && (isFound || kind === "fill");
     const version = isMet ? formatVersion(held.version) : null;
-    if (version === expected) return null;
+    if (version === expected)
+      return stopsAtTags && isMet && hasTags(held.value ?? "") ? { outcome: "differs", version } : null;
     // A read that finds an evicted value writes a tombstone with that value's counter. This does not count as
     // a newer write, so the loaded value may still be stored.
     if (

@@ -5,7 +5,7 @@ import { ballotOf, lastChange, writeIn } from "../../base/record-changes.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import { compareMaybeVersions, compareVersions, formatVersion, type Version } from "../../base/version.ts";
 import type { Operation, PendingOperation } from "../../replication/operation.ts";
-import { isStale, isValue } from "../../storage/store/stored-value.ts";
+import { hasTags, isStale, isValue } from "../../storage/store/stored-value.ts";
 import type { TtlClock } from "../../storage/ttl/ttl-clock.ts";
 import type { ChangeValue, Found, PolicySwap } from "../policy.ts";
 
@@ -70,6 +70,7 @@ export function createChanges(ttl: TtlClock) {
   }
 
   function swap(
+    { stopsAtTags }: Operation,
     held: CacheRecord | null,
     expected: string | null,
     next: () => ValueAndExpiry,
@@ -77,6 +78,8 @@ export function createChanges(ttl: TtlClock) {
   ): Change<PolicySwap> {
     const there = isLive(held) ? held : null;
     const found = there === null ? null : formatVersion(lastChange(there));
+    if (stopsAtTags === true && there !== null && found === expected && hasTags(there.value))
+      return { next: null, result: { isSet: false, version: found, value: there.value } };
     // A get reports a stale value as a miss, so a swap treats it as absent too.
     const isNothing = there === null || isStale(there, ttl.remainingMs(there));
     if (found === expected || (expected === null && isNothing)) {
@@ -115,7 +118,7 @@ export function createChanges(ttl: TtlClock) {
     ttlMs: number,
   ): Decide<PolicySwap> {
     const next = () => ending(operation, value, ttlMs);
-    return (held, version) => swap(held, expected, next, version);
+    return (held, version) => swap(operation, held, expected, next, version);
   }
 
   return { isLive, ending, updated, swapped, filled: filled.bind(null, ending), touched, buried };

@@ -92,7 +92,7 @@ function stepOf<Queued extends QueuedChange>(
 ): Step<Queued> {
   const { tooLarge } = queued;
   try {
-    queued.operation.beforeChange?.(held?.value ?? null);
+    queued.operation.beforeChange?.(held);
     const step = { queued, change: queued.decide(held, version) };
     const isTooLarge = tooLarge !== null && bytesWritten(step) >= tooLarge.bytes;
     return isTooLarge ? { queued, change: null, error: tooLarge.error } : step;

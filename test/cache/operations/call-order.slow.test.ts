@@ -138,7 +138,7 @@ describe("a busy key", () => {
   });
 });
 
-test.each(["paxos", "abd", "multi-paxos", "quorum", "chain"])(
+test.each(["paxos", "abd", "multi-paxos", "quorum", "chain", "async-primary"])(
   "under %s, a touch misses a value whose tag was deleted",
   async (policy) => {
     const { cache, run } = start(3, { policy });

@@ -89,15 +89,53 @@ describe("deleting a tag", () => {
     expect(loads).toBe(4);
   });
 
-  test("makes compareAndSet treat the key as having no value", async () => {
-    const [here] = start({ policy: policyNamed("async-primary") });
-    await cluster.await(here.set("page", 1, 60_000, ada));
-    const found = await cluster.await(here.read("page"));
-    await cluster.await(here.deleteTag("all"));
-    const refused = await cluster.await(here.compareAndSet("page", "1.another@1", 2));
-    expect(refused).toEqual({ isSet: false, version: found.version, value: undefined });
-    expect((await cluster.await(here.compareAndSet("page", null, 2))).isSet).toBe(true);
-    expect(await cluster.await(here.get("page"))).toBe(2);
+  describe.each(["paxos", "multi-paxos", "async-primary"])("under %s", (name) => {
+    async function withTaggedPage() {
+      const [here, there] = start({ policy: policyNamed(name) });
+      await cluster.await(here.set("page", 1, 60_000, ada));
+      const { version } = await cluster.await(here.read("page"));
+      return { here, there, version };
+    }
+
+    test("makes compareAndSet treat the key as having no value", async () => {
+      const { here, there, version } = await withTaggedPage();
+      await cluster.await(there.deleteTag("all"));
+      for (const expected of ["1.another@1", version]) {
+        const refused = await cluster.await(here.compareAndSet("page", expected, 2));
+        expect(refused).toEqual({ isSet: false, version: null, value: undefined });
+      }
+      expect((await cluster.await(here.compareAndSet("page", null, 3))).isSet).toBe(true);
+      expect(await cluster.await(here.get("page"))).toBe(3);
+    });
+
+    test("does not undo an earlier compareAndSet, which later calls see", async () => {
+      const { here, version } = await withTaggedPage();
+      const results = await cluster.await(
+        Promise.all([
+          here.compareAndSet("page", "1.another@1", 2),
+          here.compareAndSet("page", version, 3),
+          here.compareAndSet("page", null, 4),
+          here.compareAndSet("page", version, 5),
+          here.deleteTag("all"),
+          here.get("page"),
+        ]),
+      );
+      const refused = { isSet: false, value: 3 };
+      expect(results).toMatchObject([
+        { isSet: false, value: 1 },
+        { isSet: true },
+        refused,
+        refused,
+        undefined,
+        3,
+      ]);
+    });
+
+    test("makes the next compareAndSet fail, even if the deletion is not awaited", async () => {
+      const { here, version } = await withTaggedPage();
+      const calls = [here.deleteTag("all"), here.compareAndSet("page", version, 2), here.get("page")];
+      expect(await cluster.await(Promise.all(calls))).toMatchObject([undefined, { isSet: false }, undefined]);
+    });
   });
 
   test("is visible at once, since tagged values get no near-cache copies", async () => {

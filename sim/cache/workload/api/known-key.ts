@@ -30,7 +30,7 @@ export interface Expected {
   readonly isTagged?: boolean;
   /** A stale value, which only loading calls return. If this is set, `value` is undefined. */
   readonly stale?: number;
-  /** Whether the value was deleted through its tag. A compare-and-set then still sees its last version. */
+  /** Whether the value was deleted through its tag. A user's policy may still accept its last version. */
   readonly hasVersion?: boolean;
 }
 
