@@ -69,7 +69,14 @@ function getOf(range: EtcdFields): EtcdPart {
   const key = textOf(range["Start"] ?? range["Key"]);
   const end = range["WithPrefix"] === true ? afterPrefix(key) : textOf(range["End"]);
   const limit = numberOf(range["Limit"]);
-  return { f: "get", key, ...(end !== "" && { end }), ...(end !== "" && limit > 0 && { limit }) };
+  return {
+    f: "get",
+    key,
+    // In etcd, a zero byte as the end means that the range has no upper bound.
+    ...(end !== "" && { end: end === "\0" ? LAST_KEY : end }),
+    ...(end !== "" && limit > 0 && { limit }),
+    ...(range["KeysOnly"] === true && { isKeysOnly: true }),
+  };
 }
 
 const LAST_KEY = "\u{10ffff}";

@@ -9,6 +9,8 @@ export interface EtcdPart {
   /** For a range read: the exclusive end of the range, and the maximum number of keys to return. */
   readonly end?: string;
   readonly limit?: number;
+  /** True for a read that returns empty values. */
+  readonly isKeysOnly?: true;
 }
 
 /**

@@ -108,6 +108,8 @@ function findSeen(
     for (const result of response?.results ?? []) {
       if (typeof result === "number") continue;
       for (const [key, value, revision] of result) {
+        // A keys-only read returns empty values, whatever was written.
+        if (value === "") continue;
         const name = nameOf(key, value);
         const known = seen.get(name);
         if (writeCounts.get(name) !== 1 || (known !== undefined && known.returnUs <= returnUs)) continue;

@@ -1,3 +1,4 @@
+import { groupBy } from "../../kernel/collections.ts";
 import {
   type EtcdCondition,
   type EtcdRequest,
@@ -8,7 +9,7 @@ import {
   requestOf,
 } from "../formats/etcd-request.ts";
 import type { Data } from "../formats/recorded-history.ts";
-import { callOf, canonicalText } from "./call.ts";
+import { type Call, callOf, canonicalText } from "./call.ts";
 import { defineModel, type Model } from "./model.ts";
 
 interface Entry {
@@ -27,6 +28,10 @@ interface State {
   readonly revision: number;
   readonly entries: ReadonlyMap<string, Entry>;
   readonly leases: ReadonlySet<string>;
+  /** The entries of the previous revision, from the step that ends that revision until `withMisread`. */
+  readonly previous?: State["entries"] | undefined;
+  /** A request for a past revision that some response contradicts, and its correct results, as JSON. */
+  readonly misread?: { readonly request: string; readonly results: string } | undefined;
 }
 
 /**
@@ -53,7 +58,12 @@ export const etcd: Model = defineModel<State>({
     if (response.revision !== undefined && response.revision !== after.revision) return undefined;
     const { at = state.revision } = request;
     if (at > state.revision) return undefined;
-    if (response.results === undefined || at < state.revision) return after;
+    if (response.results === undefined) return after;
+    if (at < state.revision) {
+      const { misread } = state;
+      if (misread === undefined || misread.request !== canonicalText(input)) return after;
+      return misread.results === canonicalText(response.results) ? after : undefined;
+    }
     const isSame = canonicalText(response.results) === canonicalText(results);
     return isSame && (response.isElse === true) === isElse ? after : undefined;
   },
@@ -61,9 +71,10 @@ export const etcd: Model = defineModel<State>({
     const asksForVersion = calls.some(({ input }) =>
       (input as unknown as EtcdRequest).if?.some(({ version }) => version !== undefined),
     );
-    return asksForVersion ? (state) => state : withoutVersions;
+    const readsAt = groupBy(calls, ({ input }) => (input as unknown as EtcdRequest).at);
+    return (state) => withMisread(asksForVersion ? state : withoutVersions(state), readsAt);
   },
-  identify({ revision, entries, leases }) {
+  identify({ revision, entries, leases, misread }) {
     const shown = [...entries]
       .sort(([a], [b]) => (a < b ? -1 : 1))
       .map(([key, { value, lease = "", ...entry }]) => {
@@ -72,9 +83,31 @@ export const etcd: Model = defineModel<State>({
         return `${key} = ${JSON.stringify(value)} (${entry.revision}${version}${held})`;
       });
     const held = leases.size === 0 ? "" : `, leases ${[...leases].sort().join(" ")}`;
-    return `revision ${revision}: ${shown.join(", ") || "nothing"}${held}`;
+    const past = misread === undefined ? "" : `, where ${misread.request} must return ${misread.results}`;
+    return `revision ${revision}: ${shown.join(", ") || "nothing"}${held}${past}`;
   },
 });
+
+/**
+ * Checks all reads of the revision that has just ended, so that states need no snapshots, and orders that
+ * satisfy those reads still merge. A wrong read is recorded in the state, and `step` rejects it when the
+ * search reaches it, so that the violation names the read and not a write. One wrong read is enough to rule
+ * out an order.
+ */
+function withMisread(
+  { previous, ...state }: State,
+  readsAt: ReadonlyMap<number | undefined, readonly Call[]>,
+): State {
+  if (previous === undefined || state.misread !== undefined) return state;
+  for (const { input, output } of readsAt.get(state.revision - 1) ?? []) {
+    const returned = (output as unknown as EtcdResponse | null)?.results;
+    if (returned === undefined) continue;
+    const results = canonicalText((input as unknown as EtcdRequest).then.map((part) => find(previous, part)));
+    if (results !== canonicalText(returned))
+      return { ...state, misread: { request: canonicalText(input), results } };
+  }
+  return state;
+}
 
 /** Erases the versions of keys, which merges states when no request has a condition on a version. */
 function withoutVersions(state: State): State {
@@ -111,7 +144,14 @@ function apply(state: State, { if: conditions = [], then, else: otherwise = [] }
   }
 
   const results = (isElse ? otherwise : then).map(perform);
-  return { after: { revision: hasChanged ? next : state.revision, entries, leases }, results, isElse };
+  const after: State = {
+    revision: hasChanged ? next : state.revision,
+    entries,
+    leases,
+    previous: hasChanged ? state.entries : undefined,
+    misread: state.misread,
+  };
+  return { after, results, isElse };
 }
 
 function isMet({ entries }: State, { key, revision, version }: EtcdCondition): boolean {
@@ -120,13 +160,13 @@ function isMet({ entries }: State, { key, revision, version }: EtcdCondition): b
 }
 
 /** Reads a single key, or the range [key, end). */
-function find(entries: State["entries"], { key, end, limit }: EtcdPart): EtcdResult {
+function find(entries: State["entries"], { key, end, limit, isKeysOnly }: EtcdPart): EtcdResult {
   const keys =
     end === undefined
       ? [key].filter((each) => entries.has(each))
       : [...entries.keys()].filter((each) => each >= key && each < end).sort();
   return keys.slice(0, limit).map((each) => {
     const { value, revision } = entries.get(each) as Entry;
-    return [each, value, revision];
+    return [each, isKeysOnly === true ? "" : value, revision];
   });
 }

@@ -163,6 +163,82 @@ test("an etcd read of a past revision is accepted, and a read of a future one is
   );
 });
 
+type Operations = Parameters<typeof report>;
+
+/** Revision 2 holds x, revision 3 holds x and y, and revision 5 holds a new x alone. */
+const CHANGES: Operations = [
+  [put("x", "1"), done(2)],
+  [put("y", "2"), done(3)],
+  [put("x", "3"), done(4)],
+  [txn([step("delete", "y")]), done(5, { Results: [{ Deleted: 1 }] })],
+];
+const listAt = (Revision: number, more: object = {}) => range("a", { End: "z", Revision, ...more });
+
+test.each([
+  ["a wrong value", listAt(2), found(5, ["x", "3", 2])],
+  ["a wrong revision of a key", listAt(3), found(5, ["x", "1", 3], ["y", "2", 3])],
+  ["the current data", range("x", { Revision: 3 }), found(5, ["x", "3", 4])],
+  ["a missing key", listAt(3), found(5, ["x", "1", 2])],
+  ["an extra key", listAt(2), found(5, ["x", "1", 2], ["y", "2", 3])],
+  ["a key in the empty store", listAt(1), found(5, ["x", "1", 2])],
+])("an etcd read of a past revision that returns %s is a violation", async (_, request, response) => {
+  expect(await verdictOf(...CHANGES, [request, response])).toBe("violation");
+});
+
+test("etcd reads of past revisions may come in any order, but must agree with each other", async () => {
+  const reads: Operations = [
+    [listAt(4), found(5, ["x", "3", 4], ["y", "2", 3])],
+    [listAt(1), found(5)],
+    [listAt(3), found(5, ["x", "1", 2], ["y", "2", 3])],
+    [listAt(3, { Limit: 1 }), found(5, ["x", "1", 2])],
+    [range("y", { Revision: 2 }), found(5)],
+  ];
+  expect(await verdictOf(...CHANGES, ...reads)).toBe("linearizable");
+  expect(await verdictOf(...CHANGES, ...reads, [listAt(3), found(5)])).toBe("violation");
+});
+
+test("a read of a past revision decides between orders of failed etcd requests that end in the same state", async () => {
+  const before: Operations = [
+    ...CHANGES.slice(0, 2),
+    [txn([step("delete", "x")]), failed],
+    [txn([step("delete", "y")]), failed],
+    [listAt(0), found(5)],
+  ];
+  const onlyX: Operations[number] = [range("x", { Revision: 4 }), found(5, ["x", "1", 2])];
+  const onlyY: Operations[number] = [range("y", { Revision: 4 }), found(5, ["y", "2", 3])];
+  expect(await verdictOf(...before, onlyX)).toBe("linearizable");
+  expect(await verdictOf(...before, onlyY)).toBe("linearizable");
+  expect(await verdictOf(...before, onlyX, onlyY)).toBe("violation");
+});
+
+test("a failed etcd put may be visible only at a past revision", async () => {
+  const before: Operations = [
+    [put("x", "1"), failed],
+    [put("x", "2"), failed],
+    [put("x", "3"), done(3)],
+  ];
+  expect(await verdictOf(...before, [listAt(2), found(3, ["x", "1", 2])])).toBe("linearizable");
+  expect(await verdictOf(...before, [listAt(2), found(3, ["x", "2", 2])])).toBe("linearizable");
+  expect(await verdictOf(...before, [listAt(2), found(3)])).toBe("violation");
+});
+
+test.each([0, 4])("an etcd read at revision %i may omit values, or have no upper bound", async (at) => {
+  const before = CHANGES.slice(0, at || 3);
+  const now = before.length + 1;
+  const keys = listAt(at, { KeysOnly: true });
+  const unbounded = range("y", { End: "\0", Revision: at });
+  expect(await verdictOf(...before, [keys, found(now, ["x", "", 4], ["y", "", 3])])).toBe("linearizable");
+  expect(await verdictOf(...before, [keys, found(now, ["x", "", 4])])).toBe("violation");
+  expect(await verdictOf(...before, [unbounded, found(now, ["y", "2", 3])])).toBe("linearizable");
+});
+
+test("an etcd read that omits values is no evidence for a failed put of an empty value", async () => {
+  const keys = listAt(0, { KeysOnly: true });
+  expect(
+    await verdictOf([put("x", "1"), done(2)], [put("x", ""), failed], [keys, found(2, ["x", "", 2])]),
+  ).toBe("linearizable");
+});
+
 test("a partial etcd response does not imply that its request created the revision", async () => {
   const partial = { PartialResponse: true, Revision: 3 };
   const remove = txn([step("delete", "x")]);
