@@ -173,7 +173,7 @@ function mayHaveEnded({ membership, state }: OperationHost, group: string, gener
 /** Returns null if the group was never deleted, or if its generation cannot be read now. */
 async function presentOf(generations: Generations, group: string, timing: Timing): Promise<Version | null> {
   try {
-    return await generations.now(group, timing.deadlineMs, false);
+    return await generations.toFree(group, timing.deadlineMs, false);
   } catch (error) {
     if (!(error instanceof CacheError) || error instanceof StoppedError) throw error;
     return null;

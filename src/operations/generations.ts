@@ -42,6 +42,8 @@ export interface Generations {
   readonly now: GenerationNow;
   /** Like `now`, only for checking a value that has been read. That leaves a marked record as it is. */
   readonly toCheck: GenerationNow;
+  /** Like `now`, for the periodic search for values that can be freed. */
+  readonly toFree: GenerationNow;
   /**
    * Like `now`, without waiting. Returns undefined unless this node is the group's only replica, and the
    * group's record is live or absent.
@@ -61,6 +63,8 @@ export interface Generations {
    */
   end(group: string, options: OperationOptions | undefined, deadlineMs: number): Promise<void>;
 }
+
+type Purpose = "use" | "check" | "free";
 
 const TTL_MS = GENERATION_TTL_MS.live;
 /** How often a lookup tries to make a marked record live again. */
@@ -102,12 +106,12 @@ export function createGenerations(
     group: string,
     deadlineMs: number,
     waitsForGone: boolean,
-    isCheck = false,
+    purpose: Purpose = "use",
   ): Promise<GenerationRead> {
     const untilMs = whileRunning(clock).now().monoMs + deadlineMs;
     longCalls.note(group, deadlineMs);
-    let held = await access.read(group, deadlineMs, waitsForGone);
-    if (isCheck && held.state === "marked") return held;
+    let held = await access.read(group, deadlineMs, waitsForGone, purpose === "free");
+    if (purpose === "check" && held.state === "marked") return held;
     for (let count = 0; isUndecided(held.state); count++) {
       if (count === REVIVALS_MAX || whileRunning(clock).now().monoMs >= untilMs) throw unwrittenError(group);
       await marks.revive(group, held, leftUntil(untilMs));
@@ -116,19 +120,19 @@ export function createGenerations(
     return held;
   }
 
-  function sharedLookup(isCheck: boolean): GenerationNow {
+  function sharedLookup(purpose: Purpose): GenerationNow {
     return async (group, deadlineMs, waitsForGone = true) => {
       // Generations are identified by record versions. A policy without `fill` has no versions, and so no
       // generations.
       if (policy.fill === undefined) return null;
       const known = alone(group, deadlineMs);
       if (known !== undefined) return known;
-      const name = `${deadlineMs} ${waitsForGone} ${isCheck} ${group}`;
+      const name = `${deadlineMs} ${waitsForGone} ${purpose} ${group}`;
       let asked = upcoming.get(name);
       if (asked === undefined) {
         asked = Promise.resolve().then(() => {
           upcoming.delete(name);
-          return ask(group, deadlineMs, waitsForGone, isCheck).then(({ version }) => version);
+          return ask(group, deadlineMs, waitsForGone, purpose).then(({ version }) => version);
         });
         upcoming.set(name, asked);
       }
@@ -146,8 +150,9 @@ export function createGenerations(
     longCalls,
     alone,
 
-    now: sharedLookup(false),
-    toCheck: sharedLookup(true),
+    now: sharedLookup("use"),
+    toCheck: sharedLookup("check"),
+    toFree: sharedLookup("free"),
 
     async named(group, deadlineMs) {
       if (policy.fill === undefined) return { version: "", name: "", mayBeReclaimed: false };

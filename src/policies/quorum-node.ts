@@ -237,21 +237,20 @@ class QuorumCoordinator implements Coordinator {
    */
   private async readNewest(operation: Operation): Promise<Newest | null> {
     const { incarnation, rpc, store } = this.kit;
+    // An idle node should await nothing, so a background read repairs only the replicas that it has counted.
+    const lingers = operation.isBackground !== true;
     const quorumCall = this.kit.gather(operation, {
       needed: this.readQuorum,
       request: { type: "read", incarnation, request: rpc.nextRequest(), key: operation.key, wants: "record" },
-      lingers: true,
+      lingers,
     });
     await quorumCall.ended;
     assertQuorum(this.kit, operation, quorumCall, this.readQuorum);
     const record = newestRecord(quorumCall.replies);
     // Look up the local version before read repair updates it.
     const held = store.get(operation.key)?.version ?? null;
-    this.lateAnswers.add(
-      quorumCall,
-      new ReadRepair(quorumCall, record, this.repairAfter(quorumCall)),
-      operation.startedMonoMs,
-    );
+    const repair = new ReadRepair(quorumCall, record, this.repairAfter(quorumCall));
+    if (lingers) this.lateAnswers.add(quorumCall, repair, operation.startedMonoMs);
     if (record === null) {
       operation.forgotten = forgottenBy(quorumCall);
       return null;

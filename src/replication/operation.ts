@@ -53,6 +53,8 @@ export interface Operation {
    * return.
    */
   waitsForGone: boolean;
+  /** True for a read that no client waits for, and that the node repeats even when it is idle. */
+  isBackground?: boolean | undefined;
   /**
    * True if the operation was ended before its deadline because it is too old to send requests. See
    * `endTooOld`.

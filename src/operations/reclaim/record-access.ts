@@ -24,7 +24,12 @@ export interface GenerationRead {
 }
 
 export interface RecordAccess {
-  read(key: string, deadlineMs: number, waitsForGone: boolean): Promise<GenerationRead>;
+  read(
+    key: string,
+    deadlineMs: number,
+    waitsForGone: boolean,
+    isBackground?: boolean,
+  ): Promise<GenerationRead>;
   /**
    * Writes another state. A `fill` does that, because it never replaces a later `clear` or `deleteTag`.
    * Returns false if the policy has noticed a newer record.
@@ -53,9 +58,10 @@ export function createRecordAccess(
   }
 
   return {
-    async read(key, deadlineMs, waitsForGone) {
+    async read(key, deadlineMs, waitsForGone, isBackground) {
       const operation = client.begin("get", key, deadlineMs);
       operation.waitsForGone = waitsForGone;
+      operation.isBackground = isBackground;
       try {
         // Most groups have no record, and a key's only replica knows that without a request.
         const { alone } = policy;
