@@ -10,12 +10,15 @@
 import { inBackground, ms, whileRunning } from "@phyxius/clock";
 import { EffectInterruptedError, EffectTimeoutError } from "@phyxius/effect";
 import { CacheError, IndeterminateError, UnavailableError } from "../base/errors.ts";
+import { isFlushable } from "../base/key-names.ts";
+import type { CacheRecord } from "../base/record.ts";
 import type { Json } from "../base/messages.ts";
 import { after, pause } from "../base/timers.ts";
 import type { OperationHost } from "../operations/host.ts";
 import type { Reconfiguration } from "../replication/membership/reconfiguration.ts";
 import { isCount, isObject } from "../replication/policy-bodies.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
+import { decodeWithoutTags } from "../storage/store/stored-value.ts";
 
 /** The private key under which the server finds a cache's `Flusher`. */
 export const FLUSH = Symbol.for("cache-sim.flush");
@@ -25,7 +28,10 @@ export function flusherOf(cache: object): Flusher | null {
   return (cache as { readonly [FLUSH]?: Flusher | null })[FLUSH] ?? null;
 }
 
-interface FlusherParts extends Pick<OperationHost, "counts" | "steps" | "operations" | "questions"> {
+interface FlusherParts extends Pick<
+  OperationHost,
+  "counts" | "steps" | "operations" | "questions" | "loadTurns"
+> {
   readonly reconfiguration: Reconfiguration;
   /** The policy's lease duration (`PolicyNode.leaseMs`). A flush waits this long after it is decided. */
   readonly leaseMs: number;
@@ -44,6 +50,12 @@ const TIME_LIMITS = {
   /** The limit for the whole flush if a membership change has to finish first. */
   change: 60,
 };
+
+function mayBeUnlisted({ key, value }: CacheRecord): boolean {
+  if (value === null || !isFlushable(key)) return false;
+  const { json, staleMs } = decodeWithoutTags(value);
+  return json === null || staleMs > 0;
+}
 
 export class Flusher {
   private readonly kit: PolicyKit;
@@ -71,6 +83,16 @@ export class Flusher {
     if (this.kit.state.deref().records.size <= steps.recordsMax) return false;
     const groups = counts.of("")?.groups.values();
     return groups === undefined || [...groups].reduce((sum, [, count]) => sum + count, 0) > steps.recordsMax;
+  }
+
+  /**
+   * Whether deleting the listed keys may miss something. A listing has no stale values, negative entries or
+   * running loads. This node may have restarted since the loads, so it also looks at a small store.
+   */
+  isNecessary(): boolean {
+    if (this.parts.loadTurns.hasSeenLoads()) return true;
+    const { records } = this.kit.state.deref();
+    return records.size <= this.parts.steps.recordsMax && [...records.values()].some(mayBeUnlisted);
   }
 
   /**

@@ -35,7 +35,7 @@ export function createProtocols(
   const noteHit = sharesHits ? parts.createHotKeys(kit, { questions, operations, steps }) : null;
   const flusher =
     policy.supportsFlush === true
-      ? new Flusher(kit, { counts, steps, operations, questions, reconfiguration, leaseMs })
+      ? new Flusher(kit, { counts, steps, operations, questions, loadTurns, reconfiguration, leaseMs })
       : null;
   const fencing = fence && new Fencing(kit, { fence, operations, questions, reconfiguration, policy });
   const followChanges = createFollowing({

@@ -8,6 +8,7 @@
  */
 import { EffectTimeoutError } from "@phyxius/effect";
 import { CacheError } from "../base/errors.ts";
+import { isFlushable } from "../base/key-names.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
 import type { PolicyReply, PolicyRequest } from "../base/messages.ts";
 import type { Operations } from "./operations.ts";
@@ -26,6 +27,10 @@ export interface LoadTurns {
    * needed.
    */
   answer(from: string, request: PolicyRequest): PolicyReply | null;
+  /** Call this for every load outside of namespaces, also for one that takes no turn. */
+  noteLoad(): void;
+  /** Whether this node has ever loaded such a key, or was asked for a turn to do so. */
+  hasSeenLoads(): boolean;
 }
 
 const TAKE = "load-turn";
@@ -58,6 +63,7 @@ export function isLoadTurn({ kind }: { kind: string }): boolean {
 export function createLoadTurns(kit: PolicyKit, operations: Operations): LoadTurns {
   const { self, clock, incarnation, incarnations, membership, rpc, state } = kit;
   const turns = new Map<string, Turn>();
+  let hasSeenLoads = false;
 
   /** Returns the node that grants turns for the key: its first replica that appears to be up. */
   function grantorOf(key: string): string {
@@ -127,6 +133,9 @@ export function createLoadTurns(kit: PolicyKit, operations: Operations): LoadTur
   }
 
   return {
+    noteLoad: () => void (hasSeenLoads = true),
+    hasSeenLoads: () => hasSeenLoads,
+
     async take(key, waitMs, context) {
       const operation = operations.begin("load", key, waitMs, context);
       operation.waitsForGone = false;
@@ -149,6 +158,7 @@ export function createLoadTurns(kit: PolicyKit, operations: Operations): LoadTur
     },
 
     answer(from, request) {
+      hasSeenLoads ||= isFlushable(request.key);
       if (request.kind === TAKE) return answerTake(from, request);
       answerEnd(from, request.key, request.body === true);
       return null;

@@ -40,7 +40,7 @@ import { endOf, type Loaded } from "../base/results.ts";
 import { decodeStored } from "../storage/store/stored-value.ts";
 import { compareMaybeVersions } from "../base/version.ts";
 import { isMissOf } from "../replication/quorum/revisions.ts";
-import { keyText } from "../base/key-names.ts";
+import { isFlushable, keyText } from "../base/key-names.ts";
 import type { OperationHost } from "./host.ts";
 
 export interface Loading {
@@ -118,6 +118,7 @@ class SharedLoads {
     const endMs = whileRunning(clock).now().monoMs + deadlineMs;
     const loadState = this.loadStates.get(key) ?? { callers: 0, lastCaller: 0, writes: 0, flight: null };
     this.loadStates.set(key, loadState);
+    if (isFlushable(key)) this.node.loadTurns.noteLoad();
     loadState.callers++;
     const caller: Caller = { number: ++loadState.lastCaller, sinceMonoMs: operation.startedMonoMs };
     let removeCaller: (() => void) | undefined;

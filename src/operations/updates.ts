@@ -97,7 +97,8 @@ export function createUpdates(
     function changed(held: StoredValue): PolicyUpdate<UpdateOutcome> {
       const value = change(held.json === null ? undefined : values.decode<T>(held.json));
       const json = value === undefined ? null : values.encode(value);
-      if (json === held.json && ttlMs === undefined) {
+      // A missing value is deleted all the same, because the key may have a stale value or a running load.
+      if (json !== null && json === held.json && ttlMs === undefined) {
         return leave({ kind: "done", result: value, isChanged: false });
       }
       return replace(held, json, ttlMs, value);

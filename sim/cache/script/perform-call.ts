@@ -208,7 +208,7 @@ async function update(call: Call): Promise<unknown> {
       isOfEntry ? (after ?? {}) : { result: after, next: { value: after, ttlMs: rest[0] } }
     ) as EntryChange<unknown>;
     const value = textOf(next?.value);
-    if (next && (isOfEntry || value !== attempt.found || next.ttlMs !== undefined))
+    if (next && (isOfEntry || value === null || value !== attempt.found || next.ttlMs !== undefined))
       attempt.next = { value, ttl: updateTtl(call, next.ttlMs) };
     attempts.push(attempt);
     results.push(result);

@@ -104,9 +104,10 @@ export const deleteIf: KeyCommand = {
     }
     const isMet = compare(compared ?? "");
     return (slot) => {
-      if (slot.isEmpty || !isMet(slot)) return 0;
-      slot.remove();
-      return 1;
+      const isDeleted = !slot.isEmpty && isMet(slot);
+      // Like DEL, the plain form also removes a stale value, and stops a running load.
+      if (isDeleted || condition === undefined) slot.remove();
+      return isDeleted ? 1 : 0;
     };
   },
 };

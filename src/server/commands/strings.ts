@@ -80,7 +80,7 @@ export const STRINGS: KeyCommands = {
   }),
   GETDEL: writer(2, (slot) => {
     const { text } = slot;
-    if (text !== null) slot.remove();
+    slot.remove();
     return text;
   }),
   GETEX: {

@@ -99,7 +99,7 @@ async function randomKey(host: ServerHost, database: number): Promise<Reply> {
 
 /**
  * Empties a database. Database 0 is no namespace and cannot be cleared like one, so its keys are deleted one
- * by one if they are few or no bulk flush is available.
+ * by one if they are few and none is loaded, or if no bulk flush is available.
  */
 async function flush(host: ServerHost, database: number): Promise<void> {
   const namespace = namespaceOf(database);
@@ -117,7 +117,8 @@ async function flush(host: ServerHost, database: number): Promise<void> {
     if (!lacksCapacity(error)) throw error;
   }
   const flusher = named === null ? flusherOf(host.cache) : null;
-  if (flusher?.isWorthwhile() === true && (await flusher.flush())) return;
+  if (flusher !== null && (flusher.isWorthwhile() || flusher.isNecessary()) && (await flusher.flush()))
+    return;
   await deleteEach(host, database, named ?? host.cache);
 }
 

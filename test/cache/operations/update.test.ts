@@ -25,6 +25,18 @@ describe("cache.update", () => {
     expect(await settled(cluster.node("n3").get("k"))).toBe(all.length);
   });
 
+  test.each(["paxos", "multi-paxos"])("deletes a stale value and stops a load, under %s", async (policy) => {
+    const cache = start(policy);
+    const changeIfPresent = () => cluster.node("n2").update<number>("k", (held) => held && held + 1);
+    await settled(cache.getOrLoad("k", () => changeIfPresent().then(() => 1)));
+    expect(await settled(cache.get("k"))).toBeUndefined();
+
+    const options = { ttlMs: 1, staleMs: 60_000 };
+    await settled(cache.getOrLoad("k", () => 2, options));
+    await settled(changeIfPresent());
+    expect(await settled(cache.getOrLoad("k", () => 3, options))).toBe(3);
+  });
+
   test("keeps the remaining TTL unless a new TTL is given", async () => {
     const cache = start();
     await settled(cache.set("k", { count: 1 }, 5000));

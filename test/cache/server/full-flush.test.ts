@@ -1,7 +1,8 @@
 import { once } from "node:events";
-import { expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { connectRaw } from "../../support/raw-client.ts";
 import { serveCluster } from "../../support/served-cluster.ts";
+import type { Cache } from "../../../src/index.ts";
 import { NO_HOOKS } from "../../../src/base/hooks.ts";
 
 test.each(["0", "1"])("FLUSHALL frees capacity on a node that database %s has filled", async (database) => {
@@ -47,4 +48,32 @@ test("a bulk flush aborts watches, notifies tracking clients, and keeps other da
   await watching.ask("SET", "0", "late");
   expect(await watching.ask("EXEC")).toBe("*-1\r\n");
   expect(await cluster.caches[1]?.namespace("db1").get("a")).toBe("kept");
+});
+
+const STALE = { ttlMs: 1, staleMs: 600_000 };
+
+async function servedNodes(count: number) {
+  const cluster = await serveCluster(count, { timing: { deadlineMs: 60_000 } });
+  const client = await connectRaw(cluster.ports.at(-1) as number);
+  onTestFinished(() => {
+    client.socket.destroy();
+    return cluster.stop();
+  });
+  return { cache: cluster.caches[0] as Cache, client };
+}
+
+describe.each([["FLUSHALL"], ["DEL", "k"], ["GETDEL", "k"], ["DELEX", "k"]])("%s", (...words) => {
+  test.each([1, 3])("removes a stale value from %i nodes", async (count) => {
+    const { cache, client } = await servedNodes(count);
+    await cache.getOrLoad("k", () => "old", STALE);
+    await expect.poll(() => cache.get("k")).toBeUndefined();
+    await client.ask(...words);
+    expect(await cache.getOrLoad("k", () => "new", STALE)).toBe("new");
+  });
+
+  test("keeps a running load from storing its result", async () => {
+    const { cache, client } = await servedNodes(1);
+    await cache.getOrLoad("k", () => client.ask(...words));
+    expect(await cache.get("k")).toBeUndefined();
+  });
 });

@@ -198,10 +198,7 @@ export const MOVES: Readonly<Record<string, SequenceMove>> = {
       left(),
     );
     must(seen === (expected.value ?? undefined), `an update of ${sayValue(expected)} met ${String(seen)}`);
-    if (!isDeleted) return changed(expected, next);
-    // Deleting an absent value changes nothing: a stale value, a negative entry or a tag-deleted record
-    // stays.
-    return isValue(expected) ? NOTHING : expected;
+    return isDeleted ? NOTHING : changed(expected, next);
   },
 
   /**
