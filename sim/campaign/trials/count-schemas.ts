@@ -34,6 +34,10 @@ const trialCounts = {
     .array(text)
     .optional()
     .describe("The routes that read and move a stored amount, and whose repeats never reached a limit."),
+  ownInvariants: z
+    .array(text)
+    .optional()
+    .describe("The user's own invariants, which a search does not check."),
   unshared: z
     .array(text)
     .optional()

@@ -58,6 +58,7 @@ export function withPairFinder(
     );
   }
 
+  const ownInvariants = Object.keys(services.invariants ?? {});
   const known = new Map<string, { readonly listsRaces: boolean; readonly found: Catalogs }>();
   async function catalogsOf(
     subject: string,
@@ -70,6 +71,7 @@ export function withPairFinder(
     const inventory = generated?.inventories.get(variantOf(deployment, subject));
     const completed = (catalog: TrialCatalog): TrialCatalog => ({
       ...catalog,
+      ...(ownInvariants.length > 0 && { ownInvariants }),
       ...(catalog.requests && { requests: withInventory(catalog.requests, generated?.labels, inventory) }),
     });
     async function onStage(partial: TrialCatalog): Promise<void> {

@@ -296,6 +296,19 @@ const systemSchema = z.looseObject({
     .optional(),
 });
 
+/**
+ * The user's own checks need the history of a whole run, and the searches roll state back between requests.
+ */
+function rejectUnusedChecks(file: string, { operations, invariants, model, isolation }: ServiceSystem): void {
+  if (!("$recordedTests" in operations)) return;
+  const own = { invariants: Object.keys(invariants ?? {})[0], model, isolation };
+  const [field] = Object.entries(own).find(([, value]) => value !== undefined) ?? [];
+  if (field === undefined) return;
+  throw new SystemFileError(
+    `${file}: system.${field}: this would never be checked, because recordedTests() runs only the searches, which restore stored state between requests. Move it to another machine file with other operations, such as recorded(), routes() or your own`,
+  );
+}
+
 /** Returns the module's validated `system` export. @throws SystemFileError if it is missing or invalid */
 export function servicesOf(file: string, module: object): ServiceSystem {
   if (!("system" in module)) {
@@ -322,8 +335,10 @@ export function servicesOf(file: string, module: object): ServiceSystem {
     const slip = Object.keys(checked.data).find(
       (name) => !(name in systemSchema.shape) && suggest(name, missing) !== undefined,
     );
-    if (slip === undefined) return module.system as ServiceSystem;
-    throw new SystemFileError(`${file}: system.${slip}: unknown field${didYouMean(slip, missing)}`);
+    if (slip !== undefined)
+      throw new SystemFileError(`${file}: system.${slip}: unknown field${didYouMean(slip, missing)}`);
+    rejectUnusedChecks(file, module.system as ServiceSystem);
+    return module.system as ServiceSystem;
   }
   const [issue] = checked.error.issues;
   const key = issue?.code === "invalid_key" ? issue.issues[0]?.message : undefined;

@@ -35,6 +35,7 @@ export function pairCounts(
     ignoredTables,
     untestedLimits,
     unshared,
+    ownInvariants,
     obligations,
   }: TrialCatalog,
   judgedSeed: number | null,
@@ -60,6 +61,7 @@ export function pairCounts(
     ...(ignoredTables.length > 0 && { uncompared: [...ignoredTables] }),
     ...(untestedLimits && { untestedLimits }),
     ...(unshared && { unshared }),
+    ...(ownInvariants && { ownInvariants }),
     ...(obligations && {
       obligations: obligations.map(({ request, table: name, seeds, why }) => {
         const reason = why ?? (seeds.includes(untestedSeed ?? 0) ? NOT_JUDGED : undefined);

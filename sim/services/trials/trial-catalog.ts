@@ -54,7 +54,10 @@ export interface TrialSubject {
 export interface TrialCatalog
   extends
     Omit<Trials, "pairs" | "isSearch" | "confirmed">,
-    Pick<TrialCounts, "skipped" | "unreached" | "uncaptured" | "untestedLimits" | "unshared"> {
+    Pick<
+      TrialCounts,
+      "skipped" | "unreached" | "uncaptured" | "untestedLimits" | "unshared" | "ownInvariants"
+    > {
   readonly scenario: TrialScenario;
   /**
    * When the system's first startup is complete. Set only if tests skip that startup by using its saved

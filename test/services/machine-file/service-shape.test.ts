@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { servicesOf } from "../../../sim/services/machine-file/service-shape.ts";
 import { wallStartOf } from "../../../sim/services/nodejs/time/wall-start.ts";
+import { recordedTests } from "../../../sim/services/workloads/declarations.ts";
 
 const withVariable = (value: unknown) => (): unknown =>
   servicesOf("shop.sim.ts", {
@@ -38,4 +39,23 @@ test.each([
   expect(() => servicesOf("shop.sim.ts", { system })).toThrow(
     /system\.startsAt: expected a time .* with its zone/,
   );
+});
+
+const withRecordedTests = (own: object) => (): unknown =>
+  servicesOf("shop.sim.ts", {
+    system: { machines: { api: { program: "./server.js" } }, operations: recordedTests("t.json"), ...own },
+  });
+
+test.each([
+  ["invariants", { balanced: () => [] }],
+  ["model", "register"],
+  ["isolation", "serializable"],
+])("system.%s is rejected beside recordedTests(), which would never check it", (field, value) => {
+  expect(withRecordedTests({ [field]: value })).toThrow(
+    new RegExp(`system\\.${field}: .*recordedTests\\(\\).*another machine file`),
+  );
+});
+
+test("an empty set of invariants is accepted beside recordedTests()", () => {
+  expect(withRecordedTests({ invariants: {} })).not.toThrow();
 });

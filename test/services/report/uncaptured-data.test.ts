@@ -39,3 +39,14 @@ test("a passing verdict names the writes that no request reached, and its page i
   expect(htmlOf(["a.ts:3"])).toMatch(/"verdict notable"[^]*Not tested: the writes at a\.ts:3/);
   expect(htmlOf([], "signal")).toMatch(/"verdict bad".*INCOMPLETE/);
 });
+
+test("a passing verdict names the user's invariants, unless another scenario checked them for that variant", () => {
+  const tally = pairCounts({ ...EMPTY, scenario: "races", ownInvariants: ["a", "b"] }, null, {});
+  const search = { policy: "shop#old", tally } as CampaignRow;
+  const checking = (policy: string, ...invariants: string[]) =>
+    ({ policy, tally: { tested: { invariants } } }) as unknown as CampaignRow;
+  const both = ['your invariants "a", "b" (the searches do not check them)'];
+  expect(blindSpots([search])).toEqual(both);
+  expect(blindSpots([search, checking("shop#new", "a", "b")])).toEqual(both);
+  expect(blindSpots([search, checking("shop#old", "a", "b")])).toEqual([]);
+});

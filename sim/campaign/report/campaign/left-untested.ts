@@ -3,7 +3,7 @@ import { shortList } from "../../../engine/check/wording.ts";
 import { type CaseAccount, countCases } from "../../../engine/contract/account.ts";
 import type { CampaignResults } from "../../search/document/document.ts";
 import type { CampaignRow, StoppedBy } from "../../search/ledger.ts";
-import { trialNames } from "../../trials/trial-tally.ts";
+import { trialCountsOf, trialNames } from "../../trials/trial-tally.ts";
 import { shareText } from "../text/account-text.ts";
 import { counted } from "../text/units.ts";
 import { campaignAccount, serviceCoverage } from "./accounts.ts";
@@ -52,9 +52,24 @@ export function shareLeft(account: CaseAccount): string[] {
 export const casesLeft = (rows: readonly CampaignRow[]): string[] =>
   [...serviceCoverage(rows), campaignAccount(rows)].flatMap(shareLeft);
 
+/** The quoted names of the user's invariants that no run of some searched variant has checked. */
+function uncheckedInvariants(rows: readonly CampaignRow[]): string[] {
+  const isChecked = (name: string, subject: string): boolean =>
+    rows.some(({ policy, tally }) => policy === subject && tally.tested?.invariants.includes(name) === true);
+  return rows.flatMap(({ policy, tally }) =>
+    (trialCountsOf(tally)?.ownInvariants ?? []).flatMap((name) =>
+      isChecked(name, policy) ? [] : `"${name}"`,
+    ),
+  );
+}
+
 /** The bugs that a backend cannot reveal, and what the searches could not see or reach. */
 export function blindSpots(rows: readonly CampaignRow[]): string[] {
   return [
+    ...about(
+      uncheckedInvariants(rows),
+      (names) => `your invariants ${names} (the searches do not check them)`,
+    ),
     ...new Set(rows.flatMap(({ tally }) => tally.tested?.hiddenKinds ?? [])),
     ...about(trialNames(rows, "uncaptured"), (data) => `changes to ${data}`),
     ...about(trialNames(rows, "untestedLimits"), (routes) => `the limits of ${routes}`),
