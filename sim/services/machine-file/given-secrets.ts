@@ -5,7 +5,7 @@
 import { statSync } from "node:fs";
 import { parse } from "yaml";
 import { readEnvFile, readUserText } from "../../engine/files/env-file.ts";
-import { ignoredAmong } from "../nodejs/files/git-ignore.ts";
+import { type FileOrigin, originsOf } from "./file-origins.ts";
 import { planRedactors } from "../../engine/files/output.ts";
 import { namedSecrets, withReferences } from "./secret-references.ts";
 import { isRandom, isSecret, isSetting } from "../../engine/text/secret-names.ts";
@@ -17,14 +17,21 @@ import { noteRead, readFiles } from "../nodejs/files/inputs.ts";
 import type { ServiceMachine } from "./service-machines.ts";
 import type { ServiceSystem } from "./service-system.ts";
 import { basename, dirname, isOfSimulator, join, relative, resolve } from "../nodejs/host/paths.ts";
+import { tryJson } from "../../engine/text/try-json.ts";
+import { memoized } from "../../engine/kernel/collections.ts";
 import { tryOr } from "../../engine/kernel/try-or.ts";
 
 type Named = readonly [name: string, value: string];
 
-/** Larger files are not scanned for secrets, since they are data or bundles. */
+/**
+ * Above this size, only env files and ignored data files are scanned, and the latter only for secret names.
+ */
 const BYTES_MAX = 262_144;
-/** Build output folders. Git ignores them because they are generated, not because they hold secrets. */
-const BUILT = /[\\/](?:dist|build|out|\.next|\.output|generated|public|coverage)[\\/]/;
+/** No larger file is scanned. */
+const DATA_BYTES_MAX = 8 * 1024 * 1024;
+const TOKEN_LENGTH_MIN = 16;
+/** Secrets with the same name are told apart by up to this many primes, and after that by a number. */
+const PRIMES_MAX = 100;
 
 const ofFiles = new Map<string, readonly Named[]>();
 
@@ -39,12 +46,12 @@ export function noteFileSecrets(): void {
   for (const path of fresh) ofFiles.set(path, []);
   const files = fresh.filter((path) => {
     const found = statSync(path, { throwIfNoEntry: false });
-    return found?.isFile() === true && found.size <= BYTES_MAX && !isOfSimulator(path);
+    const bytesMax = ["data", "env"].includes(kindOf(path)) ? DATA_BYTES_MAX : BYTES_MAX;
+    return found?.isFile() === true && found.size <= bytesMax && !isOfSimulator(path);
   });
-  const ignored = ignoredAmong(files.filter((path) => !BUILT.test(`/${relative(".", path)}`)));
-  for (const path of files) {
+  for (const [path, origin] of originsOf(files)) {
     // Skip a file that cannot be read as text.
-    ofFiles.set(path, tryOr<Named[]>(() => secretsIn(path, ignored.has(path)), []).filter(isNoted));
+    ofFiles.set(path, tryOr<Named[]>(() => secretsIn(path, origin), []).filter(isNoted));
   }
 }
 
@@ -88,14 +95,19 @@ export function noteSystemSecrets(
       own.map(([name, value]): Named => [`${relative(root, path)}:${name}`, value]),
     ),
   ];
-  const unique = new Map<string, string>();
-  for (const [name, value] of named.filter(isNoted)) {
-    let free = name.replaceAll(/[[\]]/g, "");
-    while ((unique.get(free) ?? value) !== value) free += "'";
-    unique.set(free, value);
-  }
-  namedSecrets.set(file, unique);
+  namedSecrets.set(file, withUniqueNames(named.filter(isNoted)));
   planRedactors.set(file, withReferences);
+}
+
+function withUniqueNames(secrets: readonly Named[]): Map<string, string> {
+  const valuesByName = new Map<string, Set<string>>();
+  for (const [name, value] of secrets)
+    memoized(valuesByName, name.replaceAll(/[[\]]/g, ""), () => new Set()).add(value);
+  return new Map(
+    [...valuesByName].flatMap(([name, values]) =>
+      [...values].map((value, at): Named => [name + (at <= PRIMES_MAX ? "'".repeat(at) : `'${at}`), value]),
+    ),
+  );
 }
 
 function scannedPartOf(machine: ServiceSystem["machines"][string]): unknown {
@@ -144,18 +156,42 @@ function secretsAmong(data: unknown, isIgnored = false): Named[] {
   return found;
 }
 
-function secretsIn(path: string, isIgnored: boolean): Named[] {
+function kindOf(path: string): "code" | "data" | "env" | "other" {
   const name = basename(path);
+  if (/\.[cm]?[jt]sx?$/.test(name)) return "code";
+  if (/\.(?:json|ya?ml)$/.test(name)) return "data";
+  return /(?:^|[._-])env(?:$|[._-])/.test(name) ? "env" : "other";
+}
+
+/** Whether a value is one ASCII word and not a path, unlike the values of manifests and translations. */
+const isWord = ([, value]: Named): boolean =>
+  /^[!-~]+$/.test(value) && !/^\.{0,2}\/|\.[a-z]\w{1,4}$/.test(value);
+
+const isToken = ([, value]: Named): boolean => value.length >= TOKEN_LENGTH_MIN && isRandom(value);
+
+/** @param isLarge the YAML parser is too slow for a large file, so such YAML is searched as text */
+function secretsInData(name: string, text: string, isPrivate: boolean, isLarge: boolean): Named[] {
+  const parseYaml = (): unknown => (isLarge ? undefined : parse(text, { logLevel: "silent" }));
+  const data = tryJson(text) ?? tryOr(parseYaml, undefined);
+  const all = data === undefined || isLarge ? undefined : secretsAmong({ [name]: data }, true);
+  if (isPrivate && all !== undefined) return all;
+  const named = data === undefined ? foundIn(text) : secretsAmong(data);
+  return isPrivate ? named : [...(all ?? []).filter(isToken), ...named].filter(isWord);
+}
+
+function secretsIn(path: string, origin: FileOrigin): Named[] {
+  const [name, kind] = [basename(path), kindOf(path)];
+  const isLarge = statSync(path).size > BYTES_MAX;
+  if (kind === "env") return secretsAmong(readEnvFile(path, name), origin !== "tracked");
+  if (isLarge && origin === "tracked") return [];
   const text = readUserText(path, name).trim();
-  const isCode = /\.[cm]?[jt]sx?$/.test(name);
-  const isData = /\.(?:json|ya?ml)$/.test(name);
-  if (!isCode && !isData && /(?:^|[._-])env(?:$|[._-])/.test(name))
-    return secretsAmong(readEnvFile(path, name), isIgnored);
+  if (kind === "data" && origin === "private") return secretsInData(name, text, true, isLarge);
   // Keep only random-looking values, since code, translations and schemas also mention passwords.
   const random = foundIn(text).filter(([, value]) => isRandom(value));
-  if (!isIgnored) return random;
-  if (isData) return secretsAmong({ [name]: parse(text, { logLevel: "silent" }) as unknown }, true);
-  if (isCode) {
+  if (kind === "data" && origin === "generated")
+    return [...random, ...secretsInData(name, text, false, isLarge)];
+  if (origin !== "private") return random;
+  if (kind === "code") {
     const literals = [...text.matchAll(/(["'`])([^\s"'`]+)\1/g)].map(([, , value = ""]): Named => [
       "",
       value,
