@@ -98,6 +98,25 @@ function errorStatus(error: unknown, usual: number, depth: number): number {
   return statusBy(BY_MESSAGE, String(message)) ?? byCode ?? stated ?? usual;
 }
 
+/** A GraphQL field whose resolver failed with an internal error. */
+export interface FailedField {
+  /** Empty if the error has no path. */
+  readonly name: string;
+  readonly message: string;
+}
+
+/** The internal errors in a parsed GraphQL response. Rejections, such as a denied field, are left out. */
+export function failedFieldsIn(body: unknown): FailedField[] {
+  const errors = [body].flat().flatMap((each) => fieldsOf(each)["errors"] ?? []);
+  return errors
+    .filter((error) => errorStatus(error, 400, Infinity) >= 500)
+    .map(fieldsOf)
+    .map(({ path, message }) => ({
+      name: [path].flat().findLast((step) => typeof step === "string") ?? "",
+      message: String(message),
+    }));
+}
+
 const hasValue = (value: unknown): boolean =>
   typeof value === "object" && value !== null
     ? Object.entries(value).some(([name, each]) => name !== "__typename" && hasValue(each))
@@ -123,7 +142,7 @@ function refusalStatus(result: unknown): number | undefined {
 
 /**
  * Maps a GraphQL response to 4xx for a rejection and 5xx for an internal error. Errors alongside a result do
- * not change the status.
+ * not change the status, because the operation took effect. `failedFieldsIn` lists those.
  *
  * @param body the parsed JSON
  * @param depth the nesting depth of the field that does the work: 2 for `mutation { notes { add } }`

@@ -2,6 +2,7 @@
  * Determines which writes persist in a run without faults. After faults, the final check requires only those
  * writes to persist.
  */
+import type { FailedField } from "../calls/procedure-calls.ts";
 import { pushTo } from "../../engine/kernel/collections.ts";
 import { waitUntilListening } from "./listening.ts";
 import { type ExpectedResource, type RetryPolicy, readBack, type Reading } from "./read-back.ts";
@@ -65,3 +66,8 @@ export async function measureDurability<Sent, Write>(
   };
   return { created: judge(readings.get("created")), deleted: judge(readings.get("deleted")) };
 }
+
+/** The names of the GraphQL fields that had an internal error in any of the responses. */
+export const failedNamesIn = (
+  responses: readonly { readonly failedFields?: readonly FailedField[] }[],
+): Set<string> => new Set(responses.flatMap(({ failedFields = [] }) => failedFields.map(({ name }) => name)));

@@ -2,6 +2,8 @@
  * The last operation of a run. It signs in, reads back created and deleted resources, and repeats each
  * request that worked before.
  */
+import { shortened } from "../../engine/text/shortened.ts";
+import type { FailedField } from "../calls/procedure-calls.ts";
 import { type Client, TIMEOUT_MS_MIN, TIMEOUTS } from "./generated-workload.ts";
 import type { Problem } from "./problem-invariants.ts";
 import { type ExpectedResource, isServerFailure, type RetryPolicy, readBack, retried } from "./read-back.ts";
@@ -40,6 +42,8 @@ export interface CheckTarget<Sent> {
   readonly machines: readonly string[];
   readonly isSequential?: boolean;
   readonly quote: (sent: Sent) => Quoted;
+  /** Finds a GraphQL field of the response that has an internal error, and had none in the fault-free run. */
+  readonly newlyFailedField: (sent: Sent) => FailedField | undefined;
   /** Starts a new session, if that worked in the fault-free run. Returns the failed request, if any. */
   readonly signIn: () => Promise<Sent | undefined>;
   /**
@@ -82,6 +86,9 @@ async function check<Sent>(target: CheckTarget<Sent>, retries: RetryPolicy, chec
   const { quote } = target;
   const { problems } = checked;
   const hasFailed = (sent: Sent): boolean => isServerFailure(quote(sent).status);
+  // A status such as 401 or 429 decides, whatever errors come with it.
+  const failedFieldOf = (sent: Sent): FailedField | undefined =>
+    quote(sent).status < 300 ? target.newlyFailedField(sent) : undefined;
   const rejected = await target.signIn();
   if (rejected !== undefined && hasFailed(rejected))
     return void problems.push(lastingFailure(quote(rejected)));
@@ -90,9 +97,15 @@ async function check<Sent>(target: CheckTarget<Sent>, retries: RetryPolicy, chec
   for await (const { post, listing } of target.lostEntries?.() ?? [])
     problems.push(lostWrite(quote(post), quote(listing), "unlisted"));
   for (const probe of target.probes()) {
-    const sent = await retried(retries, probe, (each) => !hasFailed(each));
+    const sent = await retried(
+      retries,
+      probe,
+      (each) => !hasFailed(each) && failedFieldOf(each) === undefined,
+    );
     checked.calls++;
     if (hasFailed(sent)) return void problems.push(lastingFailure(quote(sent)));
+    const field = failedFieldOf(sent);
+    if (field !== undefined) return void problems.push(lastingFieldFailure(quote(sent), field));
   }
   checked.isComplete = true;
 }
@@ -176,3 +189,11 @@ const lastingFailure = ({ label, request, response }: Quoted): Problem => ({
   note: responseNote(response),
   operations: [],
 });
+
+const MESSAGE_LENGTH_MAX = 300;
+
+function lastingFieldFailure(quoted: Quoted, { name, message }: FailedField): Problem {
+  const field = name === "" ? "a field" : `the field ${name}`;
+  const response = `HTTP ${quoted.status}, but ${field} failed: ${shortened(message, MESSAGE_LENGTH_MAX)}`;
+  return lastingFailure({ ...quoted, response });
+}

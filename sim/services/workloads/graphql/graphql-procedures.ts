@@ -21,7 +21,7 @@ import {
   isNonNullType,
   isObjectType,
 } from "graphql";
-import { graphqlStatus } from "../../calls/procedure-calls.ts";
+import { failedFieldsIn, graphqlStatus } from "../../calls/procedure-calls.ts";
 import { type Fields, fieldsOf } from "../openapi/json.ts";
 import type { Procedure } from "../openapi/procedures.ts";
 import { FREQUENCY } from "../openapi/schema-keywords.ts";
@@ -192,13 +192,7 @@ export function graphqlProcedures(schema: GraphQLSchema, path: string): Procedur
           },
         };
       },
-      decode(status, body) {
-        const { data, errors } = fieldsOf(body);
-        const result = names.reduce((parent, name) => fieldsOf(parent)[name], data) ?? null;
-        if (data === undefined && errors === undefined) return { status: status < 400 ? 502 : status, body };
-        const judged = graphqlStatus(status, { data: { result }, errors }, names.length);
-        return { status: judged, body: judged >= 400 && errors !== undefined ? { errors } : result };
-      },
+      decode: decoderOf(names),
     };
   }
 
@@ -214,4 +208,16 @@ export function graphqlProcedures(schema: GraphQLSchema, path: string): Procedur
         : procedureOf(operation, [], field);
     });
   });
+}
+
+/** @param names the path of the field that does the work, such as `["notes", "add"]` */
+function decoderOf(names: readonly string[]): Procedure["decode"] {
+  return (status, body) => {
+    const { data, errors } = fieldsOf(body);
+    const result = names.reduce((parent, name) => fieldsOf(parent)[name], data) ?? null;
+    if (data === undefined && errors === undefined) return { status: status < 400 ? 502 : status, body };
+    const judged = graphqlStatus(status, { data: { result }, errors }, names.length);
+    if (errors === undefined) return { status: judged, body: result };
+    return { status: judged, body: judged >= 400 ? { errors } : result, failedFields: failedFieldsIn(body) };
+  };
 }

@@ -8,7 +8,7 @@ import { createDraw } from "../../../engine/kernel/draw.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import { isPostedRead } from "../../calls/procedure-calls.ts";
 import { hasEffect, hasEffectInDatabase, type SeenChange } from "../../effects/has-effect.ts";
-import { measureDurability, waitForExpiry } from "../baseline.ts";
+import { failedNamesIn, measureDurability, waitForExpiry } from "../baseline.ts";
 import { finalCheckNote, noteOf, type Outcome, WorkloadError } from "../generated-workload.ts";
 import { waitUntilListening } from "../listening.ts";
 import { isFormRedirect } from "../login-visit.ts";
@@ -26,6 +26,8 @@ export interface RouteBaseline {
   readonly succeeded: ReadonlySet<Route>;
   /** The routes that never failed, with the inputs that they accepted. */
   readonly healthy: ReadonlyMap<Route, readonly Input[]>;
+  /** The names of the GraphQL fields that had an internal error. */
+  readonly failedFields: ReadonlySet<string>;
   /**
    * `durable` holds the routes whose created resources stayed readable, and `deletable` those whose deleted
    * resources stayed gone.
@@ -176,6 +178,7 @@ export async function measureBaseline(session: Session): Promise<RouteBaseline> 
   return {
     succeeded: new Set(succeeded),
     healthy: new Map(healthy.map((route) => [route, acceptedInputsOf(route)])),
+    failedFields: failedNamesIn(exchanges),
     durable,
     deletable,
     inLists,

@@ -41,6 +41,8 @@ function targetOf(reader: Reader, baseline: RouteBaseline): CheckTarget<Exchange
   return {
     machines: session.api.machines,
     quote: quoted,
+    newlyFailedField: ({ failedFields }) =>
+      failedFields?.find(({ name }) => !baseline.failedFields.has(name)),
     async signIn() {
       const refusal = baseline.logsInAgain ? await logIn(reader) : null;
       if (refusal !== null && !session.exchanges.some(mayLockOut)) throw new Error(refusal);

@@ -1,5 +1,6 @@
 /** A request and its response, as seen by the client. */
 import { isErrorBody } from "../../calls/error-body.ts";
+import type { FailedField } from "../../calls/procedure-calls.ts";
 import { fieldsOf, textOf } from "./json.ts";
 import type { Input, Route } from "./routes.ts";
 
@@ -17,6 +18,7 @@ export interface Exchange {
   status: number;
   /** The response body, or the error if there was no response. */
   body: unknown;
+  failedFields?: readonly FailedField[];
   location?: string | undefined;
   etag?: string | undefined;
   /** Describes how the response body violates its schema, if it does. */

@@ -2,6 +2,7 @@
  * Extracts the routes from an OpenAPI description, and infers which routes create and read the same kind of
  * resource.
  */
+import type { FailedField } from "../../calls/procedure-calls.ts";
 import { FINAL_CHECK } from "../generated-workload.ts";
 import { isWriteKind, numbered } from "../request-names.ts";
 import { type Fields, fieldsOf, isObject, listOf, stemOf, textOf } from "./json.ts";
@@ -61,7 +62,10 @@ export interface ProcedureCall {
   /**
    * Extracts the result or the errors from a response, with the status that a REST API would have returned.
    */
-  decode(status: number, body: unknown): { readonly status: number; readonly body: unknown };
+  decode(
+    status: number,
+    body: unknown,
+  ): { readonly status: number; readonly body: unknown; readonly failedFields?: readonly FailedField[] };
 }
 
 export interface Creation {

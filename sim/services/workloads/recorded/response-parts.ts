@@ -5,7 +5,7 @@
 import { unescape } from "node:querystring";
 import { Parser } from "htmlparser2";
 import { isErrorBody } from "../../calls/error-body.ts";
-import { graphqlStatus } from "../../calls/procedure-calls.ts";
+import { type FailedField, failedFieldsIn, graphqlStatus } from "../../calls/procedure-calls.ts";
 import { cookiesIn } from "../cookies.ts";
 import { CSRF } from "../login-visit.ts";
 import { type Fields, fieldsOf, leavesOf, parsedJson } from "../openapi/json.ts";
@@ -48,6 +48,7 @@ export interface Parts {
 export interface Reply {
   /** The HTTP status, or 0 if there was no response. GraphQL errors are mapped to an equivalent status. */
   readonly status: number;
+  readonly failedFields?: readonly FailedField[];
   readonly parts: Parts;
   /** The path of the redirect target. */
   readonly redirect?: string | undefined;
@@ -97,7 +98,9 @@ export function replyOf(request: HttpRequest, { status, headers, text }: RawResp
   const { type, status: inner } = fieldsOf(parts.body);
   const own = status === 200 && type === "failure" && typeof inner === "number" ? inner : status;
   return {
-    status: graphqlOf(request) === undefined ? own : graphqlStatus(status, parts.body),
+    ...(graphqlOf(request) === undefined
+      ? { status: own }
+      : { status: graphqlStatus(status, parts.body), failedFields: failedFieldsIn(parts.body) }),
     parts,
     redirect:
       status >= 300 && status < 400

@@ -1,5 +1,5 @@
 /** Replays a recording without faults. Only behavior that holds in this baseline is required after faults. */
-import { measureDurability, waitForExpiry } from "../../baseline.ts";
+import { failedNamesIn, measureDurability, waitForExpiry } from "../../baseline.ts";
 import type { Client } from "../../generated-workload.ts";
 import { waitUntilListening } from "../../listening.ts";
 import type { ReadResult } from "../../read-back.ts";
@@ -31,6 +31,8 @@ export interface ReplayBaseline {
   readonly behaviours: Behaviours;
   /** The names of the recorded requests that succeeded and have not failed since. */
   readonly healthy: ReadonlySet<string>;
+  /** The names of the GraphQL fields that had an internal error. */
+  readonly failedFields: ReadonlySet<string>;
   /**
    * For each recorded request that creates a resource, the result of reading that resource later in a new
    * session.
@@ -191,6 +193,7 @@ export async function measureBaseline(
     ),
     refused,
     healthy,
+    failedFields: failedNamesIn(player.log.played.map(({ reply }) => reply)),
     durable,
     deleting,
     secondSignIn: second && `${second.template.label} (${second.refusal})`,

@@ -27,6 +27,8 @@ export const finalCheck = (player: Player, baseline: ReplayBaseline, call: Workl
       machines: service.machines,
       isSequential: true,
       quote: quoted,
+      newlyFailedField: ({ reply }) =>
+        reply.failedFields?.find(({ name }) => !baseline.failedFields.has(name)),
       async signIn() {
         if (user.state.isSignedIn && (!user.canLogIn || baseline.secondSignIn !== undefined))
           return undefined;
