@@ -88,7 +88,8 @@ function textOf(f: string, input: Data, output: Data): string {
 function findOrder(operations: readonly RecordedOperation[], judging: Judging): RecordedOperation[] | null {
   const { model, initial } = judging;
   const prepared = prepare(operations, judging);
-  const search = createDepthFirstSearch(searchProblemOf(prepared, model.start(initial)));
+  const calls = prepared.map(({ call }) => call);
+  const search = createDepthFirstSearch(searchProblemOf(prepared, model.start(initial, calls)));
   if (search.advance(STEPS_MAX)?.kind !== "linearizable") return null;
   return search.order().map((index) => (prepared[index] as (typeof prepared)[number]).recorded);
 }
