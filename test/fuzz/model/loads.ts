@@ -14,10 +14,10 @@ const NOTHING_SHARE = 0.25;
 
 /**
  * Whether a load may skip storing its value, because its node suspects a peer or is catching up. Both require
- * an earlier fault.
+ * an earlier fault, unless the nodes were not told that their cluster is new.
  */
-function mayGiveUp({ happened, cutOff }: Session, cache: Cache): boolean {
-  if (cutOff === null && happened.size === 0) return false;
+function mayGiveUp({ happened, cutOff, world }: Session, cache: Cache): boolean {
+  if (world.isStartGiven && cutOff === null && happened.size === 0) return false;
   const { nodes, catchUp } = cache.getStateSnapshot();
   return !catchUp.isDone || nodes.some(({ isSuspected }) => isSuspected);
 }
