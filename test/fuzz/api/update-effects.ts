@@ -31,7 +31,8 @@ const update: DrawCall = (held, pick) => {
     () => null,
   ]);
   const value = change(fresh?.value);
-  const next = value === fresh?.value && ttlMs === undefined ? undefined : updated(fresh, value, ttlMs);
+  const isLeft = value !== undefined && value === fresh?.value && ttlMs === undefined;
+  const next = isLeft ? undefined : updated(fresh, value, ttlMs);
   const run: Call["run"] = ({ part, key, options }) => part.update(key, change, ttlMs, options);
   return asUpdate(`update to ${JSON.stringify(value)} for ${ttlMs} ms`, run, value, next);
 };
