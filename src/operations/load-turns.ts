@@ -60,19 +60,19 @@ export function isLoadTurn({ kind }: { kind: string }): boolean {
   return kind === TAKE || kind === END;
 }
 
+/** Returns the node that grants turns for the key: its first replica that appears to be up. */
+function grantorOf({ self, state, membership, incarnations }: PolicyKit, key: string): string {
+  const { nodes } = state.deref();
+  const replicas = membership.ownersOf(key);
+  const isThere = (replica: string): boolean =>
+    nodes.get(replica)?.isSuspected !== true && !incarnations.isDown(replica);
+  return replicas.find(isThere) ?? replicas[0] ?? self;
+}
+
 export function createLoadTurns(kit: PolicyKit, operations: Operations): LoadTurns {
-  const { self, clock, incarnation, incarnations, membership, rpc, state } = kit;
+  const { self, clock, incarnation, incarnations, rpc } = kit;
   const turns = new Map<string, Turn>();
   let hasSeenLoads = false;
-
-  /** Returns the node that grants turns for the key: its first replica that appears to be up. */
-  function grantorOf(key: string): string {
-    const { nodes } = state.deref();
-    const replicas = membership.ownersOf(key);
-    const isThere = (replica: string): boolean =>
-      nodes.get(replica)?.isSuspected !== true && !incarnations.isDown(replica);
-    return replicas.find(isThere) ?? replicas[0] ?? self;
-  }
 
   function requestOf(kind: string, key: string, body: PolicyRequest["body"]): PolicyRequest {
     return { type: "policy", incarnation, request: rpc.nextRequest(), kind, key, record: null, body };
@@ -142,7 +142,7 @@ export function createLoadTurns(kit: PolicyKit, operations: Operations): LoadTur
       try {
         await operations.run(operation, async (running) => {
           const request = requestOf(TAKE, key, waitMs);
-          await kit.gather(running, { targets: [grantorOf(key)], needed: 1, request }).ended;
+          await kit.gather(running, { targets: [grantorOf(kit, key)], needed: 1, request }).ended;
         });
       } catch (error) {
         // After a timeout, or if the granting replica is unreachable, go ahead and load the key without its
@@ -152,7 +152,7 @@ export function createLoadTurns(kit: PolicyKit, operations: Operations): LoadTur
     },
 
     end(key, isStored) {
-      const grantor = grantorOf(key);
+      const grantor = grantorOf(kit, key);
       if (grantor === self) answerEnd(self, key, isStored);
       else rpc.send(grantor, rpc.encode(requestOf(END, key, isStored)));
     },
