@@ -22,7 +22,7 @@ export interface Ask {
    * have, or null if it must be absent.
    */
   readonly expected: string | null;
-  /** For a compare-and-set: see `Operation.stopsAtTags`. */
+  /** Whether the primary rejects a compare-and-set of a tagged value, so that the sender checks the tags. */
   readonly stopsAtTags: boolean;
 }
 

@@ -108,7 +108,7 @@ describe("deleting a tag", () => {
       expect(await cluster.await(here.get("page"))).toBe(3);
     });
 
-    test("does not undo an earlier compareAndSet, which later calls see", async () => {
+    test("leaves the value of a compareAndSet that was called before the deletion", async () => {
       const { here, version } = await withTaggedPage();
       const results = await cluster.await(
         Promise.all([
