@@ -82,7 +82,7 @@ export function createRunWrite(
     const { ticket = null } = write;
     let immediate: { readonly result: A } | undefined;
     try {
-      immediate = ticket?.isFirst === false ? undefined : write.alone?.();
+      immediate = ticket?.beginAlone() === false ? undefined : write.alone?.();
     } catch (thrown) {
       return Promise.reject(recordFailure(write, onWritten, thrown));
     }

@@ -146,6 +146,16 @@ export class Ticket implements Place {
     return this.line === null || this.line.hasOnly(this);
   }
 
+  /**
+   * Returns whether the call may try a synchronous path now. That is a new attempt, so it does not matter any
+   * longer that the last one was held back.
+   */
+  beginAlone(): boolean {
+    if (!this.isFirst) return false;
+    this.wasHeldBack = false;
+    return true;
+  }
+
   /** Whether a read may use a near copy. */
   get mayUseCopy(): boolean {
     return !this.order.isChanging(this.key);

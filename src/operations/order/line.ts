@@ -35,7 +35,7 @@ export interface Place {
   isCombined: boolean;
   /** What the call's last attempt has said about another one. */
   repeat: Repeat;
-  /** True if the call has been held back since it last entered the policy's queue. */
+  /** True if the call has been held back since its last attempt began. */
   wasHeldBack: boolean;
   /** Starts a key of a batch ahead of its turn. It is `needed` if that was wanted before the batch began. */
   hurry: (() => void) | "needed" | "unstarted" | null;

@@ -1,5 +1,5 @@
 import { createControlledClock, ms } from "@phyxius/clock";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { createPick } from "../../../sim/cache/workload/api/api-call.ts";
 import { unawaited } from "../../../sim/cache/workload/api/unawaited-calls.ts";
 import {
@@ -51,7 +51,8 @@ describe.each([
   test("unawaited calls return what a sequential map returns", async () => {
     const { cache, clock, run } = start(count, { policy, ...setup });
     await run(cache.set("ready", 1, undefined, { deadlineMs: 10_000 }));
-    for (let seed = 0; seed < seedCount(10, 500); seed += 10) {
+    // One node mixes synchronous paths with the queue, and is cheap to run.
+    for (let seed = 0; seed < seedCount(count === 1 ? 100 : 10, 500); seed += 10) {
       const ids = Array.from({ length: 10 }, (_, index) => `seed ${(seed + index) * 7919}`);
       await run(
         Promise.all(ids.map((id) => unawaited({ cache, clock, id, left: () => ({ deadlineMs: 1000 }) }))),
@@ -152,6 +153,26 @@ test.each(["paxos", "abd", "multi-paxos", "quorum", "chain", "async-primary"])(
     expect(await run(Promise.all(calls))).toEqual([true, undefined, false, undefined]);
   },
 );
+
+test("on one node, an update that was held back ends once it is the only call", async () => {
+  const { cache, clock, run } = start(1, { policy: "paxos" });
+  await run(cache.set("ready", 1));
+  // An endless loop of attempts would let no timer run, so the test's timeout could not end it.
+  let attempts = 0;
+  cache.subscribe(({ type }) => {
+    if (type !== "cache.update.started" || ++attempts !== 100) return;
+    vi.spyOn(clock, "now").mockImplementationOnce(() => {
+      throw new Error("the update has made 100 attempts");
+    });
+  });
+  const calls = [
+    cache.set("k", 1, undefined, { tags: ["t"] }),
+    cache.increment("k"),
+    cache.deleteTag("t"),
+    cache.increment("k"),
+  ];
+  expect(await run(Promise.all(calls))).toEqual([undefined, 2, undefined, 1]);
+});
 
 test("a loader may use its own key, and a later write wins over its load", async () => {
   const { cache, run } = start(3, { policy: "paxos" });
