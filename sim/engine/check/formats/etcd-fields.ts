@@ -105,12 +105,14 @@ export function responseIn(output: EtcdFields): EtcdResponse {
  * Returns the pairs that a read found, or the number of deleted keys. A put yields 0, like a delete that
  * found nothing.
  */
-function foundOf({ KVs: pairs, Deleted: deleted }: EtcdFields): EtcdResult {
+function foundOf({ KVs: pairs, Count: count, Deleted: deleted }: EtcdFields): EtcdResult {
   if (!Array.isArray(pairs)) return numberOf(deleted);
-  return pairs.map((pair) => {
-    const { Key: key, Value: value, ModRevision: revision } = fieldsOf(pair);
-    return [textOf(key), valueOf(value), numberOf(revision)];
+  const found = pairs.map((pair) => {
+    const { Key: key, Value: value, ModRevision: revision, Version: version } = fieldsOf(pair);
+    const entry = [textOf(key), valueOf(value), numberOf(revision)] as const;
+    return version === undefined ? entry : ([...entry, numberOf(version)] as const);
   });
+  return { found, ...(count !== undefined && { count: numberOf(count) }) };
 }
 
 const HASHED_LENGTH = 20;

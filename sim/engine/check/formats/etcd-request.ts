@@ -34,11 +34,15 @@ export interface EtcdRequest {
   readonly within?: readonly number[] | undefined;
 }
 
-/**
- * The result of a part: the `[key, value, revision]` entries that it read, or the number of keys that it
- * deleted.
- */
-export type EtcdResult = readonly (readonly [key: string, value: string, revision: number])[] | number;
+/** What a read returned. Older reports have no versions. */
+export interface EtcdRead {
+  readonly found: readonly (readonly [key: string, value: string, revision: number, version?: number])[];
+  /** The number of keys in the range, including those beyond the limit. */
+  readonly count?: number;
+}
+
+/** The result of a part: what it read, or the number of keys that it deleted. */
+export type EtcdResult = EtcdRead | number;
 
 export interface EtcdResponse {
   readonly results?: readonly EtcdResult[];
@@ -59,6 +63,11 @@ export interface EtcdOperation extends Omit<RecordedOperation, "f" | "input" | "
 export interface EtcdChange extends Pick<EtcdPart, "key" | "value"> {
   readonly f: "put" | "delete";
   readonly revision: number;
+}
+
+/** Returns the entries that the reads of a response have found. */
+export function foundIn(response: EtcdResponse | null): EtcdRead["found"] {
+  return (response?.results ?? []).flatMap((result) => (typeof result === "number" ? [] : result.found));
 }
 
 export function isEtcdRead({ then, else: otherwise = [] }: EtcdRequest): boolean {

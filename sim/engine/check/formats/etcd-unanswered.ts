@@ -1,5 +1,11 @@
 import { countEach, groupBy } from "../../kernel/collections.ts";
-import type { EtcdChange, EtcdOperation, EtcdRequest, EtcdResponse } from "./etcd-request.ts";
+import {
+  type EtcdChange,
+  type EtcdOperation,
+  type EtcdRequest,
+  type EtcdResponse,
+  foundIn,
+} from "./etcd-request.ts";
 
 /**
  * Requests without a response are matched to the revisions that no completed request created, but only if
@@ -69,12 +75,8 @@ function withoutUnread({ then, ...request }: EtcdRequest, read: ReadonlySet<stri
 }
 
 function findRead(operations: readonly EtcdOperation[]): ReadonlySet<string> {
-  const results = operations.flatMap(({ response }) => response?.results ?? []);
-  return new Set(
-    results.flatMap((result) =>
-      typeof result === "number" ? [] : result.map(([key, value]) => nameOf(key, value)),
-    ),
-  );
+  const found = operations.flatMap(({ response }) => foundIn(response));
+  return new Set(found.map(([key, value]) => nameOf(key, value)));
 }
 
 /** Whether the request grants or revokes a lease, which can happen without a new revision. */
@@ -105,16 +107,13 @@ function findSeen(
     if (writeCounts.get(name) === 1) seen.set(name, { revision, returnUs: Number.POSITIVE_INFINITY });
   }
   for (const { response, returnUs } of operations) {
-    for (const result of response?.results ?? []) {
-      if (typeof result === "number") continue;
-      for (const [key, value, revision] of result) {
-        // A keys-only read returns empty values, whatever was written.
-        if (value === "") continue;
-        const name = nameOf(key, value);
-        const known = seen.get(name);
-        if (writeCounts.get(name) !== 1 || (known !== undefined && known.returnUs <= returnUs)) continue;
-        seen.set(name, { revision, returnUs });
-      }
+    for (const [key, value, revision] of foundIn(response)) {
+      // A keys-only read returns empty values, whatever was written.
+      if (value === "") continue;
+      const name = nameOf(key, value);
+      const known = seen.get(name);
+      if (writeCounts.get(name) !== 1 || (known !== undefined && known.returnUs <= returnUs)) continue;
+      seen.set(name, { revision, returnUs });
     }
   }
   return seen;

@@ -1,10 +1,12 @@
 import { groupBy } from "../../kernel/collections.ts";
 import {
   type EtcdCondition,
+  type EtcdRead,
   type EtcdRequest,
   type EtcdResponse,
   type EtcdResult,
   type EtcdPart,
+  foundIn,
   isEtcdRead,
   requestOf,
 } from "../formats/etcd-request.ts";
@@ -30,8 +32,8 @@ interface State {
   readonly leases: ReadonlySet<string>;
   /** The entries of the previous revision, from the step that ends that revision until `withMisread`. */
   readonly previous?: State["entries"] | undefined;
-  /** A request for a past revision that some response contradicts, and its correct results, as JSON. */
-  readonly misread?: { readonly request: string; readonly results: string } | undefined;
+  /** A request for a past revision that some response contradicts, as JSON, and its correct results. */
+  readonly misread?: { readonly request: string; readonly results: readonly EtcdResult[] } | undefined;
 }
 
 /**
@@ -62,17 +64,18 @@ export const etcd: Model = defineModel<State>({
     if (at < state.revision) {
       const { misread } = state;
       if (misread === undefined || misread.request !== canonicalText(input)) return after;
-      return misread.results === canonicalText(response.results) ? after : undefined;
+      return agree(response.results, misread.results) ? after : undefined;
     }
-    const isSame = canonicalText(response.results) === canonicalText(results);
-    return isSame && (response.isElse === true) === isElse ? after : undefined;
+    return agree(response.results, results) && (response.isElse === true) === isElse ? after : undefined;
   },
   condense(calls) {
-    const asksForVersion = calls.some(({ input }) =>
-      (input as unknown as EtcdRequest).if?.some(({ version }) => version !== undefined),
+    const usesVersions = calls.some(
+      ({ input, output }) =>
+        (input as unknown as EtcdRequest).if?.some(({ version }) => version !== undefined) === true ||
+        foundIn(output as unknown as EtcdResponse | null).some((entry) => entry[3] !== undefined),
     );
     const readsAt = groupBy(calls, ({ input }) => (input as unknown as EtcdRequest).at);
-    return (state) => withMisread(asksForVersion ? state : withoutVersions(state), readsAt);
+    return (state) => withMisread(usesVersions ? state : withoutVersions(state), readsAt);
   },
   identify({ revision, entries, leases, misread }) {
     const shown = [...entries]
@@ -83,7 +86,10 @@ export const etcd: Model = defineModel<State>({
         return `${key} = ${JSON.stringify(value)} (${entry.revision}${version}${held})`;
       });
     const held = leases.size === 0 ? "" : `, leases ${[...leases].sort().join(" ")}`;
-    const past = misread === undefined ? "" : `, where ${misread.request} must return ${misread.results}`;
+    const past =
+      misread === undefined
+        ? ""
+        : `, where ${misread.request} must return ${JSON.stringify(misread.results)}`;
     return `revision ${revision}: ${shown.join(", ") || "nothing"}${held}${past}`;
   },
 });
@@ -102,14 +108,30 @@ function withMisread(
   for (const { input, output } of readsAt.get(state.revision - 1) ?? []) {
     const returned = (output as unknown as EtcdResponse | null)?.results;
     if (returned === undefined) continue;
-    const results = canonicalText((input as unknown as EtcdRequest).then.map((part) => find(previous, part)));
-    if (results !== canonicalText(returned))
-      return { ...state, misread: { request: canonicalText(input), results } };
+    const results = (input as unknown as EtcdRequest).then.map((part) => find(previous, part));
+    if (!agree(returned, results)) return { ...state, misread: { request: canonicalText(input), results } };
   }
   return state;
 }
 
-/** Erases the versions of keys, which merges states when no request has a condition on a version. */
+/** Whether the results of a response are the correct ones, in every field that the report has. */
+function agree(returned: readonly EtcdResult[], correct: readonly EtcdResult[]): boolean {
+  return (
+    returned.length === correct.length &&
+    returned.every((result, place) => {
+      const other = correct[place] as EtcdResult;
+      if (typeof result === "number" || typeof other === "number") return result === other;
+      const { found, count = other.count } = result;
+      return (
+        count === other.count &&
+        found.length === other.found.length &&
+        found.every((entry, index) => entry.every((field, at) => field === other.found[index]?.[at]))
+      );
+    })
+  );
+}
+
+/** Erases the versions of keys, which merges states when no request or response mentions a version. */
 function withoutVersions(state: State): State {
   const entries = new Map([...state.entries].map(([key, entry]) => [key, { ...entry, version: 0 }]));
   return { ...state, entries };
@@ -160,13 +182,15 @@ function isMet({ entries }: State, { key, revision, version }: EtcdCondition): b
 }
 
 /** Reads a single key, or the range [key, end). */
-function find(entries: State["entries"], { key, end, limit, isKeysOnly }: EtcdPart): EtcdResult {
+function find(entries: State["entries"], { key, end, limit, isKeysOnly }: EtcdPart): EtcdRead {
   const keys =
     end === undefined
       ? [key].filter((each) => entries.has(each))
       : [...entries.keys()].filter((each) => each >= key && each < end).sort();
-  return keys.slice(0, limit).map((each) => {
-    const { value, revision } = entries.get(each) as Entry;
-    return [each, isKeysOnly === true ? "" : value, revision];
+  const found = keys.slice(0, limit).map((each) => {
+    const { value, revision, version } = entries.get(each) as Entry;
+    const entry = [each, isKeysOnly === true ? "" : value, revision] as const;
+    return version === 0 ? entry : ([...entry, version] as const);
   });
+  return { found, count: keys.length };
 }

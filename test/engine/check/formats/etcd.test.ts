@@ -21,16 +21,22 @@ const txn = (OperationsOnSuccess: object[], more: object = {}) => ({
 });
 const put = (key: string, value: string, lease?: number) => txn([step("put", key, value, lease)]);
 
-const found = (Revision: number, ...pairs: [key: string, value: string, revision: number][]) => ({
+type Pair = [key: string, value: string, revision: number, version?: number];
+
+const found = (Revision: number, ...pairs: Pair[]) => ({
   Range: {
-    KVs: pairs.map(([Key, value, ModRevision]) => ({
+    KVs: pairs.map(([Key, value, ModRevision, Version]) => ({
       Key,
       Value: { Value: value },
       ModRevision,
-      Version: 1,
+      Version,
     })),
     Count: pairs.length,
   },
+  Revision,
+});
+const among = (Count: number, { Range, Revision }: ReturnType<typeof found>) => ({
+  Range: { ...Range, Count },
   Revision,
 });
 const done = (Revision: number, more: object = {}) => ({
@@ -61,8 +67,8 @@ test("an etcd range response must have the revision and values current at its ti
   expect(await verdictOf(written, [range("x"), found(3, ["x", "1", 2])])).toBe("violation");
   const all = range("a", { End: "z", Limit: 1 });
   const more = [put("y", "2"), done(3)] as [object, object];
-  expect(await verdictOf(written, more, [all, found(3, ["x", "1", 2])])).toBe("linearizable");
-  expect(await verdictOf(written, more, [all, found(3, ["y", "2", 3])])).toBe("violation");
+  expect(await verdictOf(written, more, [all, among(2, found(3, ["x", "1", 2]))])).toBe("linearizable");
+  expect(await verdictOf(written, more, [all, among(2, found(3, ["y", "2", 3]))])).toBe("violation");
 });
 
 test("an etcd transaction whose conditions hold must take its success branch", async () => {
@@ -190,7 +196,7 @@ test("etcd reads of past revisions may come in any order, but must agree with ea
     [listAt(4), found(5, ["x", "3", 4], ["y", "2", 3])],
     [listAt(1), found(5)],
     [listAt(3), found(5, ["x", "1", 2], ["y", "2", 3])],
-    [listAt(3, { Limit: 1 }), found(5, ["x", "1", 2])],
+    [listAt(3, { Limit: 1 }), among(2, found(5, ["x", "1", 2]))],
     [range("y", { Revision: 2 }), found(5)],
   ];
   expect(await verdictOf(...CHANGES, ...reads)).toBe("linearizable");
@@ -230,6 +236,33 @@ test.each([0, 4])("an etcd read at revision %i may omit values, or have no upper
   expect(await verdictOf(...before, [keys, found(now, ["x", "", 4], ["y", "", 3])])).toBe("linearizable");
   expect(await verdictOf(...before, [keys, found(now, ["x", "", 4])])).toBe("violation");
   expect(await verdictOf(...before, [unbounded, found(now, ["y", "2", 3])])).toBe("linearizable");
+});
+
+test.each([0, 4])("an etcd read at revision %i must return the right count and version", async (at) => {
+  const before = CHANGES.slice(0, at || 3);
+  const verdictWith = (count: number, version: number) =>
+    verdictOf(...before, [
+      listAt(at, { Limit: 1 }),
+      among(count, found(before.length + 1, ["x", "3", 4, version])),
+    ]);
+  expect(await verdictWith(2, 2)).toBe("linearizable");
+  expect(await verdictWith(1, 2)).toBe("violation");
+  expect(await verdictWith(2, 1)).toBe("violation");
+});
+
+test("the version of an etcd key counts a failed put that nobody read", async () => {
+  const verdictWith = (version: number) =>
+    verdictOf(
+      [put("x", "1"), failed],
+      [put("y", "2"), failed],
+      [put("x", "3"), done(3)],
+      [range("x"), found(3, ["x", "3", 3, version])],
+    );
+  expect([await verdictWith(1), await verdictWith(2), await verdictWith(3)]).toEqual([
+    "linearizable",
+    "linearizable",
+    "violation",
+  ]);
 });
 
 test("an etcd read that omits values is no evidence for a failed put of an empty value", async () => {
