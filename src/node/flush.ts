@@ -38,6 +38,7 @@ interface FlusherParts extends Pick<
 }
 
 const TOPIC = "cache.flush";
+const UNLISTED_TOPIC = "cache.flush.unlisted";
 /** The time limits for the steps of a flush, as multiples of `timing.deadlineMs`. */
 const TIME_LIMITS = {
   /** The wait for a node's running operations to finish. */
@@ -72,6 +73,7 @@ export class Flusher {
       if (mustHold === true) await this.hold();
       return Object.fromEntries([...(this.supporters ?? []), [kit.self, kit.rpc.incarnation]]);
     });
+    parts.questions.onAsk(UNLISTED_TOPIC, () => this.mayHaveUnlisted());
     kit.membership.onFlush(() => this.endHold?.());
   }
 
@@ -86,10 +88,18 @@ export class Flusher {
   }
 
   /**
-   * Whether deleting the listed keys may miss something. A listing has no stale values, negative entries or
-   * running loads. This node may have restarted since the loads, so it also looks at a small store.
+   * Whether deleting the listed keys may miss something on a node that can be reached. A listing has no stale
+   * values, negative entries or running loads.
    */
-  isNecessary(): boolean {
+  async isNecessary(): Promise<boolean> {
+    if (this.mayHaveUnlisted()) return true;
+    const peers = [...this.kit.state.deref().nodes.keys()];
+    const answers = await Promise.all(peers.map((peer) => this.answerOf(peer, UNLISTED_TOPIC, null)));
+    return answers.includes(true);
+  }
+
+  /** This node may have restarted since the loads, so it also looks at a small store. */
+  private mayHaveUnlisted(): boolean {
     if (this.parts.loadTurns.hasSeenLoads()) return true;
     const { records } = this.kit.state.deref();
     return records.size <= this.parts.steps.recordsMax && [...records.values()].some(mayBeUnlisted);
@@ -173,17 +183,23 @@ export class Flusher {
   }
 
   private async ask(nodes: readonly string[], mustHold: boolean): Promise<void> {
-    const { state, incarnations } = this.kit;
-    const deadlineMs = this.limitMsOf("answer");
     const answers = nodes.map(async (node) => {
-      if (incarnations.isDown(node) || state.deref().nodes.get(node)?.isSuspected === true) return;
-      try {
-        this.note(await this.parts.questions.askAside(node, TOPIC, mustHold, { deadlineMs }));
-      } catch (error) {
-        if (!(error instanceof CacheError)) throw error;
-      }
+      const answer = await this.answerOf(node, TOPIC, mustHold);
+      if (answer !== null) this.note(answer);
     });
     await Promise.all(answers);
+  }
+
+  /** Returns null if the node cannot be reached, or its release does not know the topic. */
+  private async answerOf(node: string, topic: string, body: Json): Promise<Json> {
+    const { state, incarnations } = this.kit;
+    if (incarnations.isDown(node) || state.deref().nodes.get(node)?.isSuspected === true) return null;
+    try {
+      return await this.parts.questions.askAside(node, topic, body, { deadlineMs: this.limitMsOf("answer") });
+    } catch (error) {
+      if (error instanceof CacheError) return null;
+      throw error;
+    }
   }
 
   private note(answer: Json): void {

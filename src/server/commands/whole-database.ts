@@ -117,7 +117,11 @@ async function flush(host: ServerHost, database: number): Promise<void> {
     if (!lacksCapacity(error)) throw error;
   }
   const flusher = named === null ? flusherOf(host.cache) : null;
-  if (flusher !== null && (flusher.isWorthwhile() || flusher.isNecessary()) && (await flusher.flush()))
+  if (
+    flusher !== null &&
+    (flusher.isWorthwhile() || (await flusher.isNecessary())) &&
+    (await flusher.flush())
+  )
     return;
   await deleteEach(host, database, named ?? host.cache);
 }

@@ -52,9 +52,9 @@ test("a bulk flush aborts watches, notifies tracking clients, and keeps other da
 
 const STALE = { ttlMs: 1, staleMs: 600_000 };
 
-async function servedNodes(count: number) {
+async function servedNodes(count: number, clientOf = count - 1) {
   const cluster = await serveCluster(count, { timing: { deadlineMs: 60_000 } });
-  const client = await connectRaw(cluster.ports.at(-1) as number);
+  const client = await connectRaw(cluster.ports[clientOf] as number);
   onTestFinished(() => {
     client.socket.destroy();
     return cluster.stop();
@@ -76,4 +76,11 @@ describe.each([["FLUSHALL"], ["DEL", "k"], ["GETDEL", "k"], ["DELEX", "k"]])("%s
     await cache.getOrLoad("k", () => client.ask(...words));
     expect(await cache.get("k")).toBeUndefined();
   });
+});
+
+// At most one of the two nodes grants the turn to load the key, so the other knows of no load.
+test.each([1, 2])("FLUSHALL through peer %i stops a load on another node", async (peer) => {
+  const { cache, client } = await servedNodes(3, peer);
+  await cache.getOrLoad("k", () => client.ask("FLUSHALL"));
+  expect(await cache.get("k")).toBeUndefined();
 });
