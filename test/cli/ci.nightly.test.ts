@@ -15,6 +15,7 @@ import { describe, expect, test } from "vitest";
 import { marked } from "marked";
 import { parse } from "yaml";
 import { bin, cli, emptyFolder, execute, linesOf, root } from "../support/cli.ts";
+import { LIMIT_MS } from "../support/warm-cli/client.ts";
 
 /** The jobs that `init ci` writes, run as a build server runs them: every script in a shell of its own. */
 
@@ -327,7 +328,7 @@ if (verb === "set") {
   for (let index = 0; index < job.spec.completions; index++) {
     if (String(index) === process.env.LOST) continue;
     mkdirSync("pods/" + index, { recursive: true });
-    const words = ["-c", 'timeout 170 "$@"; touch "$0"', "pods/" + index + "/ended", ...command, ...inPod(index, args)];
+    const words = ["-c", 'timeout ${LIMIT_MS / 1000} "$@"; touch "$0"', "pods/" + index + "/ended", ...command, ...inPod(index, args)];
     const options = { env: { PATH: process.env.PATH, ...given, JOB_COMPLETION_INDEX: String(index) }, stdio: "ignore" };
     spawn("sh", words, options).unref();
   }
