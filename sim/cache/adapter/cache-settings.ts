@@ -258,6 +258,8 @@ export const SMALL_WORLD: SmallWorld = {
     [HEDGE.name]: { min: 1, max: 100 },
     read: { min: 1, max: 3 },
   },
+  // A smaller read quorum needs a larger write quorum, and a membership change waits for that many replicas.
+  needAllMembers: ["read"],
   hasRelativeTtl: true,
   names: NAMES,
 };

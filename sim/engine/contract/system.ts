@@ -394,6 +394,11 @@ export interface SmallWorld {
   readonly timing: Readonly<Record<string, Range>>;
   readonly thresholds: Readonly<Record<string, Range>>;
   /**
+   * The thresholds whose values may make the system depend on every member. They keep their defaults in runs
+   * that lose a member permanently.
+   */
+  readonly needAllMembers?: readonly string[];
+  /**
    * Whether the system can measure TTLs on monotonic clocks. If so, some runs of a scenario with
    * `worlds: small` turn that mode on.
    */

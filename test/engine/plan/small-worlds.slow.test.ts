@@ -34,6 +34,17 @@ function distinct(numbers: readonly (number | undefined)[]): (number | undefined
   return [...new Set(numbers)].sort((a = 0, b = 0) => a - b);
 }
 
+test.each([
+  ["a removal", { changes: [{ remove: ["n5"], at: "1s" }] }, [undefined]],
+  ["a new name", { faults: [{ kind: "new-name" }] }, [undefined]],
+  ["a drain", { changes: [{ drain: ["n5"], at: "1s" }] }, [1, 2, 3, undefined]],
+])("the read quorum is drawn only if no member is permanently lost: %s", (_, fields, quorums) => {
+  const cluster = { machines: 5, transport: "connections", discovery: true };
+  const plans = plansOf({ cluster, workload: { clients: 1, operations: 2, keys: 1 }, ...fields }, "quorum");
+  const affected = plans.filter(({ changes = [], faults }) => changes.length + faults.length > 0);
+  expect(distinct(affected.map(({ thresholds }) => thresholds?.["read"]))).toEqual(quorums);
+});
+
 test("randomly generated small clusters vary in page size, grace period, replication and key count", () => {
   const plans = plansOf({ cluster: { machines: 6 }, workload: { clients: 4, operations: 30, keys: 3 } });
   expect(distinct(plans.map(({ thresholds }) => thresholds?.["versionsPerPull"]))).toEqual([

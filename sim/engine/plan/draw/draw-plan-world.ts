@@ -81,10 +81,11 @@ const USUAL_WEIGHT = 4;
  */
 export function smallWorldOf(
   given: Scenario,
-  { timing, thresholds, hasRelativeTtl = false, names }: SmallWorld = { timing: {}, thresholds: {} },
+  ranges: SmallWorld = { timing: {}, thresholds: {} },
   draw: Draw,
   suits: (replication: number) => boolean = () => true,
 ): Scenario {
+  const { timing, hasRelativeTtl = false, names } = ranges;
   const fewer = withFewerMachines(given, draw.at("machines"));
   const copies = drawReplication(fewer, draw);
   const [scenario, replication] =
@@ -117,9 +118,24 @@ export function smallWorldOf(
     network: drawNetwork(scenario.network, draw.at("network")),
     workload: { ...drawn, keys: withKeyNames(drawn.keys, named("keys", names?.keys)) },
     timing: { ...drawSettings(timing, draw.at("timing")), ...scenario.timing },
-    thresholds: { ...drawSettings(thresholds, draw.at("threshold")), ...scenario.thresholds },
+    thresholds: {
+      ...drawSettings(thresholdsFor(scenario, ranges), draw.at("threshold")),
+      ...scenario.thresholds,
+    },
   };
   return withMachineNames(world, named("machines", names?.machines));
+}
+
+/** With discovery, a removed machine is destroyed, and a renamed one never returns under its old name. */
+function thresholdsFor(
+  { cluster, changes, faults }: Scenario,
+  { thresholds, needAllMembers = [] }: SmallWorld,
+): SmallWorld["thresholds"] {
+  const losesMember =
+    cluster.discovery === true &&
+    (changes.some(({ remove = [] }) => remove.length > 0) || faults.some(({ kind }) => kind === "new-name"));
+  if (!losesMember) return thresholds;
+  return Object.fromEntries(Object.entries(thresholds).filter(([name]) => !needAllMembers.includes(name)));
 }
 
 /**
