@@ -5,6 +5,7 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import { machineNamed } from "../../engine/world/machines/machine-names.ts";
 import type { ChangeWatch } from "../monitors/change-watch.ts";
 import { messageOf } from "../../../src/base/errors.ts";
+import { isEnd } from "../../../src/replication/membership/incarnation-numbers.ts";
 
 const CHANGE_DEADLINE_MS = 2500;
 
@@ -26,15 +27,20 @@ export function membersOf(plan: Plan, ids: readonly string[]): Member[] {
  * may not be decided yet.
  */
 export function knownMembers(cache: Cache, watch: Pick<ChangeWatch, "standbysBeside">): KnownMembers {
-  const { configuration, votes } = cache.getStateSnapshot().membership;
+  const { membership, incarnations } = cache.getStateSnapshot();
+  const { configuration, votes } = membership;
   const { epoch, members, previous } = configuration;
   const ids = members.map(({ id }) => machineNamed(id));
   const standbys = watch.standbysBeside(ids);
+  const presumedDead = members.flatMap(({ id }) =>
+    isEnd(incarnations.get(id) ?? 0) ? [machineNamed(id)] : [],
+  );
   return {
     epoch,
     members: ids,
     ...(members.some(({ id }, index) => id !== ids[index]) && { names: members.map(({ id }) => id) }),
     ...(standbys.length > 0 && { standbys }),
+    ...(presumedDead.length > 0 && { presumedDead }),
     // A machine that is listed twice has been renamed, and its old name has not been removed yet.
     isChanging: previous !== null || votes.accepted !== null || new Set(ids).size < ids.length,
   };

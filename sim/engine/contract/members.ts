@@ -29,6 +29,11 @@ export interface KnownMembers {
    * member is lost.
    */
   readonly standbys?: readonly string[];
+  /**
+   * Members that this machine has declared dead. One that is running discards its data when it learns of
+   * this, so it has not recovered, whatever it reports.
+   */
+  readonly presumedDead?: readonly string[];
 }
 
 /** A planned membership change that has not happened. */

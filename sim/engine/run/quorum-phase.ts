@@ -56,7 +56,7 @@ export async function runQuorumPhase(
     const isStable = (): boolean =>
       operator.isDone() &&
       hasFoundOut() &&
-      views().every(({ members }) => members?.isChanging !== true) &&
+      views().every(({ members }) => members?.isChanging !== true && members?.presumedDead === undefined) &&
       membersNow().every((machine) => kernel.inspect(() => hasRecovered(machine)));
     if (!(await runUntil(kernel, isStable, kernel.nowUs + limitUs))) return false;
     if (!mayStillRecover()) return true;
