@@ -122,3 +122,18 @@ test("check rejects the folder of a single etcd client from a multi-client repor
   const { code, lines } = await check(["@report/client-2"]);
   expect([code, lines]).toEqual([2, [expect.stringContaining("only one of 2 clients")]]);
 });
+
+test("check writes out the operations of a violation whose values do not fit in the table", async () => {
+  const [given, found] = ["a", "b"].map((last) => "0123456789".repeat(5) + last);
+  const line = (type: string, f: string, value: unknown) => JSON.stringify({ process: 0, type, f, value });
+  const lines = [
+    line("invoke", "write", given),
+    line("ok", "write", given),
+    line("invoke", "read", null),
+    line("ok", "read", found),
+  ];
+  writeFileSync(join(folder, "long.jsonl"), lines.join("\n"));
+  const { code, stdout } = await check(["@long.jsonl"]);
+  expect(code).toBe(1);
+  expect(stdout).toContain(`line 3: read → ok "${found}"`);
+});

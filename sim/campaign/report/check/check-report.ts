@@ -22,6 +22,8 @@ export interface CheckedFile {
 const VALUE_LENGTH_MAX = 40;
 const FINDINGS_SHOWN_MAX = 10;
 const OPERATIONS_SHOWN_MAX = 30;
+const WRITTEN_OUT_MAX = 3;
+const WRITTEN_OUT_LENGTH_MAX = 2000;
 
 /**
  * Whether the verdict differs from the expected one. An `unknown` verdict does not satisfy an expected pass
@@ -166,16 +168,31 @@ function renderFinding(finding: HistoryFinding, page: Page): string[] {
   const rows = shown.map((operation) => [
     String(operation.line),
     visible(operation.process),
-    visible(operation.f) + dataText(operation.input),
-    answerText(operation),
+    callText(operation, VALUE_LENGTH_MAX),
+    answerText(operation, VALUE_LENGTH_MAX),
   ]);
   return [
     setterOf(verdict, page)(title),
     ...paragraph(summary, page),
     ...indented(titledLines(["line", "process", "what", "result"], rows, page, ["right"]), INDENT),
     ...(hidden > 0 ? [style.faint(`${INDENT}… and ${count(hidden)} more`)] : []),
+    ...indented(writtenOut(operations), INDENT),
     ...notes.flatMap((note) => bulleted(note, page)),
   ];
+}
+
+/**
+ * Repeats operations whose values do not fit in the table, since the wrong part may be the one that was cut
+ * off. They are taken in the order of their returns, because a search fails at the earliest one.
+ */
+function writtenOut(operations: readonly RecordedOperation[]): string[] {
+  const textOf = (operation: RecordedOperation, lengthMax: number): string =>
+    `${callText(operation, lengthMax)} → ${answerText(operation, lengthMax)}`;
+  return operations
+    .filter((each) => textOf(each, VALUE_LENGTH_MAX) !== textOf(each, WRITTEN_OUT_LENGTH_MAX))
+    .sort((a, b) => a.returnAt - b.returnAt)
+    .slice(0, WRITTEN_OUT_MAX)
+    .map((each) => `line ${each.line}: ${textOf(each, WRITTEN_OUT_LENGTH_MAX)}`);
 }
 
 function remedyText(remedy: Remedy): string {
@@ -191,13 +208,17 @@ function remedyText(remedy: Remedy): string {
   return "The history would pass if a failed cas were ignored, as in Knossos: --failed-cas ignored";
 }
 
-function dataText(value: Data): string {
-  return value === null ? "" : ` ${visibleAtMost(JSON.stringify(value), VALUE_LENGTH_MAX)}`;
+function dataText(value: Data, lengthMax: number): string {
+  return value === null ? "" : ` ${visibleAtMost(JSON.stringify(value), lengthMax)}`;
 }
 
-function answerText({ result, output, returnAt, isAbsent }: RecordedOperation): string {
+function callText({ f, input }: RecordedOperation, lengthMax: number): string {
+  return visible(f) + dataText(input, lengthMax);
+}
+
+function answerText({ result, output, returnAt, isAbsent }: RecordedOperation, lengthMax: number): string {
   if (result !== "ok") return returnAt === Number.POSITIVE_INFINITY ? `${result}, never returned` : result;
-  return isAbsent === true ? "ok, found nothing" : `ok${dataText(output)}`;
+  return isAbsent === true ? "ok, found nothing" : `ok${dataText(output, lengthMax)}`;
 }
 
 /** The output of `check --json`, which has the same content as the text report. */
