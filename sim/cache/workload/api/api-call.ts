@@ -5,6 +5,7 @@ import {
   CacheError,
   DEFAULT_LIMITS,
   InvalidArgumentError,
+  StoppedError,
   UnavailableError,
 } from "../../../../src/index.ts";
 import type { SnapshotFiles } from "../../../../src/storage/wal/snapshot-file.ts";
@@ -128,6 +129,13 @@ export function failKnown(error: unknown): void {
 export function isFailure(error: unknown): error is CacheError {
   if (error instanceof InvalidArgumentError) return error.code === "invalid-members";
   return error instanceof CacheError;
+}
+
+/**
+ * Whether a key of `getMany` got no answer for a valid reason: too few replicas, or a node that has stopped.
+ */
+export function isUnanswered(read: { readonly status: string; readonly error?: unknown }): boolean {
+  return read.status === "unavailable" || read.error instanceof StoppedError;
 }
 
 export interface End<Result> {

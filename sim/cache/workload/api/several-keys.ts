@@ -3,13 +3,7 @@
  * namespace, so it knows the expected contents.
  */
 import { ms } from "@phyxius/clock";
-import {
-  type Cache,
-  IndeterminateError,
-  type Namespace,
-  StoppedError,
-  UnavailableError,
-} from "../../../../src/index.ts";
+import { type Cache, IndeterminateError, type Namespace, UnavailableError } from "../../../../src/index.ts";
 import { nodesOf } from "../../../../src/base/configuration.ts";
 import type { KeyPage, ListOptions } from "../../../../src/operations/key-listing.ts";
 import {
@@ -20,6 +14,7 @@ import {
   entriesOf,
   failKnown,
   FOREVER_MS,
+  isUnanswered,
   must,
 } from "./api-call.ts";
 import { areSame, askHolders, type Change, changeSomewhere, type Holder } from "./peer-programs.ts";
@@ -222,8 +217,7 @@ export async function batch({ cache, id, number, left, internalCheck }: ApiCall)
         `"${key}" was ${write?.status}, and then it was "${value}"`,
       );
     } else {
-      const isStopped = read?.status === "refused" && read.error instanceof StoppedError;
-      const isMissed = write?.status === "stored" && read?.status !== "unavailable" && !isStopped;
+      const isMissed = write?.status === "stored" && read !== undefined && !isUnanswered(read);
       must(!isMissed, `"${key}" was stored, and then it was a ${read?.status}`);
     }
   }
@@ -232,8 +226,11 @@ export async function batch({ cache, id, number, left, internalCheck }: ApiCall)
   await loadMissing(part, id, options());
   const deletions = KEYS.map((key) => part.delete(key, left()).then(() => key, failKnown));
   const deleted = (await Promise.all(deletions)).filter((key) => key !== undefined);
-  for (const [key, { status }] of await part.getMany(deleted, options())) {
-    must(status === "miss" || status === "unavailable", `"${key}" was deleted, and then it was a ${status}`);
+  for (const [key, read] of await part.getMany(deleted, options())) {
+    must(
+      read.status === "miss" || isUnanswered(read),
+      `"${key}" was deleted, and then it was a ${read.status}`,
+    );
   }
 }
 

@@ -1,7 +1,7 @@
 /** Tests values of every supported type, in the forms in which programs and libraries create them. */
 import { ms } from "@phyxius/clock";
 import { NEAR_STALE_MS } from "../../adapter/cache-settings.ts";
-import { type ApiCall, API_NAMESPACE, FOREVER_MS, must, SPARE_MS } from "./api-call.ts";
+import { type ApiCall, API_NAMESPACE, FOREVER_MS, isUnanswered, must, SPARE_MS } from "./api-call.ts";
 
 const ADDRESS = { city: "London" };
 const BYTES = Uint8Array.of(0, 137, 80, 78, 71, 255);
@@ -130,7 +130,7 @@ async function allAtOnce({ cache, id, mayBeFlushed, left }: ApiCall): Promise<vo
     if (found.status === "hit") {
       must(say(found.value) === value, `${value} was written to "${key}", and ${say(found.value)} was found`);
     } else if (mayBeFlushed !== true) {
-      const isMissed = written.get(key)?.status === "stored" && found.status !== "unavailable";
+      const isMissed = written.get(key)?.status === "stored" && !isUnanswered(found);
       must(!isMissed, `${value} was written to "${key}", which is a ${found.status}`);
     }
   }
