@@ -42,21 +42,19 @@ const remove: DrawCall = () => {
 };
 
 /** The replicas extend a value before its tags are read, so a deleted tag changes only the result. */
-const touchUnder =
-  (policy: string): DrawCall =>
-  (held, pick) => {
-    const ttlMs = drawTtl(pick) ?? 1;
-    const isTouched = held !== null && held.value !== undefined && held.leftMs > 0;
-    return {
-      name: `touch for ${ttlMs} ms`,
-      kind: "touch",
-      run: ({ part, key, options }) => part.touch(key, ttlMs, options),
-      result: isTouched && (policy === "async-primary" || !held.tags.includes(DEAD_TAG)),
-      next: isTouched ? { ...held, leftMs: Math.max(held.leftMs, ttlMs) } : undefined,
-      starts: { ttlMs },
-      ends: { isTouched },
-    };
+const touch: DrawCall = (held, pick) => {
+  const ttlMs = drawTtl(pick) ?? 1;
+  const isTouched = held !== null && held.value !== undefined && held.leftMs > 0;
+  return {
+    name: `touch for ${ttlMs} ms`,
+    kind: "touch",
+    run: ({ part, key, options }) => part.touch(key, ttlMs, options),
+    result: isTouched && !held.tags.includes(DEAD_TAG),
+    next: isTouched ? { ...held, leftMs: Math.max(held.leftMs, ttlMs) } : undefined,
+    starts: { ttlMs },
+    ends: { isTouched },
   };
+};
 
 const compareAndSet: DrawCall = (held, pick) => {
   const [fresh, ttlMs] = [freshOf(held), drawTtl(pick)];
@@ -79,7 +77,7 @@ const compareAndSet: DrawCall = (held, pick) => {
 };
 
 export function callsOf(policy: string): readonly DrawCall[] {
-  const usual = [read, read, read, set, remove, touchUnder(policy)];
+  const usual = [read, read, read, set, remove, touch];
   if (policy === "async-primary") return [...usual, compareAndSet, compareAndSet];
   if (policy !== "paxos") return usual;
   return [...usual, compareAndSet, compareAndSet, ...UPDATES];
