@@ -73,13 +73,18 @@ export const noNeedlessMessages = defineInvariant({
 
 /**
  * Returns the most hints (writes queued for replicas that missed them) that may still be undelivered when the
- * final reads begin. Delivery takes two repair rounds after the faults end. There is at most one hint per
+ * final reads begin. A write waits up to two deadlines for a replica before it keeps a hint. Delivery takes
+ * two repair rounds from then, or from the end of the faults if that is later. There is at most one hint per
  * writer, key and replica.
  */
 function pendingHintsMax(run: RunRecord): number {
   const { faults, phases } = run.plan;
-  if (faults.length === 0 || phases.settleMs - phases.healMs >= 2 * DEFAULT_TIMING.repairMs) return 0;
-  const writes = run.history.filter(({ kind }) => kind !== "get");
+  if (faults.length === 0) return 0;
+  const { deadlineMs, repairMs } = DEFAULT_TIMING;
+  const healedMs = Math.max(phases.healMs, run.progress?.kept?.endMs ?? 0);
+  const mayBePending = ({ returnUs }: Operation): boolean =>
+    Math.max(healedMs, returnUs / 1000 + 2 * deadlineMs) + 2 * repairMs > phases.settleMs;
+  const writes = run.history.filter((operation) => operation.kind !== "get" && mayBePending(operation));
   const distinct = new Map(writes.map((write) => [`${write.machine} ${write.key}`, write]));
   return [...distinct.values()].reduce((sum, write) => sum + (othersOf(write, run) ?? 0), 0);
 }

@@ -131,14 +131,14 @@ describe("the limit on messages once the cluster has recovered", () => {
     expect(isBroken([1, null], 1, [])).toBe(true);
   });
 
-  test("allows one extra store message per other replica, for hinted handoff, only shortly after a fault", () => {
-    function isBroken(readCount: number, storeCount: number, healMs: number): boolean {
+  test("allows one extra store message per other replica, for hinted handoff, only shortly after a fault or a write", () => {
+    function isBroken(readCount: number, storeCount: number, healMs: number, writeMs = 3): boolean {
       const run = runOf(
-        ["c1 set a 1..2", "c1 set b 3..4", "c1 get b 3020..3022"],
+        ["c1 set a 1..2", `c1 set b ${writeMs}..${writeMs + 1}`, "c1 get b 6020..6022"],
         { owners },
         {
           faults: [{ kind: "loss", startMs: 0, endMs: 5, share: 0.5 }],
-          phases: { healMs, settleMs: 3000, endMs: 4000 },
+          phases: { healMs, settleMs: 6000, endMs: 7000 },
         },
       );
       const sentWhenSettled = new Map([
@@ -148,10 +148,12 @@ describe("the limit on messages once the cluster has recovered", () => {
       return noNeedlessMessages.check({ ...run, sentWhenSettled }).length > 0;
     }
     // The read may send 6 requests, and the writer owes 2 hints at most.
-    expect(isBroken(6, 2, 2600)).toBe(false);
-    expect(isBroken(6, 3, 2600)).toBe(true);
-    expect(isBroken(7, 0, 2600)).toBe(true);
-    expect(isBroken(6, 1, 1000)).toBe(true);
+    expect(isBroken(6, 2, 5600)).toBe(false);
+    expect(isBroken(6, 3, 5600)).toBe(true);
+    expect(isBroken(7, 0, 5600)).toBe(true);
+    expect(isBroken(6, 1, 4000)).toBe(true);
+    // The hint of a write is kept up to two deadlines after it, and is sent within two more rounds.
+    expect([isBroken(6, 1, 4000, 2100), isBroken(6, 1, 4000, 1900)]).toEqual([false, true]);
   });
 
   test("does not apply to concurrent reads", () => {
