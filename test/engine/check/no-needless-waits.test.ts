@@ -152,7 +152,7 @@ describe("the limit on messages once the cluster has recovered", () => {
     expect(isBroken(6, 3, 5600)).toBe(true);
     expect(isBroken(7, 0, 5600)).toBe(true);
     expect(isBroken(6, 1, 4000)).toBe(true);
-    // The hint of a write is kept up to two deadlines after it, and is sent within two more rounds.
+    // A writer may wait two deadlines before it queues a hint, and two more repair rounds before it sends it.
     expect([isBroken(6, 1, 4000, 2100), isBroken(6, 1, 4000, 1900)]).toEqual([false, true]);
   });
 
