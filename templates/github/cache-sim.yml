@@ -1,17 +1,18 @@
-# Tests this project under faults on every pull request, and fails on new findings. Written by `cache-sim init ci github`.
+# Tests this project under faults on every change, and fails on new findings. Written by `cache-sim init ci github`.
 name: cache-sim
 
 on:
   pull_request:
-  # The default branch records its findings, for pull requests and for code scanning.
+  # The default branch also records its findings, for later changes and for code scanning.
   push:
     branches: __BRANCHES__
 
 permissions:
   contents: read
 
+# A push never cancels the job of an earlier one, whose new findings would then count as known.
 concurrency:
-  group: cache-sim-${{ github.ref }}
+  group: cache-sim-${{ github.event.pull_request.number || github.sha }}
   cancel-in-progress: true
 
 env:
@@ -43,15 +44,18 @@ jobs:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 2
-      # A pull request is checked out as a merge into its base.
+      # A pull request is checked out as a merge into its base. A push is compared with the branch before it.
       - name: Find the base commit
-        if: ${{ github.event_name == 'pull_request' }}
-        run: echo "BASE_COMMIT=$(git rev-parse HEAD^1)" >> "$GITHUB_ENV"
-      - uses: actions/cache/restore@v5
-        if: ${{ github.event_name == 'pull_request' }}
-        with:
-          path: ${{ runner.temp }}/baseline.json
-          key: cache-sim-baseline/${{ matrix.name }}/${{ env.BASE_COMMIT }}
+        env:
+          BEFORE: ${{ github.event.before }}
+        run: |
+          if [ "$GITHUB_EVENT_NAME" = pull_request ]; then
+            echo "BASE_COMMIT=$(git rev-parse HEAD^1)" >> "$GITHUB_ENV"
+          elif [ -n "$BEFORE" ] && git fetch --depth 1 origin "$BEFORE"; then
+            echo "BASE_COMMIT=$BEFORE" >> "$GITHUB_ENV"
+          else
+            echo "There is no earlier commit to compare with, so every finding is new."
+          fi
       - uses: actions/setup-node@v5
         with:
           node-version: __NODE__
@@ -68,15 +72,19 @@ jobs:
           # A failure is traced to one of the edits since this commit.
           export CACHE_SIM_CHANGED_SINCE=${BASE_COMMIT:-HEAD^}
           __SEARCH__
+      # This follows the search, so that a job that ends early does not save the base's findings as its own.
+      - uses: actions/cache/restore@v5
+        if: ${{ env.BASE_COMMIT }}
+        with:
+          path: ${{ runner.temp }}/baseline.json
+          key: cache-sim-baseline/${{ matrix.name }}/${{ env.BASE_COMMIT }}
       - name: Report, and fail on what is new
         run: |
           __CD__
           reports=$REPORTS services=${{ matrix.services }} baseline=$RUNNER_TEMP/baseline.json base_commit=${BASE_COMMIT:-}
-          # The default branch accepts its own findings. A failing regression, or testing nothing, still fails the job.
-          [ -n "$base_commit" ] || baseline=$reports/campaign.json
           __JUDGE__
-          cat "$reports/run/summary.md" >> "$GITHUB_STEP_SUMMARY"
           cp "$reports/run/campaign.json" "$RUNNER_TEMP/baseline.json"
+          cat "$reports/run/summary.md" >> "$GITHUB_STEP_SUMMARY"
           exit "$code"
       - uses: actions/cache/save@v5
         if: ${{ !cancelled() && github.event_name == 'push' }}

@@ -11,6 +11,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { parseEnv } from "node:util";
 import { describe, expect, test } from "vitest";
 import { marked } from "marked";
 import { parse } from "yaml";
@@ -88,7 +89,7 @@ const TARGET = "my-own-policy-s";
 const REPORTS = `reports/${TARGET}`;
 
 /** Runs the step whose name begins so, for the first target. */
-function step(cwd: string, file: string, name: string, baseCommit = "0123abb") {
+function step(cwd: string, file: string, name: string, env: NodeJS.ProcessEnv = {}) {
   const { jobs } = parse(readFileSync(join(cwd, ".github/workflows", file), "utf8")) as Workflow;
   const [matrix = {}] = jobs.test.strategy.matrix.include;
   const filled = (text: string): string =>
@@ -100,7 +101,7 @@ function step(cwd: string, file: string, name: string, baseCommit = "0123abb") {
     JOB_SECONDS: "0",
     STARTED: "0",
     // The stand-in for Git checks out nothing, so the base has no policy, and every finding is new.
-    BASE_COMMIT: baseCommit,
+    BASE_COMMIT: "0123abb",
     RUNNER_TEMP: cwd,
     TMPDIR: cwd,
     GITHUB_STEP_SUMMARY: join(cwd, "summary.md"),
@@ -108,6 +109,7 @@ function step(cwd: string, file: string, name: string, baseCommit = "0123abb") {
     GITHUB_SERVER_URL: "https://github.example",
     GITHUB_REPOSITORY: "me/mine",
     GITHUB_RUN_ID: "1",
+    ...env,
   });
 }
 
@@ -151,20 +153,78 @@ describe("the workflow of a pull request", () => {
   );
 });
 
-test("on the default branch, the workflow passes despite findings but fails on a regression plan", async () => {
-  const cwd = await project("github", "broken");
-  await step(cwd, "cache-sim.yml", "Replay", "");
-  expect((await step(cwd, "cache-sim.yml", "Report", "")).code).toBe(0);
-  const keptPlans = [{ from: "regressions", file: "scenarios/regressions/a.json", summary: "It fails." }];
-  writeFileSync(
-    join(cwd, REPORTS, "run/campaign.json"),
-    JSON.stringify({ ...reportIn(cwd, `${REPORTS}/run`), keptPlans }),
-  );
-  expect((await step(cwd, "cache-sim.yml", "Report", "")).code).toBe(1);
-  expect(readFileSync(join(cwd, "summary.md"), "utf8").match(/^## cache-sim: \w+/gm)).toEqual([
-    "## cache-sim: OK",
-    "## cache-sim: FAILED",
-  ]);
+const COMMIT = "git -c user.name=a -c user.email=a@example.com commit -q --allow-empty -m";
+
+describe("the workflow of a push to the default branch", () => {
+  /** Pushes three commits, of which the first breaks the policy, and checks out the last two as GitHub does. */
+  async function pushOfBug() {
+    const cwd = await project("github", "broken");
+    rmSync(join(cwd, "bin/git"));
+    tool(cwd, "npm", `mkdir -p node_modules && ln -s "${root}" node_modules/cache-sim`);
+    const output = async (script: string) => {
+      const { code, stdout, stderr } = await shell(cwd, script, {});
+      expect(code, stderr).toBe(0);
+      return stdout.trim();
+    };
+    const commit = (policy: "sound" | "broken") => {
+      writeFileSync(join(cwd, POLICY), policyText(policy));
+      return output(`git add *.mjs scenarios && ${COMMIT} ${policy} && git rev-parse HEAD`);
+    };
+    await output("git init -q -b main");
+    const sound = await commit("sound");
+    const broken = await commit("broken");
+    await commit("broken");
+    await commit("broken");
+    await output(
+      'mv .git origin.git && git clone -q --depth 2 "file://$PWD/origin.git" copy && mv copy/.git .',
+    );
+    return { cwd, sound, broken };
+  }
+
+  /** The base that the job finds for a push, given the commit at which the branch was before it. */
+  async function baseOf(cwd: string, before: string): Promise<string> {
+    const exported = join(cwd, "exported");
+    writeFileSync(exported, "");
+    const event = { GITHUB_EVENT_NAME: "push", BEFORE: before, GITHUB_ENV: exported };
+    expect((await step(cwd, "cache-sim.yml", "Find the base", event)).code).toBe(0);
+    return parseEnv(readFileSync(exported, "utf8"))["BASE_COMMIT"] ?? "";
+  }
+
+  test("fails on a bug that the push added, or without a base, but not on one that the branch had", async () => {
+    const { cwd, sound, broken } = await pushOfBug();
+    expect(await baseOf(cwd, sound)).toBe(sound);
+    expect(await baseOf(cwd, broken)).toBe(broken);
+    // GitHub names no commit for a new branch, and a forced push may have removed the one that it names.
+    expect(await baseOf(cwd, "0".repeat(40))).toBe("");
+    expect(await baseOf(cwd, "1".repeat(40))).toBe("");
+
+    expect((await step(cwd, "cache-sim.yml", "Replay", { BASE_COMMIT: sound })).code).toBe(0);
+    const report = (base: string) => {
+      rmSync(join(cwd, "baseline.json"), { force: true });
+      return step(cwd, "cache-sim.yml", "Report", { BASE_COMMIT: base, HUNT_TIME: "10m" });
+    };
+    expect(await report(sound)).toMatchObject({
+      code: 1,
+      stdout: expect.stringMatching(/^HEAD is now at \w+ sound$/m),
+    });
+    expect((await report("")).code).toBe(1);
+    expect((await report(broken)).code).toBe(0);
+    expect(reportIn(cwd, REPORTS).findings).not.toEqual([]);
+
+    // A regression plan fails the job even if the base has the same bug.
+    const keptPlans = [{ from: "regressions", file: "scenarios/regressions/a.json", summary: "It fails." }];
+    writeFileSync(
+      join(cwd, REPORTS, "run/campaign.json"),
+      JSON.stringify({ ...reportIn(cwd, `${REPORTS}/run`), keptPlans }),
+    );
+    expect((await report(broken)).code).toBe(1);
+    expect(readFileSync(join(cwd, "summary.md"), "utf8").match(/^## cache-sim: \w+/gm)).toEqual([
+      "## cache-sim: FAILED",
+      "## cache-sim: FAILED",
+      "## cache-sim: OK",
+      "## cache-sim: FAILED",
+    ]);
+  });
 });
 
 test("the nightly workflow opens one issue for each finding, and keeps a plan of it", async () => {
@@ -289,10 +349,9 @@ test.each([
 test("in a branch pipeline, the GitLab job compares with the commit at which the branch began", async () => {
   const cwd = await project("gitlab", "sound");
   rmSync(join(cwd, "bin/git"));
-  const commit = "git -c user.name=a -c user.email=a@example.com commit -q --allow-empty -m";
   const history = [
-    `git init -q -b trunk && git remote add origin . && git add *.mjs scenarios && ${commit} common`,
-    `git branch feature && ${commit} later && git checkout -q feature && ${commit} change`,
+    `git init -q -b trunk && git remote add origin . && git add *.mjs scenarios && ${COMMIT} common`,
+    `git branch feature && ${COMMIT} later && git checkout -q feature && ${COMMIT} change`,
   ];
   expect((await shell(cwd, history.join("\n"), {})).code).toBe(0);
   const env = { CI_COMMIT_BRANCH: "feature", CI_DEFAULT_BRANCH: "trunk", TMPDIR: cwd };
