@@ -156,7 +156,7 @@ describe("the workflow of a pull request", () => {
 const COMMIT = "git -c user.name=a -c user.email=a@example.com commit -q --allow-empty -m";
 
 describe("the workflow of a push to the default branch", () => {
-  /** Pushes three commits, of which the first breaks the policy, and checks out the last two as GitHub does. */
+  /** Pushes three commits, of which the first adds a bug, and checks out the last two as GitHub does. */
   async function pushOfBug() {
     const cwd = await project("github", "broken");
     rmSync(join(cwd, "bin/git"));
