@@ -190,11 +190,11 @@ describe("the workflow of a push to the default branch", () => {
     return parseEnv(readFileSync(exported, "utf8"))["BASE_COMMIT"] ?? "";
   }
 
-  test("fails on a bug that the push added, or without a base, but not on one that the branch had", async () => {
+  test("fails on a bug unless the branch is known to have had it before the push", async () => {
     const { cwd, sound, broken } = await pushOfBug();
     expect(await baseOf(cwd, sound)).toBe(sound);
     expect(await baseOf(cwd, broken)).toBe(broken);
-    // GitHub names no commit for a new branch, and a forced push may have removed the one that it names.
+    // For a new branch, GitHub sends a hash of zeros. After a forced push, the earlier commit may be gone.
     expect(await baseOf(cwd, "0".repeat(40))).toBe("");
     expect(await baseOf(cwd, "1".repeat(40))).toBe("");
 
