@@ -23,7 +23,8 @@ export interface JournalWatch {
 
 /** @param slackBytes the number of bytes by which the log may always exceed its live data */
 export function watchJournal(disk: Disk, slackBytes: number): JournalWatch {
-  let bytes = 0;
+  /** The file that new appends go to. A compaction begins a new one. */
+  let file = { bytes: 0 };
   /** The bytes of pending appends, which may still fail on a full disk. */
   let unsureBytes = 0;
   /** The log's size after the last compaction, or after the last one that failed on a full disk. */
@@ -33,14 +34,15 @@ export function watchJournal(disk: Disk, slackBytes: number): JournalWatch {
   let lateSyncsMax = 0;
 
   const counted = (parts: Iterable<Uint8Array>): Iterable<Uint8Array> =>
-    tapped(parts, ({ length }) => (bytes += length));
+    tapped(parts, ({ length }) => (file.bytes += length));
 
   function append(added: Uint8Array, work: Promise<void>): Promise<void> {
-    bytes += added.length;
+    const target = file;
+    target.bytes += added.length;
     unsureBytes += added.length;
     return onEnd(work, (isDone) => {
       unsureBytes -= added.length;
-      if (!isDone) bytes -= added.length;
+      if (!isDone) target.bytes -= added.length;
     });
   }
 
@@ -53,20 +55,21 @@ export function watchJournal(disk: Disk, slackBytes: number): JournalWatch {
     sync() {
       const before = lateSyncs;
       return onEnd(disk.sync(), (isDone) => {
-        if (!isDone || isReplacing || bytes - unsureBytes <= bytesBefore * GROWTH_MAX + slackBytes) return;
+        if (!isDone || isReplacing || file.bytes - unsureBytes <= bytesBefore * GROWTH_MAX + slackBytes)
+          return;
         // Count from the value at the start of this sync, so that concurrent syncs count as one.
         lateSyncs = Math.max(lateSyncs, before + 1);
         lateSyncsMax = Math.max(lateSyncsMax, lateSyncs);
       });
     },
     replace(parts) {
-      const before = bytes;
+      const oldFile = file;
       isReplacing = true;
-      bytes = 0;
+      file = { bytes: 0 };
       lateSyncs = 0;
       return onEnd(disk.replace(counted(parts)), (isDone) => {
-        if (!isDone) bytes += before;
-        bytesBefore = bytes;
+        if (!isDone) file.bytes += oldFile.bytes;
+        bytesBefore = file.bytes;
         isReplacing = false;
       });
     },

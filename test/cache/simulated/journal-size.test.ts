@@ -60,3 +60,16 @@ test("the simulator does not flag a write-ahead log as too long soon after a ful
   for (let count = 0; count < 4; count++) await write(100);
   expect(isTooLong()).toBe(false);
 });
+
+test("an append that is rejected after a compaction has begun does not change the bound of the new file", async () => {
+  const { state, disk, write, isTooLong } = watched();
+  await disk.replace([part(100)]);
+  state.isFull = true;
+  const rejected = disk.append(part(400)).catch(() => {});
+  state.isFull = false;
+  await Promise.all([disk.replace([part(500)]), rejected]);
+  for (let count = 0; count < 6; count++) await write(100);
+  expect(isTooLong()).toBe(false);
+  for (let count = 0; count < 3; count++) await write(1);
+  expect(isTooLong()).toBe(true);
+});
