@@ -33,9 +33,6 @@ export function watchJournal(disk: Disk, slackBytes: number): JournalWatch {
   let lateSyncs = 0;
   let lateSyncsMax = 0;
 
-  const counted = (parts: Iterable<Uint8Array>): Iterable<Uint8Array> =>
-    tapped(parts, ({ length }) => (file.bytes += length));
-
   function append(added: Uint8Array, work: Promise<void>): Promise<void> {
     const target = file;
     target.bytes += added.length;
@@ -64,11 +61,14 @@ export function watchJournal(disk: Disk, slackBytes: number): JournalWatch {
     },
     replace(parts) {
       const oldFile = file;
+      let writtenBytes = 0;
+      const counted = tapped(parts, ({ length }) => (writtenBytes += length));
       isReplacing = true;
       file = { bytes: 0 };
       lateSyncs = 0;
-      return onEnd(disk.replace(counted(parts)), (isDone) => {
-        if (!isDone) file.bytes += oldFile.bytes;
+      return onEnd(disk.replace(counted), (isDone) => {
+        // A failed compaction abandons what it wrote, and the log continues in the old file.
+        file.bytes += isDone ? writtenBytes : oldFile.bytes;
         bytesBefore = file.bytes;
         isReplacing = false;
       });

@@ -73,3 +73,17 @@ test("an append that is rejected after a compaction has begun does not change th
   for (let count = 0; count < 3; count++) await write(1);
   expect(isTooLong()).toBe(true);
 });
+
+test("the file that a failed compaction abandons does not raise the bound of the log", async () => {
+  const { disk, write, isTooLong } = watched();
+  await disk.replace([part(100)]);
+  function* untilFull() {
+    yield part(400);
+    throw new Error("full");
+  }
+  await disk.replace(untilFull()).catch(() => {});
+  for (let count = 0; count < 2; count++) await write(100);
+  expect(isTooLong()).toBe(false);
+  for (let count = 0; count < 3; count++) await write(1);
+  expect(isTooLong()).toBe(true);
+});
