@@ -9,7 +9,14 @@
  */
 import { whileRunning } from "@phyxius/clock";
 import { requireDeadline, requireKey } from "../base/arguments.ts";
-import { AbortedError, IndeterminateError, UnavailableError } from "../base/errors.ts";
+import {
+  AbortedError,
+  CacheError,
+  IndeterminateError,
+  InvalidArgumentError,
+  NotSupportedError,
+  UnavailableError,
+} from "../base/errors.ts";
 import { Aborts } from "./aborts.ts";
 import { CallTime } from "./call-time.ts";
 import { createClearableReads } from "./clearable-reads.ts";
@@ -18,7 +25,12 @@ import type { KeyedOperations } from "./keyed-operations.ts";
 import type { CountEnd, KeyedParts } from "./key-calls.ts";
 import type { OperationOptions } from "./operation-options.ts";
 import type { Reads } from "./reads.ts";
-import { createGenerationViews, type GenerationViews, TOO_LATE } from "./generation-views.ts";
+import {
+  createGenerationViews,
+  type GenerationView,
+  type GenerationViews,
+  TOO_LATE,
+} from "./generation-views.ts";
 import { generationKeyOf } from "../base/key-names.ts";
 import { requireLoad } from "./load-one.ts";
 import type { LoadOptions } from "./load-options.ts";
@@ -31,7 +43,7 @@ import {
   type ManyWrites,
 } from "./many.ts";
 import type { ManyLoader, ManyLoadOptions, ManyLoads } from "./many-loads.ts";
-import type { Loaded } from "../base/results.ts";
+import { endOf, type Loaded } from "../base/results.ts";
 
 export interface Clearable extends KeyedOperations {
   /**
@@ -56,7 +68,7 @@ export function createClearable(parts: KeyedParts, name: string, count: CountEnd
   return {
     ...createClearableReads(parts, views, count),
     ...createClearableWrites(parts, views, count),
-    ...createClearableLoads(parts, views, name),
+    ...createClearableLoads(parts, views, name, count),
     async clear(options) {
       const { deadlineMs = usualMs } = options ?? {};
       try {
@@ -83,15 +95,11 @@ function createClearableWrites(parts: KeyedParts, { present }: GenerationViews, 
     const { deadlineMs = usualMs } = options ?? {};
     parts.client.admit(() => requireDeadline(deadlineMs));
     const { monoMs } = whileRunning(clock).now();
-    const failed = (error: unknown): never => {
-      if (error instanceof UnavailableError) count("writeErrors");
-      throw error;
-    };
-    const { keyed } = await present(deadlineMs).catch(failed);
+    const { keyed } = await present(deadlineMs);
     const passedMs = whileRunning(clock).now().monoMs - monoMs;
     if (passedMs === 0) return work(keyed, options);
     const leftMs = Math.floor(deadlineMs - passedMs);
-    if (leftMs < 1) return failed(new UnavailableError(TOO_LATE));
+    if (leftMs < 1) throw new UnavailableError(TOO_LATE);
     return work(keyed, { ...(options as Options), deadlineMs: leftMs });
   }
 
@@ -114,46 +122,66 @@ function createClearableWrites(parts: KeyedParts, { present }: GenerationViews, 
     );
   }
 
+  /** Counts a failure, but not a call that was refused, or an error of the caller's own function. */
+  function countFailure(error: unknown): void {
+    const isRefused = error instanceof InvalidArgumentError || error instanceof NotSupportedError;
+    if (error instanceof CacheError && !isRefused) count("writeErrors");
+  }
+
+  /** Counts one error if the call fails, whichever of its steps caused that. */
+  function counted<A>(call: Promise<A>): Promise<A> {
+    call.catch(countFailure);
+    return call;
+  }
+
   return {
     set(key, value, ttlMs, options) {
       const kept = values.keep(value);
-      return write(options, (view, left) => view.set(key, kept, ttlMs, left));
+      return counted(write(options, (view, left) => view.set(key, kept, ttlMs, left)));
     },
-    delete: (key, options) => write(options, (view, left) => view.delete(key, left)),
-    touch: (key, ttlMs, options) => write(options, (view, left) => view.touch(key, ttlMs, left)),
+    delete: (key, options) => counted(write(options, (view, left) => view.delete(key, left))),
+    touch: (key, ttlMs, options) => counted(write(options, (view, left) => view.touch(key, ttlMs, left))),
     compareAndSet(key, expected, value, ttlMs, options) {
       const kept = values.keep(value);
-      return modify(options, (view, left) => view.compareAndSet(key, expected, kept, ttlMs, left));
+      return counted(modify(options, (view, left) => view.compareAndSet(key, expected, kept, ttlMs, left)));
     },
     update: (key, change, ttlMs, options) =>
-      modify(options, (view, left) => view.update(key, change, ttlMs, left)),
+      counted(modify(options, (view, left) => view.update(key, change, ttlMs, left))),
     updateEntry: (key, change, options) =>
-      modify(options, (view, left) => view.updateEntry(key, change, left)),
+      counted(modify(options, (view, left) => view.updateEntry(key, change, left))),
     increment: (key, by, ttlMs, options) =>
-      modify(options, (view, left) => view.increment(key, by, ttlMs, left)),
+      counted(modify(options, (view, left) => view.increment(key, by, ttlMs, left))),
 
     async setMany(entries, ttlMs, options): Promise<ManyWrites> {
       const time = new CallTime(parts, options?.deadlineMs);
       const kept = distinctEntries(entries, values);
+      let outcomes: ManyWrites;
       try {
         const { keyed: view } = await present(options?.deadlineMs);
-        return await view.setMany(kept, ttlMs, options && { ...options, deadlineMs: time.leftMs });
+        outcomes = await view.setMany(kept, ttlMs, options && { ...options, deadlineMs: time.leftMs });
       } catch (error) {
         if (!(error instanceof UnavailableError)) throw error;
-        return new Map(kept.map(([key]) => [key, { status: "failed", error }]));
+        outcomes = new Map(kept.map(([key]) => [key, { status: "failed", error }]));
       }
+      for (const outcome of outcomes.values()) if (outcome.status === "failed") countFailure(outcome.error);
+      return outcomes;
     },
   };
 }
 
-function createClearableLoads(parts: KeyedParts, views: GenerationViews, name: string): Loads {
+function createClearableLoads(
+  parts: KeyedParts,
+  views: GenerationViews,
+  name: string,
+  count: CountEnd,
+): Loads {
   const { resolved } = parts;
   const { deadlineMs: usualMs } = resolved.timing;
   const { latest, present, atOnce, unknown } = views;
   const aborts = new Aborts();
 
-  async function viewFor(waitsForGone: boolean, deadlineMs?: number): Promise<KeyedOperations> {
-    return (atOnce(deadlineMs) ?? (await present(deadlineMs, waitsForGone))).keyed;
+  async function viewFor(waitsForGone: boolean, deadlineMs?: number): Promise<GenerationView> {
+    return atOnce(deadlineMs) ?? (await present(deadlineMs, waitsForGone));
   }
 
   /**
@@ -175,7 +203,9 @@ function createClearableLoads(parts: KeyedParts, views: GenerationViews, name: s
     const { signal } = options ?? {};
     try {
       const looking = viewFor(mustRead, Math.min(usualMs, deadlineMs));
-      const keyed = await (signal instanceof AbortSignal ? aborts.within(signal, name, looking) : looking);
+      const { keyed } = await (signal instanceof AbortSignal
+        ? aborts.within(signal, name, looking)
+        : looking);
       return [keyed, left()];
     } catch (error) {
       // An aborted call can use any generation, because it fails at once with an `AbortedError` for each key.
@@ -212,13 +242,16 @@ function createClearableLoads(parts: KeyedParts, views: GenerationViews, name: s
 
     async getMany<T>(keys: Iterable<string>, options?: ManyOptions): Promise<ManyLookups<T>> {
       const time = new CallTime(parts, options?.deadlineMs);
+      let found: ManyLookups<T>;
       try {
-        const view = await viewFor(true, options?.deadlineMs);
-        return await view.getMany<T>(keys, options && { ...options, deadlineMs: time.leftMs });
+        const { uncounted } = await viewFor(true, options?.deadlineMs);
+        found = await uncounted.getMany<T>(keys, options && { ...options, deadlineMs: time.leftMs });
       } catch (error) {
         if (!(error instanceof UnavailableError)) throw error;
-        return new Map(distinctKeys(keys).map((key) => [key, { status: "unavailable", error }]));
+        found = new Map(distinctKeys(keys).map((key) => [key, { status: "unavailable", error }]));
       }
+      for (const { status } of found.values()) if (status !== "refused") count(endOf(status));
+      return found;
     },
   };
   return loads;

@@ -16,7 +16,7 @@ export interface GenerationView {
   readonly generation: Version | null;
   readonly keyed: KeyedOperations;
   /** Reads that do not update statistics, for callers that may retry and count the outcome themselves. */
-  readonly uncounted: Reads;
+  readonly uncounted: Reads & Pick<KeyedOperations, "getMany">;
 }
 
 export interface GenerationViews {
@@ -64,7 +64,7 @@ export function createGenerationViews(parts: KeyedParts, name: string, count: Co
 
   function viewOf(generation: Version | null): GenerationView {
     const text = generation === null ? "" : formatVersion(generation);
-    let uncounted: Reads | null = null;
+    let uncounted: GenerationView["uncounted"] | null = null;
     return {
       generation,
       keyed: keyedOf(text),

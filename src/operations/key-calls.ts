@@ -54,8 +54,6 @@ export interface KeyCalls {
   readonly write: <A>(write: Write<A>) => WriteCompletion<A>;
   /** Like `write`, for a write that only extends a TTL, and so does not invalidate running loads. */
   readonly prolong: KeyCalls["write"];
-  /** Counts a write that failed while it looked up tag generations, and rethrows the error. */
-  readonly failWrite: (error: unknown) => never;
   /** The call's place among the calls for its key, which must be valid. Null if it is exempt. */
   readonly ticketFor: (key: string, kind: CallKind, options: object | undefined) => Ticket | null;
   /** Whether a call is about to change the key. */
@@ -117,15 +115,11 @@ export function createKeyCalls(
     return full;
   }
 
-  function failWrite(error: unknown): never {
-    count("writeErrors");
-    throw error;
-  }
-
   /** @param note called with the key when the write starts, and again when it ends */
   function writing(note: (key: string) => void): KeyCalls["write"] {
     const onWritten: OnWritten = (key, isDone) => {
-      count(isDone ? "writes" : "writeErrors");
+      // A call can also fail in a step before or after its write, so `clearable.ts` counts the errors.
+      if (isDone) count("writes");
       note(key);
     };
     return (write) => {
@@ -152,5 +146,5 @@ export function createKeyCalls(
   const ticketFor: KeyCalls["ticketFor"] = (key, kind, options) =>
     order.ticketFor(lasting + key, kind, options);
   const isChanging = (key: string): boolean => order.lines.size > 0 && order.isChanging(lasting + key);
-  return { check, jittered, write, prolong, failWrite, ticketFor, isChanging, near, count };
+  return { check, jittered, write, prolong, ticketFor, isChanging, near, count };
 }

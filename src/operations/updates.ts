@@ -176,7 +176,7 @@ function createUpdateEntry(
  * Returns a function that runs an atomic update. If the value has tags, the function first checks whether one
  * of them was deleted, and then repeats the update.
  */
-function createRunUpdate(parts: KeyedParts, { check, write, failWrite, ticketFor }: KeyCalls): RunUpdate {
+function createRunUpdate(parts: KeyedParts, { check, write, ticketFor }: KeyCalls): RunUpdate {
   const { client, generations, policy, policyName } = parts;
   const { timing } = parts.resolved;
 
@@ -245,10 +245,7 @@ function createRunUpdate(parts: KeyedParts, { check, write, failWrite, ticketFor
         if (end.kind !== "asks") return end.result;
         if (end.tags === undefined) continue;
         const now = ticket?.afterDeletedTags(generations.now) ?? generations.now;
-        asked = {
-          tags: end.tags,
-          isOver: await isDeleted(now, end.tags, time.leftMs).catch(failWrite),
-        };
+        asked = { tags: end.tags, isOver: await isDeleted(now, end.tags, time.leftMs) };
       }
     } finally {
       ticket?.end();

@@ -45,10 +45,7 @@ export function createWrites(parts: KeyedParts, calls: KeyCalls): Writes {
   };
 }
 
-function createSet(
-  parts: KeyedParts,
-  { check, write, failWrite, jittered, ticketFor }: KeyCalls,
-): Writes["set"] {
+function createSet(parts: KeyedParts, { check, write, jittered, ticketFor }: KeyCalls): Writes["set"] {
   const { client, generations, policy, values } = parts;
   const { defaultTtlMs, limits, timing } = parts.resolved;
 
@@ -79,7 +76,7 @@ function createSet(
   ): Promise<void> {
     const time = new CallTime(parts, deadlineMs);
     const now = ticket?.join(true).afterDeletedTags(generations.now) ?? generations.now;
-    const text = await tagged(now, json, tags, deadlineMs).catch(failWrite);
+    const text = await tagged(now, json, tags, deadlineMs);
     await startSet(fullKey, text, ttlMs, time.leftMs, { context: options?.context }, ticket);
   }
 
@@ -162,7 +159,7 @@ class SetWrite implements Write<void> {
 function createCompareAndSet(parts: KeyedParts, calls: KeyCalls): Writes["compareAndSet"] {
   const { generations, policy, policyName, values } = parts;
   const { updateTtlMs, limits, timing } = parts.resolved;
-  const { check, failWrite, jittered, ticketFor } = calls;
+  const { check, jittered, ticketFor } = calls;
 
   function throwUnsupported(): never {
     throw new NotSupportedError(
@@ -221,8 +218,7 @@ function createCompareAndSet(parts: KeyedParts, calls: KeyCalls): Writes["compar
           versionToReplace = expected;
           continue;
         }
-        const hasDeletedTag =
-          tags !== undefined && (await isDeleted(now, tags, time.leftMs).catch(failWrite));
+        const hasDeletedTag = tags !== undefined && (await isDeleted(now, tags, time.leftMs));
         if (!hasDeletedTag) {
           if (!stopsAtTags || version !== expected) return { isSet, version, value: values.decode<T>(json) };
           stopsAtTags = false;

@@ -10,7 +10,7 @@ import {
   policyNamed,
   type Transport,
 } from "../../../src/index.ts";
-import { generationKeyOf } from "../../../src/base/key-names.ts";
+import { generationKeyOf, prefixOf, tagKeyOf } from "../../../src/base/key-names.ts";
 import { createCodec } from "../../../src/wire/codec.ts";
 import { createCluster, type Cluster } from "../cluster.ts";
 
@@ -123,6 +123,41 @@ describe("clearing a namespace", () => {
     for (const other of ["n2", "n3"]) await cluster.node(other).stop();
     await expect(cluster.await(here!.set("a", 2, 1000, { deadlineMs: 100 }))).rejects.toThrow("100 ms");
     expect(here!.getStats()).toMatchObject({ writes: 1, writeErrors: 1 });
+  });
+
+  test("counts a write error when a touch cannot check the tags of its value", async () => {
+    const [here] = start({ replication: 1 });
+    const placement = createPlacement({ nodes: cluster.names, replication: 1 });
+    const ownerOf = (key: string) => placement.ownersOf(key)[0];
+    const needed = new Set([generationKeyOf("users"), `${prefixOf("users", "")}a`].map(ownerOf));
+    const spare = ["n2", "n3"].find((name) => !needed.has(name))!;
+    const tag = "abcdefghij".split("").find((name) => ownerOf(tagKeyOf(name)) === spare)!;
+    await cluster.await(here!.set("a", 1, 60_000, { tags: [tag] }));
+    cluster.crash(spare);
+    await expect(cluster.await(here!.touch("a", 60_000))).rejects.toThrow("was touched, but one of its tags");
+    expect(here!.getStats().writeErrors).toBe(1);
+  });
+
+  test("counts a write error when an update is so slow that a clear may have freed its value", async () => {
+    const [here, there] = start({ policy: policyNamed("paxos"), timing: { expiryMs: 100 } }, 500);
+    const patient = { deadlineMs: 60_000 };
+    const calls = [here!.increment("a", 1, 60_000, patient), there!.clear(patient)];
+    await expect(cluster.await(Promise.all(calls))).rejects.toThrow("may have been cleared meanwhile");
+    expect(here!.getStats().writeErrors).toBe(1);
+  });
+
+  test("counts a write error for each key of a setMany whose check for a clear times out", async () => {
+    const [here] = start({ policy: policyNamed("paxos") });
+    for (const other of ["n2", "n3"]) cluster.crash(other);
+    await cluster.await(here!.setMany(Object.entries({ a: 1, b: 2 })));
+    expect(here!.getStats()).toMatchObject({ writes: 0, writeErrors: 2 });
+  });
+
+  test("counts a read error for each key of a getMany whose check for a clear times out", async () => {
+    const [here] = start({ policy: policyNamed("paxos") });
+    for (const other of ["n2", "n3"]) cluster.crash(other);
+    await cluster.await(here!.getMany(["a", "b", "a"]));
+    expect(here!.getStats()).toMatchObject({ hits: 0, misses: 0, getErrors: 2 });
   });
 
   test("a namespace write rejects a negative, fractional, huge or non-numeric deadlineMs", async () => {
