@@ -122,7 +122,7 @@ function createClearableWrites(parts: KeyedParts, { present }: GenerationViews, 
     );
   }
 
-  /** Counts a failure, but not a call that was refused, or an error of the caller's own function. */
+  /** Counts any `CacheError` except those for invalid arguments and unsupported calls. */
   function countFailure(error: unknown): void {
     const isRefused = error instanceof InvalidArgumentError || error instanceof NotSupportedError;
     if (error instanceof CacheError && !isRefused) count("writeErrors");
